@@ -14,7 +14,7 @@ public sealed record ServiceStep(WantedService Wanted, Docker.Types.Service? Pre
     public bool HasPause => Present is not null && !KeepsTasks && Wanted.Spec.UpdateConfig?.Order == "stop-first";
 
     /// <summary>It has its settings, but not all its tasks: a deployment was cut off, or they fail.</summary>
-    public bool IsUnfinished => !IsChange && Present is { ServiceStatus: { } status } && (Present.UpdateStatus?.State is "updating" or "paused" or "rollback_started" or "rollback_paused"
+    public bool IsUnfinished => !IsChange && !Wanted.IsScheduled && Present is { ServiceStatus: { } status } && (Present.UpdateStatus?.State is "updating" or "paused" or "rollback_started" or "rollback_paused"
         || (Wanted.IsJob ? status.CompletedTasks + status.RunningTasks == 0 : status.RunningTasks < status.DesiredTasks));
 }
 

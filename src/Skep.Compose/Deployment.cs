@@ -39,6 +39,9 @@ public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictio
 {
     /// <summary>It ends by itself.</summary>
     public bool IsJob => Spec.Mode.ReplicatedJob is not null || Spec.Mode.GlobalJob is not null;
+
+    /// <summary>It runs when its time comes, so no deployment waits for it.</summary>
+    public bool IsScheduled => Labels.IsScheduled(Spec.Labels);
 }
 
 /// <summary>When others may start that depend on a service.</summary>

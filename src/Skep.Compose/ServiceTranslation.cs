@@ -23,12 +23,13 @@ internal static class ServiceTranslation
         container.Secrets = [.. (service.Secrets ?? []).Select(use => new SecretReference { SecretName = secretNames[use.Source], File = TargetOf(use, "/run/secrets/") })];
 
         var ports = PortsOf(key, ClusterName.Of(project.Name, key), service, findings);
-        var isJob = IsJob(project, key, service);
+        // Proxies such as Traefik read the labels of services in a swarm, and those of containers elsewhere.
+        var labels = Labels.Of(project.Name, new[] { service.Labels, service.Deploy?.Labels, service.SkepLabels }.SelectMany(some => some?.AsEnumerable() ?? []).GroupBy(label => label.Key).Select(label => label.Last()));
+        var isJob = Labels.IsScheduled(labels) || IsJob(project, key, service);
         var spec = new ServiceSpec
         {
             Name = ClusterName.Of(project.Name, key),
-            // Proxies such as Traefik read the labels of services in a swarm, and those of containers elsewhere.
-            Labels = Labels.Of(project.Name, (service.Labels ?? new Dictionary<string, string>()).Concat(service.Deploy?.Labels ?? new Dictionary<string, string>()).GroupBy(label => label.Key, label => label.Value).Select(label => KeyValuePair.Create(label.Key, label.Last()))),
+            Labels = labels,
             Mode = ModeOf(service, isJob),
             EndpointSpec = ports.Count > 0 || service.Deploy?.EndpointMode is { Length: > 0 } ? new() { Mode = service.Deploy?.EndpointMode ?? "vip", Ports = ports } : null,
             TaskTemplate = new()

@@ -98,6 +98,11 @@ internal sealed class ClusterProject(DockerApi api, string name)
             await api.SendAsync("/services/create", spec, cancellation, header);
             return;
         }
+        // The cluster itself changes these, also while the plan is read.
+        if (Labels.IsScaled(spec.Labels) || step.Wanted.IsScheduled)
+            present = await api.ReadAsync<Service>($"/services/{present.ID}", cancellation);
+        if (Labels.IsScaled(spec.Labels) && spec.Mode.Replicated is not null)
+            spec.Mode.Replicated = present.Spec.Mode.Replicated ?? spec.Mode.Replicated;
         spec.TaskTemplate.ForceUpdate = present.Spec.TaskTemplate.ForceUpdate;
         // A stock manager crashes (seen with 20.10.24) when a service loses its placement and nothing else changes.
         if (present.Spec.TaskTemplate.Placement is not null)

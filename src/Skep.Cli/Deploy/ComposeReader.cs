@@ -40,8 +40,8 @@ internal static partial class ComposeReader
         {
             // It doubles each dollar, so that its output can be read again as a Compose file.
             var project = Project.Parse(output.Replace("$$", "$", StringComparison.Ordinal));
-            if (sources.ReadAll().Any(text => text.Text.Contains(ComposeAddresses.Key, StringComparison.Ordinal)))
-                ComposeAddresses.Add(project, (hasPlugin ? await RunAsync("docker", ["compose", .. command], cancellation) : await RunAsync("docker-compose", command, cancellation)).Output);
+            if (sources.ReadAll().Any(text => ComposeExtensions.AreIn(text.Text)))
+                ComposeExtensions.Add(project, (hasPlugin ? await RunAsync("docker", ["compose", .. command], cancellation) : await RunAsync("docker-compose", command, cancellation)).Output.Replace("$$", "$", StringComparison.Ordinal));
             return project;
         }
         catch (FormatException e)

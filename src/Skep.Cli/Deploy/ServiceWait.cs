@@ -38,6 +38,8 @@ internal sealed class ServiceWait(DockerApi api, ClusterProject project, DeployP
     /// <exception cref="CommandException">It does not get ready. The message says why.</exception>
     public async Task UntilReadyAsync(ServiceStep step, Readiness readiness, CancellationToken cancellation)
     {
+        if (step.Wanted.IsScheduled)
+            return;
         var (wanted, clock, name) = (step.Wanted, Stopwatch.StartNew(), step.Wanted.Spec.Name);
         // Failures of earlier versions are over.
         HashSet<string>? over = step.Present is null ? [] : null;

@@ -90,6 +90,10 @@ public sealed record Service : ComposeObject
     [JsonPropertyName("x-ports")]
     public IReadOnlyList<string>? Addresses { get; set; }
 
+    /// <summary>The labels for which lines such as x-backup stand.</summary>
+    [JsonIgnore]
+    public Dictionary<string, string> SkepLabels { get; } = [];
+
     public IReadOnlyList<Mounted>? Volumes { get; set; }
 
     public IReadOnlyList<FileUse>? Configs { get; set; }

@@ -41,6 +41,13 @@ public sealed class TranslationTests : IProjectFiles
         Assert.Equal("skep edge up", Assert.Single(deployment.External).Command);
     }
 
+    [Fact]
+    public void A_service_with_a_schedule_is_a_job()
+    {
+        var service = Assert.Single(Of(""" "mail": { "image": "mail:1", "deploy": { "labels": { "skep.schedule": "@daily" } } }""").Services);
+        Assert.True(service is { IsScheduled: true, Spec.Mode.ReplicatedJob: not null });
+    }
+
     [Theory]
     [InlineData("\"restart\": \"no\"", true, "none", null)]
     [InlineData("\"restart\": \"no\", \"ports\": [{ \"target\": 80, \"published\": \"80\" }]", false, "none", null)]

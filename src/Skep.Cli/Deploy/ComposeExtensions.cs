@@ -1,0 +1,55 @@
+using System.Text.Json.Nodes;
+using Skep.Compose.Model;
+using YamlDotNet.RepresentationModel;
+
+namespace Skep.Cli.Deploy;
+
+/// <summary>Skep's own lines in a service. As JSON, docker compose leaves them out, like all keys of a service that begin with x-.</summary>
+internal static class ComposeExtensions
+{
+    private const string Ports = "x-ports";
+
+    /// <summary>Each x-NAME is another way to write the labels skep.NAME and skep.NAME.KEY.</summary>
+    private static readonly string[] s_labels = ["backup", "schedule", "scale", "rebalance"];
+
+    public static bool AreIn(string text) => s_labels.Select(name => $"x-{name}").Append(Ports).Any(key => text.Contains(key, StringComparison.Ordinal));
+
+    /// <param name="yaml">The project as docker compose prints it.</param>
+    /// <exception cref="FormatException">One has the wrong form.</exception>
+    public static void Add(Project project, string yaml)
+    {
+        var stream = new YamlStream();
+        stream.Load(new StringReader(yaml));
+        foreach (var (name, service) in project.Services)
+        {
+            if (stream.Documents[0].RootNode["services"][name] is not YamlMappingNode { Children: var settings })
+                continue;
+            if (settings.TryGetValue(Ports, out var addresses))
+                service.Addresses = Words(addresses) ?? throw new FormatException($"services.{name}.{Ports} is no list: write {Ports}: [\"app.example.com:8000/https\"]");
+            foreach (var key in s_labels.Where(key => settings.ContainsKey($"x-{key}")))
+                AddLabels(service.SkepLabels, $"skep.{key}", settings[$"x-{key}"], $"services.{name}.x-{key}");
+        }
+    }
+
+    /// <summary>The keys of a mapping are joined by dots, and a list is written as JSON.</summary>
+    private static void AddLabels(Dictionary<string, string> labels, string label, YamlNode value, string place)
+    {
+        switch (value)
+        {
+            case YamlScalarNode { Value: null or "" or "null" } or YamlMappingNode { Children.Count: 0 }:
+                throw new FormatException($"{place} has no value");
+            case YamlMappingNode mapping:
+                foreach (var (key, inner) in mapping)
+                    AddLabels(labels, $"{label}.{key}", inner, $"{place}.{key}");
+                break;
+            case YamlScalarNode:
+                labels[label] = $"{value}";
+                break;
+            default:
+                labels[label] = new JsonArray([.. (Words(value) ?? throw new FormatException($"{place} is a list of more than words")).Select(word => (JsonNode)word)]).ToJsonString();
+                break;
+        }
+    }
+
+    private static List<string>? Words(YamlNode node) => node is YamlSequenceNode list && list.All(word => word is YamlScalarNode) ? [.. list.Select(word => $"{word}")] : null;
+}

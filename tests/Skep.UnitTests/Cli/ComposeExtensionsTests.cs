@@ -1,0 +1,35 @@
+using Skep.Cli.Deploy;
+using Skep.Compose.Model;
+using Xunit;
+
+namespace Skep.UnitTests.Cli;
+
+/// <summary>Skep's own lines in what docker compose prints.</summary>
+public sealed class ComposeExtensionsTests
+{
+    [Fact]
+    public void A_service_gets_its_own_names()
+    {
+        var project = Project.Parse("""{ "name": "shop", "services": { "db": {}, "web": {} } }""");
+        ComposeExtensions.Add(project, "services:\n  db:\n    image: db\n  web:\n    x-ports:\n      - app.example.com:8000/https\n      - b.example:80\n");
+        Assert.Equal(["app.example.com:8000/https", "b.example:80"], project.Services["web"].Addresses);
+        Assert.Null(project.Services["db"].Addresses);
+    }
+
+    [Theory]
+    [InlineData("x-schedule: 0 3 * * *", "skep.schedule=0 3 * * *")]
+    [InlineData("x-scale: { min: 2, max: 9 }", "skep.scale.min=2 skep.scale.max=9")]
+    [InlineData("x-rebalance: true", "skep.rebalance=true")]
+    [InlineData("x-backup: { keep: { daily: 7 }, before: [a, b] }", "skep.backup.keep.daily=7 skep.backup.before=[\"a\",\"b\"]")]
+    [InlineData("x-other: 1", "")]
+    public void Lines_become_labels(string line, string labels)
+    {
+        var project = Project.Parse("""{ "services": { "web": {} } }""");
+        ComposeExtensions.Add(project, $"services:\n  web:\n    {line}\n");
+        Assert.Equal(labels, string.Join(' ', project.Services["web"].SkepLabels.Select(label => $"{label.Key}={label.Value}")));
+    }
+
+    [Fact]
+    public void What_is_no_list_is_refused() =>
+        Assert.Contains("services.web.x-ports is no list", Assert.Throws<FormatException>(() => ComposeExtensions.Add(Project.Parse("""{ "services": { "web": {} } }"""), "services:\n  web:\n    x-ports: app.example.com\n")).Message, StringComparison.Ordinal);
+}
