@@ -11,9 +11,11 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
     public IReadOnlyList<Types.Node> Nodes { get; } = [.. nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)];
 
     public IReadOnlyList<(string Name, ulong Running, ulong Desired)> Services { get; } =
-        [.. services.Select(service => (service.Spec.Name, service.ServiceStatus?.RunningTasks ?? 0, service.ServiceStatus?.DesiredTasks ?? 0)).OrderBy(service => service.Name, StringComparer.Ordinal)];
+        [.. services.Select(service => (service.Spec.Name, service.ServiceStatus?.RunningTasks ?? 0, (RunsByTheClock(service) ? service.ServiceStatus?.RunningTasks : service.ServiceStatus?.DesiredTasks) ?? 0)).OrderBy(service => service.Name, StringComparer.Ordinal)];
 
     public IReadOnlyList<ErrandStatus> Errands => errands;
+
+    public bool IsPaused { get; init; }
 
     public Addresses Addresses => addresses;
 
@@ -37,6 +39,11 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
         ["leader"] = Leader,
         ["services"] = new JsonArray([.. Services.Select(service => (JsonNode)new JsonObject { ["name"] = service.Name, ["running"] = service.Running, ["desired"] = service.Desired, ["addresses"] = new JsonArray([.. AddressesOf(service.Name).Select(address => (JsonNode)address)]) })]),
         ["whole"] = IsWhole,
+        ["paused"] = IsPaused,
         ["errands"] = new JsonArray([.. errands.Select(errand => (JsonNode)new JsonObject { ["name"] = errand.Name, ["progress"] = errand.Progress, ["failures"] = errand.Failures, ["reason"] = errand.Reason })]),
     };
+
+    /// <summary>Such a service lacks nothing between its runs.</summary>
+    private static bool RunsByTheClock(Types.Service service) => (service.JobStatus is not null || service.Spec.TaskTemplate.RestartPolicy?.Condition is "none" or "on-failure")
+        && Wire.AutomationLabels.HasSchedule(new() { Labels = { service.Spec.Labels ?? [] } });
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Skep.Cli.Automation;
 using Skep.Cli.Containers;
 using Skep.Cli.Deploy;
 using Skep.Cli.Edge;
@@ -36,6 +37,7 @@ internal static class SkepCommand
         [
             ("Make a cluster and change it:", [UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(), LoginCommand.Create(host), NameCommand.Create(host)]),
             ("Run an application:", [DeployCommand.Create(host), RollbackCommand.Create(host), EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host)]),
+            ("Let it look after itself:", [RebalanceCommand.Create(host), ScaleCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host)]),
             ("Exchange the managers of a stock swarm:", [ExchangeCommands.Adopt(host), ExchangeCommands.Return(host)]),
             ("Machines of a provider:", [ClusterCommand.Create(), ClusterCommand.Use(), MachineCommands.CreateMachines(), MachineCommands.List(), MachineCommands.Address(), JoinCommands.Init(), JoinCommands.Join(), ClusterCommand.Active(), DockerCommand.Create(), DockerCommand.Env(), PowerCommands.Start(), PowerCommands.Stop(), PowerCommands.Resize(), MachineCommands.Remove()]),
             ("See how it is:", [StatusCommand.Create(host), TopCommand.Create(host), DashboardCommand.Create(host), WhyCommand.Create(host), RoutesCommand.Create(host), NetworksCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host), MonitorCommand.Create(host)]),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Cli.Automation;
 using Skep.Cli.Machines;
 using Skep.Client;
 using Skep.Client.View;
@@ -50,7 +51,10 @@ internal static class StatusCommand
     private static async Task<ClusterStatus> ReadAsync(DockerApi api, CancellationToken cancellation)
     {
         var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
-        return new(await api.ListAsync<Types.Node>("/nodes", cancellation), services, await ErrandsAsync(api, cancellation), StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None);
+        return new(await api.ListAsync<Types.Node>("/nodes", cancellation), services, await ErrandsAsync(api, cancellation), StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
+        {
+            IsPaused = SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)),
+        };
     }
 
     private static async Task<IReadOnlyList<ErrandStatus>> ErrandsAsync(DockerApi api, CancellationToken cancellation)
@@ -80,6 +84,8 @@ internal static class StatusCommand
             AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "manager that the others do not reach" : $"{node.Status.State}, {node.Spec.Availability}")}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
+        if (status.IsPaused)
+            AnsiConsole.MarkupLine($"  [yellow]{PauseCommands.Paused}[/]");
         foreach (var errand in status.Errands.Where(errand => errand.Failures > 0))
             AnsiConsole.MarkupLineInterpolated($"  [yellow]{errand.Name}[/] fails: {errand.Reason}{(errand.Failures > 1 ? $" ({errand.Failures} times so far; it is tried again)" : "")}");
         foreach (var errand in status.Errands.Where(errand => errand.Progress.Length > 0))

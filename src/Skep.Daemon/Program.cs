@@ -52,7 +52,8 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
             if (entry is { Kind: "task", What: "failed" })
                 faults?.Failures.Note(entry.Name, entry.At);
         };
-        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults }, TimeProvider.System, logs);
+        using var loads = new LoadSource(new(serviceLogs, TimeProvider.System));
+        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults, Loads = loads }, TimeProvider.System, logs);
         manager = node;
         node.Failed += fault =>
         {

@@ -1,3 +1,4 @@
+using static Skep.Wire.AutomationLabels;
 using NodeState = Skep.Wire.NodeStatus.Types.State;
 
 namespace Skep.History;
@@ -26,6 +27,12 @@ internal sealed class ChangeReader
     {
         foreach (var change in changes)
         {
+            if (change is ServiceChange { New.Automation: not null } decided && Decisions.Of(decided.New, decided.Old).ToList() is [_, ..] decisions)
+            {
+                foreach (var decision in decisions)
+                    yield return decision;
+                continue;
+            }
             var entry = change switch
             {
                 TaskChange { Old: { } old, New: { } task } => OfTask(old, task, at),
@@ -35,6 +42,8 @@ internal sealed class ChangeReader
                 NetworkChange network => OfObject("network", network, network.Either.Spec?.Annotations, at),
                 SecretChange secret => OfObject("secret", secret, secret.Either.Spec?.Annotations, at),
                 ConfigChange config => OfObject("config", config, config.Either.Spec?.Annotations, at),
+                ClusterChange { Old: var old, New: var cluster } when old.IsPaused() != cluster.IsPaused() =>
+                    new HistoryEntry { At = at, Kind = "swarm", What = cluster.IsPaused() ? "paused" : "resumed", Why = "rebalancing, schedules, scaling and following" },
                 ClusterChange { Old: { } old, New: var cluster } when !Equals(old.Spec, cluster.Spec) => new HistoryEntry { At = at, Kind = "swarm", What = "updated" },
                 _ => null,
             };
@@ -47,6 +56,8 @@ internal sealed class ChangeReader
     {
         if (task.ServiceId.Length == 0)
             return null;
+        if (old.State != task.State && task.State is Wire.TaskState.Complete or Wire.TaskState.Failed && task.Spec.ServiceAnnotations.HasSchedule())
+            return OfRun(task, at);
         if (old.State != task.State && task.State is Wire.TaskState.Failed or Wire.TaskState.Rejected or Wire.TaskState.Orphaned)
             return Entry(task, task.State == Wire.TaskState.Orphaned ? "given up" : "failed", at) with { Node = NameOf(task.NodeId), Why = ReasonOf(task) };
         if (task.NodeId.Length == 0)
@@ -61,6 +72,12 @@ internal sealed class ChangeReader
             _left[(task.ServiceId, task.SlotKey)] = task;
         }
         return old.NodeId.Length == 0 ? OfArrival(task, at) : null;
+    }
+
+    private HistoryEntry OfRun(TaskRecord task, DateTimeOffset at)
+    {
+        var (isGood, code) = (task.State == Wire.TaskState.Complete, task.Status.ToWire().Container?.ExitCode ?? 0);
+        return Entry(task, isGood ? "completed" : "failed", at) with { Node = NameOf(task.NodeId), Run = task.Id, Why = isGood || code > 0 ? $"exit code {code}" : ReasonOf(task) };
     }
 
     /// <summary>A task got its node. It has moved if its predecessor ran elsewhere, and if this is not because the service was updated.</summary>

@@ -35,6 +35,9 @@ public sealed record HistoryEntry
     /// <summary>The reason or the details.</summary>
     public string? Why { get; init; }
 
+    /// <summary>For the end of a scheduled run: the id of its task, which has its log.</summary>
+    public string? Run { get; init; }
+
     /// <summary>Who asked for it; null if this is no request.</summary>
     public string? By { get; init; }
 
@@ -53,6 +56,7 @@ public sealed record HistoryEntry
     {
         "failed" or "given up" or "down" or "unreachable" => "critical",
         "waits" or "paused" or "paused while it was rolled back" or "is rolled back" or "was rolled back" or "disconnected" or "is incomplete" => "warning",
+        "could not be moved" or "missed runs" or "skipped a run" or "cannot be scheduled" or "cannot follow its load" => "warning",
         _ => Why?.StartsWith("refused", StringComparison.Ordinal) == true ? "warning" : "",
     };
 

@@ -16,7 +16,7 @@ internal sealed class Repeats
     /// <summary>True if the entry is the first of its like, and must be written now.</summary>
     public bool IsFirst(HistoryEntry entry)
     {
-        var key = new Key(entry.Kind, entry.What, entry.Service ?? entry.Name, entry.Node, entry.Why);
+        var key = new Key(entry.Kind, entry.What, entry.Service ?? entry.Name, entry.Node, entry.Run ?? entry.Why);
         if (_recent.Count >= MostKeys && !_recent.ContainsKey(key))
             key = new Key(entry.Kind, entry.What, null, null, null);
         if (_recent.TryGetValue(key, out var repeated))

@@ -47,6 +47,8 @@ internal static class InputHandlers
             case TaskStatusReport report: TaskStatusInputs.Report(turn, report); break;
             case TaskStatusReports reports: TaskStatusInputs.Report(turn, reports); break;
             case RecordErrand record: ErrandInputs.Record(turn, record.Record); break;
+            case Rebalancing.MoveTasks moves: Rebalancing.RebalanceInputs.Queue(turn, moves); break;
+            case Scaling.ScaleService scale: scale.Apply(turn); break;
             case AttachNetwork attach: return AttachmentInputs.Attach(turn, attach);
             case DetachNetwork detach: AttachmentInputs.Detach(turn, detach); break;
             default: throw new ControlException(ControlError.Unimplemented, $"unknown input {input.GetType().Name}");

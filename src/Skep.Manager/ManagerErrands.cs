@@ -1,4 +1,5 @@
 using Skep.Errands.Faults;
+using Skep.Errands.Load;
 using Skep.Errands.Membership;
 using Skep.Leader.Errands;
 
@@ -11,5 +12,6 @@ internal static class ManagerErrands
     [
         new KeepMembership(replica, leadership.PassOnAsync, world.Time, world.Loggers.CreateLogger<KeepMembership>()),
         .. world.Faults is { } outlet ? [new ReportFaults(outlet, world.Time, world.Loggers.CreateLogger<ReportFaults>())] : (IErrand[])[],
+        .. world.Loads is { } loads ? [new Rebalance(loads, world.Time), new FollowLoad(loads, world.Time)] : (IErrand[])[],
     ];
 }

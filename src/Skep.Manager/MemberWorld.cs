@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Skep.Dispatch;
 using Skep.Errands.Faults;
+using Skep.Errands.Load;
 
 namespace Skep.Manager;
 
@@ -30,4 +31,7 @@ public sealed record MemberWorld
 
     /// <summary>Who hears of faults; null: nobody.</summary>
     public FaultOutlet? Faults { get; init; }
+
+    /// <summary>Who measures loads; null: nothing is rebalanced or scaled.</summary>
+    public ILoadSource? Loads { get; init; }
 }

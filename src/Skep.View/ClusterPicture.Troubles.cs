@@ -122,7 +122,7 @@ public abstract partial class ClusterPicture
             Managers)
         {
             Name = ClusterName.Of(Labels),
-            Resting = ClusterTroubles.Resting(Nodes),
+            Resting = $"{ClusterTroubles.Resting(Nodes)} {(Labels?.GetValueOrDefault("skep.paused") == "true" ? "Rebalancing, schedules, scaling and following are paused until skep resume." : "")}".Trim(),
         };
     }
 

@@ -31,7 +31,7 @@ internal sealed class Run(RunOptions options)
         {
             _world.Loop.Fail("no exceptions", e.ToString());
         }
-        return new RunResult(options.Seed, options.Managers, _world.Loop.Failure, _world.Loop.Now, _world.Loop.Steps, _history.Count, _world.Witness.Index, _world.Trace.Hash, _world.Faults);
+        return new RunResult(options.Seed, options.Managers, options.Rounds, _world.Loop.Failure, _world.Loop.Now, _world.Loop.Steps, _history.Count, _world.Witness.Index, _world.Trace.Hash, _world.Faults);
     }
 
     private void Begin()
@@ -47,6 +47,8 @@ internal sealed class Run(RunOptions options)
             _clients.Add(client);
             _world.Loop.Start(client.RunAsync);
         }
+        if (options.IsAutomated)
+            _world.Loop.Start(new AutomationClient(_world).RunAsync);
         _stacks = new StackClient(_world);
         _world.Loop.Start(_stacks.RunAsync);
     }
@@ -103,4 +105,4 @@ internal sealed class Run(RunOptions options)
 /// <param name="Index">Of the last committed batch.</param>
 /// <param name="TraceHash">Of all that happened.</param>
 /// <param name="Faults">What was injected.</param>
-internal sealed record RunResult(int Seed, int Managers, Violation? Failure, TimeSpan Simulated, long Steps, int Operations, ulong Index, ulong TraceHash, FaultCount Faults);
+internal sealed record RunResult(int Seed, int Managers, int Rounds, Violation? Failure, TimeSpan Simulated, long Steps, int Operations, ulong Index, ulong TraceHash, FaultCount Faults);

@@ -36,6 +36,9 @@ internal sealed record RunOptions
 
     public DispatchOptions Dispatch { get; init; } = new();
 
+    /// <summary>Whether services are rebalanced, scaled and scheduled. Mutants are hunted without that, which is quicker.</summary>
+    public bool IsAutomated => Seams == Seams.None;
+
     public Seams Seams { get; init; } = Seams.None;
 
     /// <summary>Where to write what happens.</summary>

@@ -47,6 +47,7 @@ public sealed class SwarmApi : IDisposable
         new NetworkEndpoints(swarm, time).Map(fresh);
         new VolumeEndpoints(swarm).Map(routes);
         new ErrandEndpoints(swarm).Map(fresh);
+        new RebalanceEndpoints(swarm, new(logs, time)).Map(fresh);
         new EventEndpoints(swarm, _events, time).Map(routes);
         _backups = backups is null ? null : new BackupEndpoints(swarm, backups);
         _backups?.Map(fresh);

@@ -104,7 +104,7 @@ internal static class EdgeCommand
         {
             using var api = DockerApi.Connect($"unix://{arguments.GetValue(socket)}");
             using var control = new EdgeControl(api, await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), authority.Of(arguments), Console.WriteLine);
-            await ServiceProgram.RunAsync(stop => control.RunAsync(arguments.GetValue(port), stop), cancellation);
+            await ServiceProgram.RunAsync(async stop => await await Task.WhenAny(control.RunAsync(arguments.GetValue(port), stop), RequestRates.RunAsync(api, Console.Out, stop)), cancellation);
         }));
         return command;
     }

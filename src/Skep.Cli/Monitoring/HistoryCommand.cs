@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Skep.Cli.Automation;
 using Skep.Cli.Containers;
 using Skep.Client;
 using Skep.Dashboard;
@@ -47,7 +48,7 @@ internal static class HistoryCommand
             if (arguments.GetValue(json))
                 Console.WriteLine(JsonSerializer.Serialize(entries, HistoryJson.Default.IReadOnlyListHistoryEntry));
             else
-                Show(entries, arguments.GetValue(service), arguments.GetRequiredValue(since));
+                await ShowAsync(api, entries, arguments.GetValue(service), arguments.GetRequiredValue(since), cancellation);
         });
     }
 
@@ -68,11 +69,16 @@ internal static class HistoryCommand
 
     private static DateTimeOffset TimeOf(string text) => DateTimeOffset.UnixEpoch.AddSeconds(double.Parse(LogsCommand.UnixTime(text, DateTimeOffset.UtcNow), CultureInfo.InvariantCulture));
 
-    private static void Show(IReadOnlyList<HistoryEntry> entries, string? service, string since)
+    private static async Task ShowAsync(DockerApi api, IReadOnlyList<HistoryEntry> entries, string? service, string since, CancellationToken cancellation)
     {
         if (entries.Count == 0)
             Console.WriteLine($"Nothing is known of {service ?? "the cluster"} since {since}.");
+        var runs = entries.Where(entry => service is not null && entry.Run is not null).TakeLast(RunLogs.Runs).ToHashSet();
         foreach (var entry in entries)
+        {
             Console.WriteLine($"{entry.At.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)}  {entry.Describe()}");
+            foreach (var line in runs.Contains(entry) ? await RunLogs.ReadAsync(api, entry.Run!, cancellation) : [])
+                Console.WriteLine($"    {line}");
+        }
     }
 }

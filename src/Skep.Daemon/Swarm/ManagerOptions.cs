@@ -1,5 +1,6 @@
 using Skep.Dispatch;
 using Skep.Errands.Faults;
+using Skep.Errands.Load;
 
 namespace Skep.Daemon.Swarm;
 
@@ -11,4 +12,7 @@ internal sealed record ManagerOptions
 
     /// <summary>Who hears of faults while this manager leads; null: nobody.</summary>
     public FaultOutlet? Faults { get; init; }
+
+    /// <summary>Who measures loads while this manager leads; null: nobody.</summary>
+    public ILoadSource? Loads { get; init; }
 }

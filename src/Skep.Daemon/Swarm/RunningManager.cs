@@ -43,6 +43,7 @@ internal sealed class RunningManager : IOpenMember
             HasTimeToSpare = new IdleTime().WasThere,
             Dispatch = options.Dispatch,
             Faults = options.Faults,
+            Loads = options.Loads,
         });
         Peers = new ManagerPeers(notes.Present, Member.Store, certificate, new ClusterTrust(certificate, time));
         _transport = new GrpcTransport(Peers.ChannelOf, time, loggers.CreateLogger<GrpcTransport>());

@@ -26,7 +26,7 @@ internal readonly record struct Fault(FaultKind Kind, string Name)
         {
             var counts = state.Tasks.CountsOf(service.Id);
             var wanted = service.Spec.Replicated is { } replicated ? (long)replicated.Replicas : service.Spec.Global is null ? 0 : counts.WantedRunning;
-            if (counts.Serving < wanted)
+            if (counts.Serving < wanted && !Leader.Schedules.Schedule.RunsToItsEnd(service.Spec))
                 faults.Add(new Fault(FaultKind.ServiceShort, service.Spec.Annotations.Name));
             if (service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackStarted or UpdateState.RollbackPaused or UpdateState.RollbackCompleted)
                 faults.Add(new Fault(FaultKind.UpdateStopped, service.Spec.Annotations.Name));

@@ -12,6 +12,7 @@ internal static class ControlApi
         Wire.CreateServiceRequest create => ServiceControl.Create(turn, create),
         Wire.UpdateServiceRequest update => ServiceControl.Update(turn, update),
         Wire.RemoveServiceRequest remove => ServiceControl.Remove(turn, remove),
+        Wire.RebalanceServicesRequest rebalance => Rebalancing.RebalanceInputs.Ask(turn, rebalance),
         Wire.UpdateNodeRequest update => NodeControl.Update(turn, update),
         Wire.RemoveNodeRequest remove => NodeControl.Remove(turn, remove),
         Wire.RemoveTaskRequest remove => TaskControl.Remove(turn, remove),

@@ -118,6 +118,7 @@ internal static class ServiceControl
 
     private static Wire.Service Put(Turn turn, Wire.Service service)
     {
+        Automation.AutomatedServices.Prepare(turn.State, service);
         turn.Emit(new Mutation { PutService = new PutService { Service = service }, Saved = true });
         return turn.State.Services[service.Id];
     }

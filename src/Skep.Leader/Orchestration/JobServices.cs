@@ -133,6 +133,8 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
     /// <summary>Creates the tasks that may run now. Returns false if the turn has no room for more.</summary>
     private bool GoOn(TaskBatch batch, Wire.Service service)
     {
+        if (service.Automation is { AwaitsRun: true })
+            return true;
         if (!_nextSlots.TryGetValue(service.Id, out var slot))
             slot = Begin(batch, service);
         if (service.Spec.ReplicatedJob is { } job)
@@ -169,7 +171,7 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
     /// <summary>Gives a node its task of a global job, if it was there when the job started and has not done it.</summary>
     private void RunOn(TaskBatch batch, Wire.Service service, Wire.Node node)
     {
-        var isWanted = !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node) && node.Meta.CreatedAt.ToDateTimeOffset() <= service.JobStatus.LastExecution.ToDateTimeOffset()
+        var isWanted = service.Automation is not { AwaitsRun: true } && !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node) && node.Meta.CreatedAt.ToDateTimeOffset() <= service.JobStatus.LastExecution.ToDateTimeOffset()
             && Constraint.Match(_global[service.Id], node, NodeRoles.Of(_state, node));
         if (!isWanted)
             return;

@@ -133,6 +133,8 @@ public sealed class RestartSupervisor : IRule
         if (slot.Count == 1 && slot[0].DesiredState <= Wire.TaskState.Running)
             return slot;
         var active = slot.Where(task => task.DesiredState <= Wire.TaskState.Running).ToList();
+        if (active.Count > 1)
+            active.RemoveAll(task => Rebalancing.TaskMover.IsArriving(service, task));
         // After a rollback every task must have the old spec, so a task that ended for good does not count.
         if (active.Count > 0 || slot.Count == 0 || service.UpdateStatus?.State == Wire.UpdateStatus.Types.UpdateState.RollbackStarted)
             return active;

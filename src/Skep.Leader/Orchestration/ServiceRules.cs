@@ -1,4 +1,6 @@
 using Skep.Leader.Reaping;
+using Skep.Leader.Rebalancing;
+using Skep.Leader.Schedules;
 using Skep.Leader.Updating;
 
 namespace Skep.Leader.Orchestration;
@@ -16,6 +18,8 @@ public static class ServiceRules
         [
             new RemovedServices(),
             new OrphanedTasks(),
+            new ScheduleRule(restarts),
+            new TaskMover(),
             new ReplicatedServices(restarts, updates),
             new GlobalServices(restarts, updates),
             new JobServices(restarts),

@@ -50,7 +50,7 @@ internal sealed class SpreadTree
     }
 
     // A node without the label is in the branch of the empty value. A descriptor that is not a label makes no level.
-    private static string? ValueOf(Wire.Node node, string descriptor)
+    internal static string? ValueOf(Wire.Node node, string descriptor)
     {
         if (LabelOf(descriptor, "node.labels.") is { } nodeLabel)
             return node.Spec?.Annotations?.Labels.GetValueOrDefault(nodeLabel) ?? "";

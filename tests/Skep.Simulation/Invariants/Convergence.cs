@@ -41,12 +41,17 @@ internal sealed class Convergence(World world)
         var state = world.Witness.State;
         foreach (var service in state.Services.Values)
         {
+            if (service.Automation is { AwaitsRun: true })
+                continue;
             if (service.JobStatus is not null)
             {
                 if (Unfinished(state, service) is { } unfinished)
                     return unfinished;
                 continue;
             }
+            // Its tasks are not restarted.
+            if (Leader.Schedules.Schedule.RunsToItsEnd(service.Spec))
+                continue;
             var wanted = service.Spec.Replicated is { } replicated ? (int)replicated.Replicas : state.Nodes.Values.Count(n => n.Spec.Availability == Wire.NodeSpec.Types.Availability.Active);
             var live = state.Tasks.OfService(service.Id).Where(t => t.DesiredState <= Wire.TaskState.Running).ToList();
             // An update that was paused because tasks failed stays so until somebody goes on with it; a start-first one may leave both

@@ -4,7 +4,7 @@ namespace Skep.Simulation.Invariants;
 
 /// <summary>
 /// A slot (of a global service: a node) never has two tasks that run or are about to, except while a start-first update
-/// or rollback replaces one.
+/// or rollback, or a move, replaces one.
 /// </summary>
 internal sealed class OneTaskPerSlot : IStateInvariant
 {
@@ -17,7 +17,7 @@ internal sealed class OneTaskPerSlot : IStateInvariant
             if (change.New is not { } task || task.ServiceId.Length == 0 || !IsLive(task))
                 continue;
             var live = state.Tasks.InSlot(task.ServiceId, task.SlotKey).Count(IsLive);
-            var allowed = state.Services.TryGetValue(task.ServiceId, out var service) && MayStartFirst(service) ? 2 : 1;
+            var allowed = state.Services.TryGetValue(task.ServiceId, out var service) && (MayStartFirst(service) || service.Automation?.Moves.Any(move => state.Tasks.Find(move.NewTaskId)?.Slot == task.Slot) == true) ? 2 : 1;
             if (live > allowed)
                 return $"slot {task.SlotKey} of service {task.ServiceId} has {live} live tasks: {string.Join(", ", state.Tasks.InSlot(task.ServiceId, task.SlotKey).Select(t => $"{t.Id} {t.State} wanted {t.DesiredState} on {t.NodeId}"))}";
         }

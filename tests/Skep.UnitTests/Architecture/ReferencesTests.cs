@@ -16,7 +16,7 @@ public sealed class ReferencesTests
         ["Skep.Rpc"] = ["Skep.Work"],
         ["Skep.Log"] = ["Skep.Raft", "Skep.Work"],
         ["Skep.History"] = ["Skep.State", "Skep.View", "Skep.Wire", "Skep.Work"],
-        ["Skep.Leader"] = ["Skep.State", "Skep.Wire", "Skep.Work"],
+        ["Skep.Leader"] = ["Skep.Docker", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Errands"] = ["Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Dispatch"] = ["Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Security"] = ["Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],

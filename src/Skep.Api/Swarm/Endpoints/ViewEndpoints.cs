@@ -50,7 +50,8 @@ internal sealed class ViewEndpoints : IDisposable
         {
             // Who asks why has often just changed something, so this does not wait until the next picture is due.
             var id = _swarm.Read(context, state => Lookup.Service(state, context["id"]).Id);
-            await context.WriteJsonAsync(await _words.AddToAsync(Take().Why(id, context.Query("task") ?? ""), Listening, context.Aborted), ViewJson.Default.IReadOnlyListTrouble);
+            var decided = _swarm.Read(context, state => Automation.AutomationWords.Of(state, id, context.Query("task") ?? "", _time.GetUtcNow()));
+            await context.WriteJsonAsync(await _words.AddToAsync([.. Take().Why(id, context.Query("task") ?? ""), .. decided], Listening, context.Aborted), ViewJson.Default.IReadOnlyListTrouble);
         });
     }
 

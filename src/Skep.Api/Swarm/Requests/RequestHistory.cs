@@ -39,6 +39,7 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             Wire.UpdateServiceRequest { Rollback: Wire.UpdateServiceRequest.Types.Rollback.Previous } update => new("service", NameIn(update.Spec?.Annotations), "roll back"),
             Wire.UpdateServiceRequest update => new("service", NameIn(update.Spec?.Annotations), "update"),
             Wire.RemoveServiceRequest remove => new("service", NameOf(state => state.Services.GetValueOrDefault(remove.ServiceId)?.Spec?.Annotations), "remove"),
+            Wire.RebalanceServicesRequest => new("swarm", "", "rebalance"),
             Wire.CreateNetworkRequest create => new("network", NameIn(create.Spec?.Annotations), "create"),
             Wire.RemoveNetworkRequest remove => new("network", NameOf(state => state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec?.Annotations), "remove"),
             Wire.CreateSecretRequest create => new("secret", NameIn(create.Spec?.Annotations), "create"),

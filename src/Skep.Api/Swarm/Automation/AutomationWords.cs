@@ -1,0 +1,36 @@
+using Skep.History;
+using Skep.Leader.Schedules;
+using Skep.View;
+using Skep.Wire;
+
+namespace Skep.Api.Swarm.Automation;
+
+/// <summary>Says for skep why and the page what the managers have decided about a service by themselves, and what comes next.</summary>
+internal static class AutomationWords
+{
+    /// <param name="task">The task that is meant, like web.2; empty for the whole service.</param>
+    public static IReadOnlyList<Trouble> Of(ClusterState state, string serviceId, string task, DateTimeOffset now)
+    {
+        if (state.Services.GetValueOrDefault(serviceId) is not { Automation: { } notes } service)
+            return [];
+        var (name, words) = (service.Spec.Annotations.Name, new List<Trouble>());
+        void Say(string severity, string text, string remedy = "") => words.Add(new(severity, "service", serviceId, name, text, remedy));
+        if (state.Cluster.IsPaused())
+            Say("warning", "Rebalancing, schedules and scaling are paused.", "`skep resume`");
+        if (notes.RebalanceFailure.Length > 0)
+            Say("warning", $"{name} is not rebalanced, because {notes.RebalanceFailure}.", $"when that is mended: `skep rebalance {name}`");
+        try
+        {
+            if (Schedule.Of(service.Spec)?.Times is { } times && times.After(now) is { } next)
+                Say("good", $"Its next run is at {times.Show(next)}, by the schedule {times.Text}.");
+        }
+        catch (FormatException e)
+        {
+            Say("warning", $"{name} never runs: {e.Message}.");
+        }
+        var decisions = Decisions.Of(service).Where(entry => task.Length == 0 || entry.Name == task).ToList();
+        if (decisions.Count > 0)
+            Say("good", $"What the managers decided last:{string.Concat(decisions.Select(entry => $"\n  {entry.At:u}  {entry.Describe()}"))}");
+        return words;
+    }
+}

@@ -1,0 +1,78 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Text.Json;
+using Skep.Client;
+using Skep.Leader.Rebalancing;
+
+namespace Skep.Cli.Automation;
+
+/// <summary>skep rebalance shows the managers' plan, asks them to carry it out, and watches.</summary>
+internal static class RebalanceCommand
+{
+    public static Command Create(Option<string?> host)
+    {
+        var services = new Argument<string[]>("SERVICE") { Description = "Move only tasks of these (default: of all)", Arity = ArgumentArity.ZeroOrMore };
+        var plan = new Option<bool>("--plan") { Description = "Only list the moves" };
+        var auto = new Option<string?>("--auto") { Description = "Let the cluster rebalance itself from now on, or no longer" }.AcceptOnlyFromAmong("on", "off");
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
+        var json = new Option<bool>("--json") { Description = "The plan and the result as one JSON object" };
+        return new Command("rebalance", """
+            Move tasks until the nodes' loads are even. Each new task runs before the old one stops, as many at a time as the service's updates
+            allow. Tasks with data on their node stay. A service whose moved task fails is moved no further.
+
+            Examples:
+              skep rebalance --plan         each move with its reason
+              skep rebalance web api
+              skep rebalance --auto on
+            """) { services, plan, auto, yes, json }.Does(async (arguments, cancellation) =>
+        {
+            var (names, output) = (arguments.GetValue(services) ?? [], arguments.GetValue(json) ? Console.Error : Console.Out);
+            using var api = DockerApi.Connect(arguments.GetValue(host));
+            await SkepManagers.RequireAsync(api, cancellation);
+            if (arguments.GetValue(auto) is { } wanted)
+            {
+                if (names.Length > 0 || arguments.GetValue(plan))
+                    throw new CommandException("--auto stands alone and is for the whole cluster. For one service: docker service update --label-add skep.rebalance=true SERVICE");
+                await SkepManagers.SetAsync(api, Wire.AutomationLabels.Rebalance, wanted == "on", cancellation);
+                output.WriteLine(wanted == "on" ? "The cluster rebalances itself." : "Only services with the label skep.rebalance=true are rebalanced unasked.");
+                return;
+            }
+            var report = await api.ReadAsync($"/skep/rebalance/plan?services={Uri.EscapeDataString(string.Join(',', names))}", RebalanceJson.Default.RebalanceReport, cancellation);
+            Show(report, output);
+            var result = JsonSerializer.SerializeToNode(report, RebalanceJson.Default.RebalanceReport)!;
+            var moves = report.Moves.Count > 0 && !arguments.GetValue(plan);
+            if (moves && !arguments.GetValue(yes))
+                Agreement.Ask();
+            result["moved"] = moves ? await MoveAsync(api, report, output, cancellation) : 0;
+            if (arguments.GetValue(json))
+                Console.WriteLine(result.ToJsonString());
+        });
+    }
+
+    private static void Show(RebalanceReport report, TextWriter output)
+    {
+        if (report.Moves.Count > 0)
+            TextTable.Write(["TASK", "FROM", "TO", "WHY"], report.Moves.Select(move => new[] { move.Task, move.From, move.To, move.Why }), output);
+        foreach (var stay in report.Stays)
+            output.WriteLine($"{stay.Service} stays: {stay.Why}");
+        output.WriteLine($"{(report.Moves.Count == 0 ? "Nothing" : report.Moves.Count)} to move, by what tasks reserve{(report.IsMeasured ? " and use" : " and by their number")}.");
+    }
+
+    private static async Task<int> MoveAsync(DockerApi api, RebalanceReport report, TextWriter output, CancellationToken cancellation)
+    {
+        var (ids, clock, told) = (report.Moves.Select(move => move.ServiceId).ToHashSet(), Stopwatch.StartNew(), 0);
+        await api.PostAsync("/skep/rebalance", JsonSerializer.SerializeToNode([.. ids], RebalanceJson.Default.StringArray)!, cancellation);
+        output.WriteLine("The managers go on if you leave. To stop them: skep pause");
+        List<RebalanceProgress> all;
+        do
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+            all = [.. (await api.ReadAsync("/skep/rebalance", RebalanceJson.Default.IReadOnlyListRebalanceProgress, cancellation)).Where(service => ids.Contains(service.ServiceId))];
+            if (all.Sum(service => service.Moved) is var moved && moved > told)
+                output.WriteLine($"{told = moved} of {Math.Max(moved, report.Moves.Count)} moved, after {(int)clock.Elapsed.TotalSeconds} s");
+        }
+        while (!all.TrueForAll(service => service.IsDone));
+        var failed = all.FindAll(service => service.Failure.Length > 0);
+        return failed.Count == 0 ? told : throw new CommandException(string.Join("; ", failed.Select(service => $"{service.Service} is moved no further, because {service.Failure}")));
+    }
+}

@@ -1,0 +1,112 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Skep.Client;
+using Skep.Docker;
+using Skep.Leader.Scaling;
+
+namespace Skep.Cli.Automation;
+
+/// <summary>skep scale sets the labels by which replicas follow the load, or tries them on the past.</summary>
+internal static class ScaleCommand
+{
+    private const string Prefix = $"{Wire.AutomationLabels.Scale}.";
+
+    public static Command Create(Option<string?> host)
+    {
+        var name = new Argument<string>("SERVICE") { Description = "A replicated service" };
+        var settings = new Argument<string[]>("KEY=VALUE") { Description = "min, max, cpu, memory, requests, query, prometheus, queue, field, target, down-after. KEY= removes one", Arity = ArgumentArity.ZeroOrMore };
+        var off = new Option<bool>("--off") { Description = "Remove all of them: the replicas stay as they are" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Change nothing, and show what would have happened" };
+        var since = new Option<string>("--since") { Description = "With --dry-run: how far back, up to 7d", DefaultValueFactory = _ => "24h" };
+        var prometheus = new Option<string?>("--prometheus") { Description = "With --dry-run: the Prometheus that knows the past (default: the logs of agents and edges)", HelpName = "url" };
+        var json = new Option<bool>("--json") { Description = "JSON instead of text" };
+        return new Command("scale", """
+            Let the replicas of a service follow its load. It gets more at once, and fewer when they would have been enough for five minutes.
+
+            Examples:
+              skep scale web min=2 max=8 cpu=70% --dry-run      what that would have done since yesterday
+              skep scale web min=2 max=8 requests=100
+              skep scale web --off
+            """) { name, settings, off, dryRun, since, prometheus, json }.Does(async (arguments, cancellation) =>
+        {
+            using var api = DockerApi.Connect(arguments.GetValue(host));
+            var service = await api.ReadAsync<Types.Service>($"/services/{Uri.EscapeDataString(arguments.GetRequiredValue(name))}", cancellation);
+            var (given, isOff) = (arguments.GetValue(settings) ?? [], arguments.GetValue(off));
+            Set(service.Spec, given, isOff);
+            var policy = PolicyOf(service.Spec);
+            if (arguments.GetValue(dryRun))
+            {
+                var past = new PastLoads(api, service.Spec.Name, AddressOf(arguments.GetValue(prometheus)), DateTimeOffset.UtcNow - SpanOf(arguments.GetRequiredValue(since)));
+                await ReplayAsync(policy ?? throw new CommandException("say what to try, such as: min=2 max=8 cpu=70%"), past, arguments.GetValue(json), cancellation);
+                return;
+            }
+            await SkepManagers.RequireAsync(api, cancellation);
+            if (given.Length > 0 || isOff)
+                await api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", spec => Set(spec, given, isOff), cancellation);
+            var present = service.Spec.Labels!.Where(label => IsSetting(label.Key)).Select(label => KeyValuePair.Create(label.Key[Prefix.Length..], (JsonNode?)label.Value));
+            Console.WriteLine(arguments.GetValue(json) ? new JsonObject(present).ToJsonString() : policy is null ? $"{service.Spec.Name} does not follow its load."
+                : $"{service.Spec.Name} follows its load: {string.Join(' ', present.Select(label => $"{label.Key}={label.Value}"))}");
+        });
+    }
+
+    private static bool IsSetting(string label) => label.StartsWith(Prefix, StringComparison.Ordinal);
+
+    private static Uri? AddressOf(string? text) => text is null ? null
+        : Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw new CommandException("--prometheus takes an address such as http://localhost:9090");
+
+    private static TimeSpan SpanOf(string text) =>
+        GoDuration.TryParse(text, out var nanoseconds, hasDays: true) && TimeSpan.FromTicks(nanoseconds / 100) is { TotalDays: <= 7 } span ? span : throw new CommandException("--since takes a time of up to 7d, such as 24h");
+
+    private static void Set(Types.ServiceSpec spec, string[] settings, bool isOff)
+    {
+        spec.Labels = (spec.Labels ?? []).Where(label => !(isOff && IsSetting(label.Key))).ToDictionary();
+        foreach (var setting in settings)
+        {
+            if (setting.Split('=', 2) is not [var key, var value])
+                throw new CommandException($"'{setting}' is no KEY=VALUE, such as max=8. For a fixed number: docker service scale {spec.Name}=N");
+            if (value.Length == 0)
+                spec.Labels.Remove(Prefix + key);
+            else
+                spec.Labels[Prefix + key] = value;
+        }
+    }
+
+    private static ScalePolicy? PolicyOf(Types.ServiceSpec spec)
+    {
+        var (reserved, limit) = (spec.TaskTemplate.Resources?.Reservations ?? new(), spec.TaskTemplate.Resources?.Limits ?? new());
+        try
+        {
+            return ScalePolicy.Of(new()
+            {
+                Annotations = new() { Name = spec.Name, Labels = { spec.Labels! } },
+                Replicated = spec.Mode.Replicated is null ? null : new(),
+                Task = new() { Resources = new() { Reservations = new() { NanoCpus = reserved.NanoCPUs, MemoryBytes = reserved.MemoryBytes }, Limits = new() { NanoCpus = limit.NanoCPUs, MemoryBytes = limit.MemoryBytes } } },
+            });
+        }
+        catch (FormatException e)
+        {
+            throw new CommandException(e.Message);
+        }
+    }
+
+    private static async Task ReplayAsync(ScalePolicy policy, PastLoads source, bool isJson, CancellationToken cancellation)
+    {
+        var pasts = await Task.WhenAll(policy.Targets.Select(target => source.ReadAsync(target, cancellation)));
+        var (minutes, scaler, replicas, sum) = (pasts.SelectMany(past => past.Keys).Distinct().Order().ToList(), new Scaler(), policy.Least, 0.0);
+        var steps = new List<(DateTimeOffset At, int Replicas, string Why)> { (minutes[0], replicas, "the figures begin here") };
+        foreach (var minute in minutes)
+        {
+            if (scaler.Decide(policy, replicas, [.. policy.Targets.Zip(pasts, (target, past) => new LoadReading(target, past.GetValueOrDefault(minute), past.ContainsKey(minute)))], minute - minutes[0]) is var (wanted, why))
+                steps.Add((minute, replicas = wanted, why));
+            sum += replicas;
+        }
+        if (isJson)
+        {
+            Console.WriteLine(new JsonArray([.. steps.Select(step => (JsonNode)new JsonObject { ["at"] = step.At, ["replicas"] = step.Replicas, ["why"] = step.Why })]).ToJsonString());
+            return;
+        }
+        TextTable.Write(["TIME", "REPLICAS", "WHY"], steps.Select(step => new[] { step.At.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture), $"{step.Replicas}", step.Why }));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{sum / minutes.Count:0.#} replicas on average of {minutes.Count} min. Nothing was changed."));
+    }
+}

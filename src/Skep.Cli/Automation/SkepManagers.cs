@@ -1,0 +1,19 @@
+using Skep.Client;
+
+namespace Skep.Cli.Automation;
+
+/// <summary>Only Skep's managers act by themselves.</summary>
+internal static class SkepManagers
+{
+    /// <exception cref="CommandException">The cluster has stock managers.</exception>
+    public static async Task RequireAsync(DockerApi api, CancellationToken cancellation)
+    {
+        if (!await api.IsSkepAsync(cancellation))
+            throw new CommandException("this needs Skep's managers, and here a stock engine answers. To exchange stock managers: skep adopt");
+    }
+
+    public static bool ArePaused(Types.Swarm swarm) => Wire.AutomationLabels.FlagOf(swarm.Spec.Labels?.GetValueOrDefault(Wire.AutomationLabels.Paused)) == true;
+
+    public static Task SetAsync(DockerApi api, string label, bool value, CancellationToken cancellation) =>
+        api.UpdateAsync<Types.ClusterSpec>("/swarm", spec => (spec.Labels ??= [])[label] = value ? "true" : "false", cancellation);
+}

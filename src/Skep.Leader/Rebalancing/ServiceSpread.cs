@@ -1,0 +1,71 @@
+using Skep.Leader.Scheduling;
+
+namespace Skep.Leader.Rebalancing;
+
+/// <summary>How the tasks of one service are spread: over the branches of its placement preferences, and last over nodes.</summary>
+internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters)
+{
+    private readonly string[] _descriptors = [.. service.Spec.Task.Placement?.Preferences.Select(preference => preference.Spread?.SpreadDescriptor ?? "") ?? []];
+    private readonly Dictionary<WeighedNode, string[]> _branches = [];
+    private readonly Dictionary<string, int> _inBranch = [];
+    private readonly Dictionary<WeighedNode, int> _onNode = [];
+
+    public Wire.Service Service => service;
+
+    public NodeFilters Filters => filters;
+
+    public bool HasPreferences => _descriptors.Length > 0;
+
+    public IEnumerable<WeighedNode> Nodes => _onNode.Keys;
+
+    /// <summary>How many nodes were checked in vain for its tasks.</summary>
+    public int Misses { get; set; }
+
+    public int On(WeighedNode node) => _onNode.GetValueOrDefault(node);
+
+    public string LeafOf(WeighedNode node) => BranchesOf(node).LastOrDefault("");
+
+    public int InLeafOf(WeighedNode node) => _inBranch.GetValueOrDefault(LeafOf(node));
+
+    public void Count(WeighedNode node, int sign)
+    {
+        _onNode[node] = On(node) + sign;
+        foreach (var branch in BranchesOf(node))
+            _inBranch[branch] = _inBranch.GetValueOrDefault(branch) + sign;
+    }
+
+    /// <summary>Above 0 if a move spreads the service better, below 0 if worse.</summary>
+    public int Gain(WeighedNode from, WeighedNode to)
+    {
+        var (_, more, _, fewer) = Compare(from, to);
+        return more - fewer - 1;
+    }
+
+    public string Describe(WeighedNode from, WeighedNode to)
+    {
+        var (source, more, target, fewer) = Compare(from, to);
+        return $"{source} had {more} tasks of {service.Spec.Annotations.Name}, and {target} had {fewer}";
+    }
+
+    /// <summary>The highest level on which a move makes a difference.</summary>
+    private (string From, int More, string To, int Fewer) Compare(WeighedNode from, WeighedNode to)
+    {
+        foreach (var (source, target) in BranchesOf(from).Zip(BranchesOf(to)))
+        {
+            var (more, fewer) = (_inBranch.GetValueOrDefault(source), _inBranch.GetValueOrDefault(target));
+            if (source != target && more - fewer != 1)
+                return (source, more, target, fewer);
+        }
+        return (from.Name, On(from), to.Name, On(to));
+    }
+
+    private string[] BranchesOf(WeighedNode node)
+    {
+        if (!HasPreferences)
+            return [];
+        if (_branches.TryGetValue(node, out var known))
+            return known;
+        var values = _descriptors.Select(descriptor => $"{descriptor}={SpreadTree.ValueOf(node.Room.Node, descriptor)}").ToArray();
+        return _branches[node] = [.. values.Select((_, level) => string.Join(' ', values[..(level + 1)]))];
+    }
+}

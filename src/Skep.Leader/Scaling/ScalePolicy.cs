@@ -1,0 +1,84 @@
+using System.Globalization;
+using Skep.Docker;
+using Skep.Leader.Automation;
+using Skep.Wire;
+
+namespace Skep.Leader.Scaling;
+
+public enum LoadKind
+{
+    Cpu,
+    Memory,
+    Requests,
+    Query,
+    Queue,
+}
+
+/// <summary>One figure that the replicas follow.</summary>
+/// <param name="PerReplica">How much of it one replica is to take.</param>
+/// <param name="Address">Of the Prometheus or the queue.</param>
+/// <param name="Question">The query, or the field of the queue's answer.</param>
+public sealed record LoadTarget(LoadKind Kind, double PerReplica, Uri? Address = null, string Question = "")
+{
+    public string Describe(double total) => FormattableString.Invariant(Kind switch
+    {
+        LoadKind.Cpu => (FormattableString)$"its tasks used {total:0.##} CPUs, and each is to use {PerReplica:0.###}",
+        LoadKind.Memory => $"its tasks used {total / (1 << 20):0} MiB, and each is to use {PerReplica / (1 << 20):0}",
+        LoadKind.Requests => $"{total:0.#} requests came a second, and each replica is to take {PerReplica:0.##}",
+        _ => $"the {(Kind == LoadKind.Query ? "query gave" : "queue had")} {total:0.##}, and each replica is to take {PerReplica:0.##}",
+    });
+}
+
+/// <summary>How the replicas of a service follow its load, as its labels say.</summary>
+/// <param name="DownAfter">For so long fewer replicas must have been enough.</param>
+public sealed record ScalePolicy(int Least, int Most, TimeSpan DownAfter, IReadOnlyList<LoadTarget> Targets)
+{
+    private const int MostReplicas = 1_000_000;
+
+    public static bool IsAskedFor(Service? service) => service?.Spec.Annotations.Label($"{AutomationLabels.Scale}.max") is not null;
+
+    /// <returns>Null if the service has none.</returns>
+    /// <exception cref="FormatException">A label is wrong.</exception>
+    public static ScalePolicy? Of(ServiceSpec spec)
+    {
+        var labels = new LabelGroup(spec.Annotations, AutomationLabels.Scale);
+        if (!labels.RequireOnly("min", "max", "cpu", "memory", "requests", "query", "prometheus", "queue", "field", "target", "down-after"))
+            return null;
+        if (spec.Replicated is null || Schedules.Schedule.RunsToItsEnd(spec))
+            throw new FormatException($"the labels {AutomationLabels.Scale} are for replicated services that keep running");
+        var policy = new ScalePolicy(labels.Count("min", MostReplicas) ?? 1, labels.Count("max", MostReplicas) ?? 0, labels.Duration("down-after") ?? TimeSpan.FromMinutes(5), [.. TargetsOf(spec, labels)]);
+        if (policy.Most < Math.Max(1, policy.Least))
+            throw labels.Wrong("max", $"the most replicas, at least {Math.Max(1, policy.Least)}");
+        if (policy.Targets.Count == 0)
+            throw new FormatException($"nothing says what the replicas follow: give the label {AutomationLabels.Scale}.cpu, .memory, .requests, .query or .queue");
+        if (policy.Least == 0 && policy.Targets.All(target => target.Address is null))
+            throw labels.Wrong("min", "1 or more. Only a service that follows a query or a queue can go down to 0");
+        return policy;
+    }
+
+    private static IEnumerable<LoadTarget> TargetsOf(ServiceSpec spec, LabelGroup labels)
+    {
+        Resources?[] sizes = [spec.Task.Resources?.Reservations, spec.Task.Resources?.Limits];
+        if (labels["cpu"] is { } cpu)
+            yield return new(LoadKind.Cpu, Share(cpu, SizeOf(size => size.NanoCpus / 1e9) ?? 1) ?? (Positive(cpu) is <= 16 and var cores ? cores : throw labels.Wrong("cpu", "a share such as 70%, or up to 16 processors, such as 0.5")));
+        if (labels["memory"] is { } memory)
+            yield return new(LoadKind.Memory, Share(memory, SizeOf(size => size.MemoryBytes)) ?? (DockerSize.TryParse(memory, out var bytes) && bytes >= 1 << 20 ? bytes : throw labels.Wrong("memory", "a size such as 300M, or a share such as 70% if the service reserves or limits memory")));
+        if (labels["requests"] is { } requests)
+            yield return new(LoadKind.Requests, Positive(requests) ?? throw labels.Wrong("requests", "the requests a second for one replica, such as 100"));
+        if (labels["query"] is { } query)
+            yield return Asked(LoadKind.Query, "prometheus", query);
+        if (labels["queue"] is not null)
+            yield return Asked(LoadKind.Queue, "queue", labels["field"] ?? "");
+
+        double? SizeOf(Func<Resources, double> of) => sizes.OfType<Resources>().Select(size => (double?)of(size)).FirstOrDefault(size => size > 0);
+
+        LoadTarget Asked(LoadKind kind, string key, string question) => spec.Annotations.IsConfined()
+            ? throw new FormatException($"managers ask no address for a service of a namespace: scale it by {AutomationLabels.Scale}.cpu, .memory or .requests")
+            : new(kind, Positive(labels["target"]) ?? throw labels.Wrong("target", "how much one replica is to take, such as 100"),
+                Uri.TryCreate(labels[key], UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw labels.Wrong(key, "an address that managers reach, such as http://10.0.0.5:9090"), question);
+    }
+
+    private static double? Share(string text, double? whole) => text.EndsWith('%') ? Positive(text[..^1]) / 100 * whole : null;
+
+    private static double? Positive(string? text) => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number > 0 && double.IsFinite(number) ? number : null;
+}

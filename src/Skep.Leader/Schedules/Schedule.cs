@@ -1,0 +1,45 @@
+using Skep.Leader.Automation;
+using Skep.Leader.Orchestration;
+using Skep.Wire;
+
+namespace Skep.Leader.Schedules;
+
+/// <summary>When a service runs, as its labels say.</summary>
+/// <param name="SkipsRunning">Whether a run is left out while the last one has not ended. Otherwise that one is stopped.</param>
+/// <param name="MakesUp">Whether one run makes up for those that no manager was there for.</param>
+/// <param name="Replicas">The tasks of a run, for a replicated service; null: as many as it has.</param>
+public sealed record Schedule(CronTimes Times, bool SkipsRunning, bool MakesUp, int? Replicas)
+{
+    /// <summary>The tasks of a run that is no job are created in one turn.</summary>
+    internal const int MostReplicas = 10_000;
+
+    /// <returns>Null if the service has none.</returns>
+    /// <exception cref="FormatException">A label is wrong.</exception>
+    public static Schedule? Of(ServiceSpec spec)
+    {
+        if (!spec.Annotations.HasSchedule())
+            return null;
+        var labels = new LabelGroup(spec.Annotations, AutomationLabels.Cronjob);
+        // Its label registry-auth asks for what is always so here: tasks get the credentials of their service.
+        return OwnOf(spec) ?? Read(spec, labels["schedule"] ?? throw labels.Wrong("schedule", "a cron expression"), labels.Flag("skip-running") ?? false, Math.Max(1, labels.Count("replicas", MostReplicas) ?? 1));
+    }
+
+    /// <summary>The schedule in Skep's own labels.</summary>
+    internal static Schedule? OwnOf(ServiceSpec spec)
+    {
+        var labels = new LabelGroup(spec.Annotations, AutomationLabels.Schedule);
+        if (!labels.RequireOnly("", "cron", "timezone", "missed", "skip-running"))
+            return null;
+        return (labels[""] ?? labels["cron"]) is { } cron ? Read(spec, cron, labels.Flag("skip-running") ?? true, replicas: null)
+            : spec.Annotations.HasSchedule() ? null : throw labels.Wrong("cron", "a cron expression, such as \"30 2 * * *\"");
+    }
+
+    /// <summary>Whether a scheduled service that is no job is used like one. Others are restarted by their schedule.</summary>
+    public static bool RunsToItsEnd(ServiceSpec spec) => ServiceDefaults.RestartConditionOf(spec.Task) != RestartPolicy.Types.RestartCondition.Any && spec.Annotations.HasSchedule();
+
+    private static Schedule Read(ServiceSpec spec, string cron, bool skipsRunning, int? replicas)
+    {
+        var labels = new LabelGroup(spec.Annotations, AutomationLabels.Schedule);
+        return new(new CronTimes(cron, labels["timezone"]), skipsRunning, labels["missed"] switch { "run" => true, "skip" or null => false, _ => throw labels.Wrong("missed", "run or skip") }, replicas);
+    }
+}

@@ -1,0 +1,158 @@
+using Skep.Leader.Automation;
+using Skep.Leader.Orchestration;
+using Skep.Leader.Scheduling;
+using Skep.Wire;
+
+namespace Skep.Leader.Schedules;
+
+/// <summary>Starts services at the times of their schedules. A run and the note that its time is done with are one mutation, so no leader starts it again, and none forgets it.</summary>
+public sealed class ScheduleRule(RestartSupervisor restarts) : IRule
+{
+    /// <summary>A run may begin so much later and is not missed. An election takes far less.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
+
+    private readonly WorkSet<string> _changed = new();
+    private readonly Dictionary<string, DateTimeOffset> _due = [];
+
+    /// <summary>Services that are swarm-cronjob itself. While there is one, its labels are left to it.</summary>
+    private readonly HashSet<string> _cronjobs = [];
+
+    public bool HasWork => _changed.Count > 0;
+
+    public DateTimeOffset? NextDue { get; private set; }
+
+    public void Rebuild(ClusterState state, DateTimeOffset now)
+    {
+        _changed.Clear();
+        _due.Clear();
+        _cronjobs.Clear();
+        NextDue = null;
+        foreach (var service in state.Services.Values)
+            Note(service.Id, service);
+    }
+
+    public void Note(Change change)
+    {
+        if (change is ServiceChange service)
+            Note(service.Either.Id, service.New);
+    }
+
+    public void Run(Turn turn)
+    {
+        if (!HasWork && !(NextDue <= turn.Now))
+            return;
+        foreach (var (id, _) in _due.Where(due => due.Value <= turn.Now))
+            _changed.Add(id);
+        while (!turn.Exhausted && _changed.TryTake(out var id))
+        {
+            _due.Remove(id);
+            if (turn.State.Services.TryGetValue(id, out var service))
+                LookAt(turn, new ServiceEdit(turn, service));
+        }
+        NextDue = _due.Count == 0 ? null : _due.Values.Min();
+    }
+
+    private void Note(string id, Service? service)
+    {
+        if (service is not null && (service.Spec.Annotations.HasSchedule() || service.Automation is { Schedule.Length: > 0 }))
+            _changed.Add(id);
+        if (service?.Spec is { Task.Container.Image: var image, Replicated: null or { Replicas: > 0 } } spec && image.Contains("swarm-cronjob", StringComparison.Ordinal) && !spec.Annotations.IsConfined() && !spec.Annotations.HasSchedule())
+            _cronjobs.Add(id);
+        else
+            _cronjobs.Remove(id);
+    }
+
+    private void LookAt(Turn turn, ServiceEdit edit)
+    {
+        var runs = false;
+        if (Read(turn, edit) is { } schedule && schedule.Times.After(SwarmTime.FromLog(edit.Notes.ScheduledUntil)) is { } next)
+        {
+            if (next > turn.Now)
+                _due[edit.Service.Id] = next;
+            else if (runs = Decide(turn, edit, schedule, next))
+                Renew(turn, edit.Service, schedule);
+        }
+        edit.Save();
+        if (runs && edit.Service.JobStatus is null && Schedule.RunsToItsEnd(edit.Service.Spec))
+            StartTasks(new TaskBatch(turn), edit.Service);
+    }
+
+    /// <summary>A schedule that is new counts from now on.</summary>
+    private static Schedule? Read(Turn turn, ServiceEdit edit)
+    {
+        try
+        {
+            var schedule = Schedule.Of(edit.Service.Spec);
+            Follow(schedule?.Times.Text ?? "", schedule is null ? "has no schedule any more" : "is scheduled");
+            return schedule;
+        }
+        catch (FormatException e)
+        {
+            Follow(e.Message, "cannot be scheduled");
+            return null;
+        }
+
+        void Follow(string text, string what)
+        {
+            if (edit.Notes.Schedule == text)
+                return;
+            (edit.Notes.Schedule, edit.Notes.ScheduledUntil) = (text, SwarmTime.ToLog(turn.Now));
+            edit.Tell(what, text);
+        }
+    }
+
+    /// <summary>Tells what becomes of all times from the first one until now. Returns whether the service runs.</summary>
+    private bool Decide(Turn turn, ServiceEdit edit, Schedule schedule, DateTimeOffset first)
+    {
+        var (times, service) = (schedule.Times, edit.Service);
+        edit.Notes.ScheduledUntil = SwarmTime.ToLog(turn.Now);
+        DateTimeOffset? timely = null;
+        for (var time = turn.Now - first < Grace ? first : times.After(turn.Now - Grace); time <= turn.Now; time = times.After(time.Value))
+            timely = time;
+        if (timely != first)
+            edit.Tell("missed runs", $"no manager led at {times.Show(first)} and until {times.Show(timely ?? turn.Now)}");
+        if (timely is null && !schedule.MakesUp)
+            return false;
+        var isRestart = service.JobStatus is null && !Schedule.RunsToItsEnd(service.Spec);
+        var obstacle = turn.State.Cluster.IsPaused() ? "schedules are paused"
+            : service.IsStoppedForData() ? "it is stopped for its data"
+            : _cronjobs.Count > 0 && !service.Spec.Annotations.HasOwnSchedule() ? "swarm-cronjob runs in this cluster and starts it"
+            : isRestart && (service.IsUpdating() || service.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused) ? "its update has not ended"
+            : schedule.SkipsRunning && !(isRestart && service.Spec.Annotations.HasOwnSchedule()) && turn.State.Tasks.OfService(service.Id).Any(task => task is { IsWanted: true, IsTerminal: false }) ? "the last run has not ended"
+            : null;
+        var due = $"it was due at {times.Show(timely ?? first)}";
+        edit.Tell(obstacle is not null ? "skipped a run" : timely is null ? "makes up for a run" : isRestart ? "is restarted" : "runs", obstacle is null ? due : $"{due}, but {obstacle}");
+        return obstacle is null;
+    }
+
+    private static void Renew(Turn turn, Service service, Schedule schedule)
+    {
+        if (service.JobStatus is { } job)
+        {
+            service.JobStatus = new() { JobIteration = new() { Index = (job.JobIteration?.Index ?? 0) + 1 }, LastExecution = SwarmTime.ToWire(turn.Now) };
+            // With a new version, the failures of the last run do not count against this one.
+            (service.Automation.AwaitsRun, service.SpecVersion) = (false, null);
+            return;
+        }
+        // A restart that fails is rolled back to what ran before it, and not to an older release.
+        if (!Schedule.RunsToItsEnd(service.Spec))
+            (service.PreviousSpec, service.PreviousSpecVersion) = (service.Spec.Clone(), service.SpecVersion);
+        service.Spec.Task.ForceUpdate++;
+        service.UpdateStatus = null;
+        if (service.Spec.Replicated is { } mode)
+            mode.Replicas = (ulong?)schedule.Replicas ?? (Schedule.RunsToItsEnd(service.Spec) ? Math.Max(1, mode.Replicas) : mode.Replicas);
+    }
+
+    /// <summary>Starts all tasks at once. A rolling update would take the end of the first one for a failure, and pause.</summary>
+    private void StartTasks(TaskBatch batch, Service service)
+    {
+        var (state, constraints, replicas) = (batch.State, Eligibility.ConstraintsOf(service), service.Spec.Replicated?.Replicas);
+        foreach (var task in state.Tasks.OfService(service.Id).ToList())
+            batch.SetDesired(task, task.Slot > replicas ? TaskState.Remove : TaskState.Shutdown);
+        var slots = replicas is { } count ? Enumerable.Range(1, (int)Math.Min(count, Schedule.MostReplicas)).Select(slot => new SlotKey((ulong)slot, ""))
+            : state.Tasks.SlotsOf(service.Id).Where(slot => state.Nodes.TryGetValue(slot.NodeId, out var node) && !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node) && Constraint.Match(constraints, node, NodeRoles.Of(state, node)));
+        foreach (var slot in slots)
+            restarts.CreateReplacement(batch, service.Id, slot, TimeSpan.Zero);
+        batch.Flush();
+    }
+}

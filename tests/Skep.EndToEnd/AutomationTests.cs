@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>The managers move, start and scale tasks on real engines by themselves.</summary>
+[Trait("Category", "long")]
+public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(second)
+{
+    private const string OnlySkep = "stock managers do nothing by themselves";
+
+    private string Socket => Cluster.Peer.Socket(Cluster.Hosts);
+
+    [Fact]
+    public async Task Tasks_spread_again_when_a_node_comes_back()
+    {
+        OnlySkepd(OnlySkep);
+        await Cluster.Docker("node update --availability drain h2");
+        (string Name, string Settings)[] services =
+        [
+            ("web", "box:1 sleep 1d"), ("auto", "--label skep.rebalance=true box:1 sleep 1d"), ("db", "--mount target=/data box:1 sleep 1d"),
+            ("homesick", "--update-monitor 20s -e NODE={{.Node.Hostname}} box:1 sh -c 'test $NODE = h1 && sleep 1d'"),
+        ];
+        foreach (var (name, settings) in services)
+        {
+            await Cluster.Docker($"{Create} --name {name} --replicas 2 {settings}");
+            await Cluster.WaitForReplicas(name, "2/2");
+        }
+        await Cluster.Docker("node update --availability active h2");
+        Assert.Contains("db stays: its data in /data", await SkepAsync("rebalance --plan"));
+        Assert.Contains("1 of 1 moved", await SkepAsync("rebalance --yes web"));
+        Assert.Contains("web.2 moved from h1 to h2", await SkepAsync("why web"));
+        var before = await Cluster.Containers("h1", "homesick");
+        Assert.Contains("homesick is moved no further", (await SkepTool.Try("-H", Socket, "rebalance", "-y", "homesick")).Err);
+        Assert.Equal(before, await Cluster.Containers("h1", "homesick"));
+        await HistoryAsync("auto", "auto.2 moved from h1 to h2");
+        Assert.Single(await Cluster.Containers("h2", "auto"));
+    }
+
+    [Fact]
+    public async Task Scheduled_runs_are_in_the_history_with_code_and_log()
+    {
+        OnlySkepd(OnlySkep);
+        await Cluster.Docker($"{Create} --name report --mode replicated-job --restart-condition none --label 'skep.schedule=@every 10s' box:1 sh -c 'echo no paper; exit 3'");
+        await Cluster.Docker($"{Create} --name old --replicas 0 --restart-condition none --label swarm.cronjob.enable=true --label 'swarm.cronjob.schedule=*/10 * * * * *' box:1 echo done");
+        await HistoryAsync("report", "exit code 3\n    no paper");
+        await HistoryAsync("old", "exit code 0\n    done");
+        await SkepAsync("pause");
+        await HistoryAsync("report", "but schedules are paused");
+        Assert.Contains("skep resume", await SkepAsync("status"));
+        await SkepAsync("resume");
+        Assert.Contains("Its next run is at", await SkepAsync("why old"));
+        Assert.Contains("Its next run is at", await SkepAsync("why report"));
+    }
+
+    [Fact]
+    public async Task Replicas_follow_requests_from_two_to_eight_and_back_and_none_fails()
+    {
+        OnlySkepd(OnlySkep);
+        await SkepAsync($"edge up --image {await Monitoring.LoadAgentAsync(Cluster.Hosts, "h1", "h2")} --authority internal --docker-socket {Socket["unix://".Length..]}");
+        await Cluster.Docker($"{Create} --name web --replicas 2 --network skep-edge_services --label skep.ports=app.example.test:8000/http --health-cmd 'test -e /up' --health-interval 2s box:1 sh -c 'mkdir /www; echo hello >/www/index.html; httpd -p 8000 -h /www; touch /up; sleep 1d'");
+        await SkepAsync("scale web min=2 max=8 requests=10 down-after=20s");
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = "app.example.test" } };
+        foreach (var host in new[] { "h1", "h2" })
+            await Eventually.SeeAsync("the first answer", 90, () => AskAsync(host), answer => answer == "hello");
+        var (answers, people, clock) = (new ConcurrentQueue<string>(), 16, Stopwatch.StartNew());
+        var asking = Task.WhenAll(Enumerable.Range(0, people).Select(async person =>
+        {
+            for (; person < Volatile.Read(ref people); await Task.Delay(80))
+                answers.Enqueue(await AskAsync($"h{1 + (person % 2)}"));
+        }));
+        try
+        {
+            await Cluster.WaitForReplicas("web", "8/8", 180);
+            Cluster.Measure("from 2 to 8 replicas", clock.Elapsed.TotalSeconds, "s");
+            people = 1;
+            clock.Restart();
+            await Eventually.SeeAsync("two containers", 180, async () => (await Cluster.Containers("h1", "web")).Length + (await Cluster.Containers("h2", "web")).Length, count => count == 2);
+            Cluster.Measure("back to 2", clock.Elapsed.TotalSeconds, "s");
+            Assert.Contains("requests came a second", await SkepAsync("scale web max=20 --dry-run"));
+        }
+        finally
+        {
+            people = 0;
+            await asking;
+        }
+        Cluster.Measure("asked", answers.Count, "requests");
+        Assert.Equal(["hello"], answers.Distinct());
+        await SkepAsync("edge down --yes");
+        await Cluster.Docker("service rm web");
+        await Cluster.TryDocker("stack rm skep-edge");
+
+        async Task<string> AskAsync(string host)
+        {
+            try
+            {
+                return (await client.GetStringAsync($"http://{Cluster.Hosts.Address(host)}/")).Trim();
+            }
+            catch (HttpRequestException e)
+            {
+                return e.Message;
+            }
+        }
+    }
+
+    private async Task<string> SkepAsync(string line)
+    {
+        var said = (await SkepTool.Run(["-H", Socket, .. Command.Words(line)])).Out;
+        TestContext.Current.TestOutputHelper?.WriteLine($"$ skep {line}\n{said}");
+        return said;
+    }
+
+    private async Task HistoryAsync(string service, string words) => TestContext.Current.TestOutputHelper?.WriteLine(
+        await Eventually.SeeAsync(words, 120, async () => (await SkepTool.Run("-H", Socket, "history", service)).Out, history => history.Contains(words, StringComparison.Ordinal)));
+}
