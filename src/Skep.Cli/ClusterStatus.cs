@@ -17,6 +17,8 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
 
     public bool IsPaused { get; init; }
 
+    public IReadOnlyList<Wire.FollowedRepository> Followed { get; init; } = [];
+
     public Addresses Addresses => addresses;
 
     public IEnumerable<string> AddressesOf(string service) => addresses.Rows.Where(address => address.Service == service).Select(address => address.Address);
@@ -40,6 +42,7 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
         ["services"] = new JsonArray([.. Services.Select(service => (JsonNode)new JsonObject { ["name"] = service.Name, ["running"] = service.Running, ["desired"] = service.Desired, ["addresses"] = new JsonArray([.. AddressesOf(service.Name).Select(address => (JsonNode)address)]) })]),
         ["whole"] = IsWhole,
         ["paused"] = IsPaused,
+        ["repositories"] = new JsonArray([.. Followed.Select(Follow.FollowOptions.ToJson)]),
         ["errands"] = new JsonArray([.. errands.Select(errand => (JsonNode)new JsonObject { ["name"] = errand.Name, ["progress"] = errand.Progress, ["failures"] = errand.Failures, ["reason"] = errand.Reason })]),
     };
 

@@ -45,7 +45,7 @@ internal static class SkepCommand
             ("Keep it safe:", [BackupCommand.Create(host), RestoreCommand.Create(), AccessCommand.Create(), ExpelCommand.Create(host)]),
             ("Plan and try:", [PlanCommand.Create(), LabCommand.Create()]),
         ];
-        foreach (var command in groups.SelectMany(group => group.Commands))
+        foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()))
             root.Subcommands.Add(command);
         foreach (var option in root.Options.OfType<HelpOption>())
         {

@@ -53,6 +53,7 @@ internal static class StatusCommand
         var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
         return new(await api.ListAsync<Types.Node>("/nodes", cancellation), services, await ErrandsAsync(api, cancellation), StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
         {
+            Followed = await Follow.FollowOptions.ListAsync(api, cancellation),
             IsPaused = SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)),
         };
     }
@@ -86,6 +87,8 @@ internal static class StatusCommand
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         if (status.IsPaused)
             AnsiConsole.MarkupLine($"  [yellow]{PauseCommands.Paused}[/]");
+        foreach (var followed in status.Followed)
+            Console.WriteLine($"  {followed.Describe()}");
         foreach (var errand in status.Errands.Where(errand => errand.Failures > 0))
             AnsiConsole.MarkupLineInterpolated($"  [yellow]{errand.Name}[/] fails: {errand.Reason}{(errand.Failures > 1 ? $" ({errand.Failures} times so far; it is tried again)" : "")}");
         foreach (var errand in status.Errands.Where(errand => errand.Progress.Length > 0))

@@ -38,6 +38,7 @@ public sealed class CommandLine
     private readonly Option<bool> _insecureTcp = new("--insecure-tcp") { Description = "Serve tcp:// addresses that other hosts reach without TLS: whoever reaches them is root here" };
     private readonly Option<string> _engine = new("--engine") { Description = "Socket of the local Docker Engine, or none (default unix:///var/run/docker.sock)", HelpName = "address" };
     private readonly Option<string> _dataDir = new("--data-dir") { Description = "Folder for all state (default /var/lib/skep)", HelpName = "folder" };
+    private readonly Option<string> _hookAddr = new("--hook-addr") { Description = "Take the webhooks of followed repositories (skep deploy --follow) at http://IP:PORT", HelpName = "IP:PORT" };
     private readonly Option<string> _metricsAddr = new("--metrics-addr") { Description = "Serve Prometheus metrics at http://IP:PORT/metrics", HelpName = "IP:PORT" };
     private readonly Option<string> _webhook = new("--webhook") { Description = "Post a JSON report to this URL when nodes are down, services lack tasks, tasks flap, updates stop or the quorum is at risk", HelpName = "URL" };
     private readonly Option<string> _dashboard = new("--dashboard") { Description = "Serve the page that shows the cluster, to people with the token of --dashboard-token or else, with --tlsverify, with a client certificate", HelpName = "IP:PORT" };
@@ -69,6 +70,7 @@ public sealed class CommandLine
             ["engine"] = _engine,
             ["data-dir"] = _dataDir,
             ["metrics-addr"] = _metricsAddr,
+            ["hook-addr"] = _hookAddr,
             ["webhook"] = _webhook,
             ["dashboard"] = _dashboard,
             ["dashboard-token"] = _dashboardToken,
@@ -185,6 +187,7 @@ public sealed class CommandLine
             Engine = Text("engine") is { } engine ? Valid(() => EngineAddress.Parse(engine)) : EngineAddress.Default,
             DataDir = Path.GetFullPath(Text("data-dir") ?? "/var/lib/skep"),
             MetricsAddress = Text("metrics-addr") is { } metrics ? EndPoint("metrics", metrics) : null,
+            HookAddress = Text("hook-addr") is { } hooks ? EndPoint("hook", hooks) : null,
             Dashboard = dashboard,
             Webhook = Text("webhook") is not { } hook ? null
                 : Uri.TryCreate(hook, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url

@@ -20,6 +20,9 @@ public sealed record Options
     /// <summary>Where Prometheus' /metrics is served; null when it is not.</summary>
     public IPEndPoint? MetricsAddress { get; init; }
 
+    /// <summary>Where webhooks of repositories are taken; null when they are not.</summary>
+    public IPEndPoint? HookAddress { get; init; }
+
     /// <summary>Where reports of faults are posted; null for nowhere.</summary>
     public Uri? Webhook { get; init; }
 

@@ -53,7 +53,8 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
                 faults?.Failures.Note(entry.Name, entry.At);
         };
         using var loads = new LoadSource(new(serviceLogs, TimeProvider.System));
-        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults, Loads = loads }, TimeProvider.System, logs);
+        var repositories = new SkepRepositories(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString());
+        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults, Loads = loads, Repositories = repositories }, TimeProvider.System, logs);
         manager = node;
         node.Failed += fault =>
         {
@@ -79,6 +80,8 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
             logs);
         await api.StartAsync();
         await using var dashboard = options.Dashboard is { } page ? await TeamDashboard.TryStartAsync(page, options.DataDir, tls, logs) : null;
+        await using var hooks = options.HookAddress is { } hookAddress ? new HookServer(hookAddress, () => node.Manager, logs) : null;
+        if (hooks is not null) await hooks.StartAsync();
         var reload = new Reload(options, readAgain, level, tls, log);
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
         {

@@ -35,6 +35,7 @@ internal sealed class Reload(Options started, Func<Options> read, LogLevelSwitch
             ("tlsverify", now.Tls is null != started.Tls is null),
             ("engine", now.Engine != started.Engine),
             ("data-dir", now.DataDir != started.DataDir),
+            ("hook-addr", !Equals(now.HookAddress, started.HookAddress)),
             ("metrics-addr", !Equals(now.MetricsAddress, started.MetricsAddress)),
             ("dashboard", now.Dashboard != started.Dashboard),
             ("webhook", now.Webhook != started.Webhook),

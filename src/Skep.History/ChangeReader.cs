@@ -40,6 +40,7 @@ internal sealed class ChangeReader
                 NodeChange node => OfNode(node, at),
                 ManagerChange manager => OfManager(manager, at),
                 NetworkChange network => OfObject("network", network, network.Either.Spec?.Annotations, at),
+                SecretChange { Old: { } old, New: { } secret } when Wire.FollowedRepository.Of(secret.Spec?.Annotations) is { } followed => Decisions.Of(followed, Wire.FollowedRepository.Of(old.Spec?.Annotations), at),
                 SecretChange secret => OfObject("secret", secret, secret.Either.Spec?.Annotations, at),
                 ConfigChange config => OfObject("config", config, config.Either.Spec?.Annotations, at),
                 ClusterChange { Old: var old, New: var cluster } when old.IsPaused() != cluster.IsPaused() =>
@@ -143,6 +144,8 @@ internal sealed class ChangeReader
             return entry with { What = node.Status?.State.ToString().ToLowerInvariant() ?? "", Why = node.Status is { Message.Length: > 0 } status ? status.Message : null };
         if (old.Spec?.Availability != node.Spec?.Availability)
             return entry with { What = "updated", Why = $"availability {node.Spec?.Availability.ToString().ToLowerInvariant()}" };
+        if ((node.Spec?.Annotations).Label(Decision) is { } decision && decision != (old.Spec?.Annotations).Label(Decision))
+            return entry with { What = "follows the load", Why = decision };
         return Equals(old.Spec, node.Spec) ? null : entry with { What = "updated" };
     }
 

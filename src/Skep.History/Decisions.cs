@@ -1,6 +1,8 @@
+using static Skep.Wire.FollowedRepository;
+
 namespace Skep.History;
 
-/// <summary>What the managers have decided about a service by themselves.</summary>
+/// <summary>What the managers have decided by themselves.</summary>
 public static class Decisions
 {
     /// <param name="before">An earlier version of the service, whose decisions are left out.</param>
@@ -12,5 +14,14 @@ public static class Decisions
             var entry = new HistoryEntry { At = SwarmTime.FromLog(decision.At), Kind = "service", Name = name, Service = name, What = decision.What, Why = decision.Why.Length > 0 ? decision.Why : null };
             yield return decision.Slot == 0 ? entry : entry with { Kind = "task", Name = $"{name}.{decision.Slot}", Node = decision.From, To = decision.To };
         }
+    }
+
+    /// <summary>What has become of a repository's commit; null if nothing.</summary>
+    internal static HistoryEntry? Of(Wire.FollowedRepository now, Wire.FollowedRepository? before, DateTimeOffset at)
+    {
+        var entry = new HistoryEntry { At = at, Kind = "repository", Name = now.Name, What = now[StateLabel], Why = $"commit {now.ShortCommit}{(now[WhyLabel] is [_, ..] why ? $": {why}" : "")}" };
+        if (now[FaultLabel] is [_, ..] fault && before?[FaultLabel] is not [_, ..])
+            return entry with { What = "unreachable", Why = fault };
+        return entry.What.Length > 0 && (now[CommitLabel], now[StateLabel]) != (before?[CommitLabel], before?[StateLabel]) ? entry : null;
     }
 }

@@ -13,7 +13,7 @@ public static partial class ClusterFile
     private const int Version = 1;
 
     private const string SiteLabel = "site";
-    private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "managers", "workers", "machines", "hosts"];
+    private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost", "managers", "workers", "machines", "hosts"];
     private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "labels"];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
@@ -36,6 +36,13 @@ public static partial class ClusterFile
         string? Text(string key) => root.GetValueOrDefault(key) is { } node ? reader.Text(node) : null;
         string? OneOf(string key, params string[] values) => Text(key) is not { } value || values.Contains(value) ? Text(key)
             : throw reader.Wrong(root[key], $"{key} is one of {string.Join(", ", values)}, not '{value}'");
+        bool? Flag(string key) => Text(key) switch
+        {
+            null => null,
+            "false" or "False" or "FALSE" => false,
+            "true" or "True" or "TRUE" => true,
+            var other => throw reader.Wrong(root[key], $"{key} is one of true, false, not '{other}'"),
+        };
         var clusterName = Text("name") ?? "swarm";
         IEnumerable<MachineGroup> Groups(string key, HostRole role) => root.GetValueOrDefault(key) is not { } node ? []
             : (node is YamlSequenceNode list ? list.Children : [node]).Select(group => GroupOf(group, role, $"{clusterName}-{key.TrimEnd('s')}", reader));
@@ -43,12 +50,9 @@ public static partial class ClusterFile
         {
             Name = clusterName,
             ClusterId = Text("cluster"),
-            HasStockManagers = Text("stock") switch
-            {
-                null or "false" or "False" or "FALSE" => false,
-                "true" or "True" or "TRUE" => true,
-                var other => throw reader.Wrong(root["stock"], $"stock is one of true, false, not '{other}'"),
-            },
+            HasStockManagers = Flag("stock") ?? false,
+            Rebalances = Flag("rebalance"),
+            MostCost = root.GetValueOrDefault("max-cost") is { } cost ? reader.Cost(cost) : null,
             SkepVersion = Text("skep"),
             EngineVersion = Text("engine"),
             Settings = root.GetValueOrDefault("settings") is { } settings ? reader.Texts(settings) : null,
@@ -59,6 +63,8 @@ public static partial class ClusterFile
         };
         if (!ContextName().IsMatch(spec.Name))
             throw reader.Wrong(root["name"], $"the name '{spec.Name}' {(spec.Name.Length == 1 ? "is too short: docker wants two characters for a context" : "may have the letters a to z, digits, dots, dashes and underscores, and begins with a letter or digit")}");
+        if (spec is { Rebalances: true, HasStockManagers: true })
+            throw reader.Wrong(root["rebalance"], "stock managers do not rebalance");
         var twice = spec.Hosts.GroupBy(host => host.Target).FirstOrDefault(group => group.Count() > 1);
         if (spec.Groups.FirstOrDefault(group => spec.Groups.Any(other => other != group && other.Name == group.Name)) is { } same)
             throw new CommandException($"{name}: two groups of machines are called '{same.Name}'. Give one of them another name, as in name: db");
@@ -239,9 +245,15 @@ public static partial class ClusterFile
         var availability = Take("availability");
         if (availability is not (null or "active" or "pause" or "drain"))
             throw reader.Wrong(node, $"availability is one of active, pause, drain, not '{availability}'");
+        var most = 0;
+        if (Take("max") is { } max && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out most) || most < count || most > MachineGroup.MostMachines || role != HostRole.Worker || availability is "pause" or "drain"))
+            throw reader.Wrong(node, $"max is for groups of workers that take tasks: a number from the count to {MachineGroup.MostMachines}");
+        if (!Docker.GoDuration.TryParse(Take("idle") ?? "10m", out var idle, hasDays: true) || idle < 1_000_000_000)
+            throw reader.Wrong(node, "idle is a time such as 10m");
+        decimal? cost = values.Remove("cost", out var stated) ? reader.Cost(stated) : null;
         name = Take("name") ?? name;
         var settings = values.Aggregate(MachineTemplate.Empty, (template, pair) => template.With(pair.Key, reader.Text(pair.Value)));
-        return new MachineGroup(role, name, driver, count, settings) { Availability = availability, Labels = labels };
+        return new MachineGroup(role, name, driver, count, settings) { Availability = availability, Labels = labels, Most = most, Idle = TimeSpan.FromTicks(idle / 100), Cost = cost };
     }
 
     private static IEnumerable<HostSpec> HostsOf(YamlNode node, Reader reader)
@@ -299,6 +311,8 @@ public static partial class ClusterFile
             }
             return values;
         }
+
+        public decimal Cost(YamlNode node) => ClusterMachines.CostIn(Text(node)) ?? throw Wrong(node, "a cost is a number for one hour, such as 0.25");
 
         public Dictionary<string, string> Texts(YamlNode node) => Mapping(node, "this").ToDictionary(pair => pair.Key, pair => Text(pair.Value));
 

@@ -39,6 +39,9 @@ public sealed class ClusterMachines : IDisposable
     /// <summary>The machines that skep made and that are wanted no more.</summary>
     public IEnumerable<Machine> Surplus => _machines.Where(pair => !pair.Group.Wants(pair.Machine.Name)).Select(pair => pair.Machine);
 
+    /// <summary>The names of all machines that exist.</summary>
+    public IEnumerable<string> Names => _machines.Select(pair => pair.Machine.Name);
+
     /// <summary>The file with the private key for the machines; null for ssh's own choice.</summary>
     public string? Identity => _groups.Select(pair => pair.Driver.Identity).FirstOrDefault(identity => identity is not null);
 
@@ -94,11 +97,28 @@ public sealed class ClusterMachines : IDisposable
         var lines = new List<string>();
         foreach (var missing in Missing.GroupBy(pair => pair.Group))
         {
-            var size = missing.Key.Settings.Settings.GetValueOrDefault("size") ?? MachineDrivers.SettingsOf(missing.Key.Driver).FirstOrDefault(setting => setting.Key == "size")?.Default ?? "";
-            var price = size.Length > 0 ? await _groups.First(pair => pair.Group == missing.Key).Driver.PriceAsync(size, cancellation) : null;
+            var (size, price) = await PriceAsync(missing.Key, cancellation);
             lines.Add($"{missing.Count()} machines of {missing.Key.Driver}{(size.Length > 0 ? $", size {size}" : "")}{(price is null ? "" : $", {price} an hour each")}: {missing.First().Name}{(missing.Count() > 1 ? $" to {missing.Last().Name}" : "")}");
         }
         return lines;
+    }
+
+    /// <summary>What one machine costs an hour, by the name of its group.</summary>
+    /// <exception cref="CommandException">That is not known of one group.</exception>
+    public async Task<Dictionary<string, decimal>> CostsAsync(CancellationToken cancellation)
+    {
+        var costs = new Dictionary<string, decimal>();
+        foreach (var (group, _) in _groups)
+            costs[group.Name] = group.Cost ?? CostIn((await PriceAsync(group, cancellation)).Price) ?? throw new CommandException($"max-cost needs the price of {group.Name}, which its provider does not tell: add to the group a line such as cost: 0.05");
+        return costs;
+    }
+
+    /// <summary>Orders machines beyond the count of their group.</summary>
+    /// <exception cref="CommandException">The provider refuses some.</exception>
+    public async Task OrderAsync(MachineGroup group, IReadOnlyList<string> names, CancellationToken cancellation)
+    {
+        if (await _groups.First(pair => pair.Group.Name == group.Name).Driver.CreateAsync(new MachineOrder(names, _tag), cancellation) is { Count: > 0 } refused)
+            throw new CommandException($"the provider refuses {string.Join(", ", refused.Keys)}: {refused.Values.First()}");
     }
 
     /// <summary>Begins to order the missing machines. It goes on while the first ones join already; <see cref="LookAsync"/> tells if it fails.</summary>
@@ -129,7 +149,21 @@ public sealed class ClusterMachines : IDisposable
     public async Task<IReadOnlyList<string>> DestroySurplusAsync(IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
     {
         var members = nodes.Select(node => node.Machine).ToHashSet();
-        var surplus = _machines.Where(pair => !pair.Group.Wants(pair.Machine.Name) && !members.Contains(pair.Machine.Name)).ToList();
+        return await DestroyAsync(_machines.FindAll(pair => !pair.Group.Wants(pair.Machine.Name) && !members.Contains(pair.Machine.Name)), cancellation);
+    }
+
+    public Task DestroyAsync(string name, CancellationToken cancellation) => DestroyAsync(_machines.FindAll(pair => pair.Machine.Name == name), cancellation);
+
+    internal static decimal? CostIn(string? price) => decimal.TryParse(price?.Trim('$', '€', '£', ' '), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var cost) ? cost : null;
+
+    private async Task<(string Size, string? Price)> PriceAsync(MachineGroup group, CancellationToken cancellation)
+    {
+        var size = group.Settings.Settings.GetValueOrDefault("size") ?? MachineDrivers.SettingsOf(group.Driver).FirstOrDefault(setting => setting.Key == "size")?.Default ?? "";
+        return (size, size.Length > 0 ? await _groups.First(pair => pair.Group == group).Driver.PriceAsync(size, cancellation) : null);
+    }
+
+    private async Task<IReadOnlyList<string>> DestroyAsync(List<(MachineGroup Group, Machine Machine)> surplus, CancellationToken cancellation)
+    {
         await Parallel.ForEachAsync(surplus, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellation }, async (pair, stop) =>
             await _groups.First(group => group.Group == pair.Group).Driver.DestroyAsync(pair.Machine, stop));
         await Ssh.ForgetAsync(surplus.Where(pair => pair.Machine.Address is not null).Select(pair => TargetOf(pair.Group, pair.Machine)), cancellation);

@@ -36,6 +36,12 @@ public sealed record ClusterSpec
     /// <summary>The contents of the managers' /etc/skep/skepd.json; null leaves the files alone.</summary>
     public IReadOnlyDictionary<string, string>? Settings { get; init; }
 
+    /// <summary>Whether the cluster rebalances itself; null leaves that as it is.</summary>
+    public bool? Rebalances { get; init; }
+
+    /// <summary>No machine is made unasked if all groups together would then cost more an hour; null for no limit.</summary>
+    public decimal? MostCost { get; init; }
+
     public TlsPlaces Tls { get; init; }
 
     /// <summary>The certificates for <see cref="Tls"/>, which are not in the file; null without TLS.</summary>

@@ -32,6 +32,28 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
         return null;
     }
 
+    /// <summary>The first manager of the file that answers for its cluster.</summary>
+    /// <exception cref="CommandException">None does.</exception>
+    public static async Task<ManagerLink> AnyAsync(ClusterSpec spec, Ssh ssh, CancellationToken cancellation)
+    {
+        var reason = "";
+        foreach (var manager in spec.Managers)
+        {
+            var link = new ManagerLink(DockerApi.Connect(ssh, manager.Target, spec.ManagerSocket), manager.Target);
+            try
+            {
+                if ((await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation)).ID == spec.ClusterId)
+                    return link;
+            }
+            catch (CommandException e)
+            {
+                reason = $": {e.Message}";
+            }
+            link.Dispose();
+        }
+        throw new CommandException($"no manager of {spec.Name} answers{reason}");
+    }
+
     public async Task<IReadOnlyList<NodeFacts>> NodesAsync(CancellationToken cancellation) =>
         [.. (await api.ListAsync<Types.Node>("/nodes", cancellation)).Select(NodeFacts.From)];
 

@@ -1,6 +1,7 @@
 using Skep.Errands.Faults;
 using Skep.Errands.Load;
 using Skep.Errands.Membership;
+using Skep.Errands.Repositories;
 using Skep.Leader.Errands;
 
 namespace Skep.Manager;
@@ -13,5 +14,6 @@ internal static class ManagerErrands
         new KeepMembership(replica, leadership.PassOnAsync, world.Time, world.Loggers.CreateLogger<KeepMembership>()),
         .. world.Faults is { } outlet ? [new ReportFaults(outlet, world.Time, world.Loggers.CreateLogger<ReportFaults>())] : (IErrand[])[],
         .. world.Loads is { } loads ? [new Rebalance(loads, world.Time), new FollowLoad(loads, world.Time)] : (IErrand[])[],
+        .. world.Repositories is { } repositories ? [new FollowRepositories(repositories, world.Time)] : (IErrand[])[],
     ];
 }

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Skep.Dispatch;
 using Skep.Errands.Faults;
 using Skep.Errands.Load;
+using Skep.Errands.Repositories;
 
 namespace Skep.Manager;
 
@@ -34,4 +35,7 @@ public sealed record MemberWorld
 
     /// <summary>Who measures loads; null: nothing is rebalanced or scaled.</summary>
     public ILoadSource? Loads { get; init; }
+
+    /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
+    public IRepositories? Repositories { get; init; }
 }

@@ -9,6 +9,9 @@ public static class AutomationLabels
     /// <summary>Of a service, or of the cluster for all services.</summary>
     public const string Rebalance = "skep.rebalance";
 
+    /// <summary>Of a node: why its machine was made, or is destroyed.</summary>
+    public const string Decision = "skep.decision";
+
     public const string Schedule = "skep.schedule";
     public const string Scale = "skep.scale";
     public const string Cronjob = "swarm.cronjob";

@@ -53,6 +53,9 @@ internal sealed class World
     /// <summary>The text of each report of a fault that was delivered, by its id.</summary>
     public Dictionary<string, string> Reports { get; } = [];
 
+    /// <summary>The head of the repository that is followed.</summary>
+    public int Commits { get; set; }
+
     /// <summary>Chance that a task fails, at three points of its life.</summary>
     public double TaskFailures { get; set; }
 

@@ -12,7 +12,9 @@ internal static class SkepManagers
             throw new CommandException("this needs Skep's managers, and here a stock engine answers. To exchange stock managers: skep adopt");
     }
 
-    public static bool ArePaused(Types.Swarm swarm) => Wire.AutomationLabels.FlagOf(swarm.Spec.Labels?.GetValueOrDefault(Wire.AutomationLabels.Paused)) == true;
+    public static bool ArePaused(Types.Swarm swarm) => IsSet(swarm, Wire.AutomationLabels.Paused);
+
+    public static bool IsSet(Types.Swarm swarm, string label) => Wire.AutomationLabels.FlagOf(swarm.Spec.Labels?.GetValueOrDefault(label)) == true;
 
     public static Task SetAsync(DockerApi api, string label, bool value, CancellationToken cancellation) =>
         api.UpdateAsync<Types.ClusterSpec>("/swarm", spec => (spec.Labels ??= [])[label] = value ? "true" : "false", cancellation);

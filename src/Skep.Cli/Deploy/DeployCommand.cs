@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Skep.Cli.Follow;
 using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Compose;
@@ -31,7 +32,11 @@ internal static class DeployCommand
               skep deploy                              the project in this folder
               skep deploy --plan                       only say what would change
               skep deploy -f compose.yaml -f prod.yaml --yes
+              skep deploy --follow https://example.com/shop.git#main
             """) { files, variables, profiles, name, build, plan, yes, json, limit };
+        var follow = new FollowOptions();
+        foreach (var option in follow.All)
+            command.Add(option);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             var clock = Stopwatch.StartNew();
@@ -41,6 +46,12 @@ internal static class DeployCommand
                 .. (arguments.GetValue(files) ?? []).SelectMany(file => new[] { "-f", file }), .. (arguments.GetValue(variables) ?? []).SelectMany(file => new[] { "--env-file", file }),
                 .. (arguments.GetValue(profiles) ?? []).SelectMany(profile => new[] { "--profile", profile }), .. arguments.GetValue(name) is { } given ? new[] { "-p", given } : [],
             ];
+            if (follow.All.Any(option => arguments.GetValue(option) is not null))
+            {
+                string[] each = [.. options, $"--timeout={arguments.GetValue(limit)}", $"--build={arguments.GetValue(build)}"];
+                await follow.RunAsync(arguments, new(arguments.GetValue(host), arguments.GetValue(name), each, arguments.GetValue(plan), arguments.GetValue(yes), arguments.GetValue(json)), cancellation);
+                return;
+            }
             var project = await ComposeReader.ReadAsync(options, cancellation);
             if (project.Services.Count == 0)
                 throw new CommandException("this project has no service without a profile: choose one with --profile");

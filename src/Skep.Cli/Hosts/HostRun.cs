@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Skep.Cli.Automation;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Hosts.Access;
@@ -43,6 +44,9 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     /// <summary>Whether the user has agreed already to what is let go.</summary>
     public bool IsAgreed { get; init; }
 
+    /// <summary>Whether the docker command goes on to lead where it does.</summary>
+    public bool KeepsContext { get; init; }
+
     /// <summary>Prints what would change.</summary>
     public async Task PlanAsync(CancellationToken cancellation)
     {
@@ -56,6 +60,8 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         if (wanted.Hosts.Count > 0 || spec.Groups.Count == 0)
             lines.InsertRange(0, (await maker.PlanAsync(scope: null, cancellation))
                 .Where(change => change.Text.Length > 0 && !(change is HostChange.Remove { Node.Machine: { } machine } && wanted.Surplus.Contains(machine))).Select(change => (change.Host.Target.ToString(), change.Text)));
+        if (await SetRebalancingAsync(wanted, ssh, isDryRun: true, cancellation) is { } rebalancing)
+            lines.Add((spec.Name, rebalancing));
         _output.WriteLine(lines.Count == 0 ? "Nothing would change." : $"{lines.Count} change{(lines.Count == 1 ? "" : "s")} would be made:");
         foreach (var (host, text) in lines)
             _output.WriteLine($"  {host.PadRight(Width)}  {text}");
@@ -82,15 +88,30 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         foreach (var name in scope is null && machines is not null ? await machines.DestroySurplusAsync(nodes, cancellation) : [])
             Tell(null, $"{name}: the machine is destroyed");
         Reachable = await maker.ShowManagersAsync(nodes, cancellation);
+        if (scope is null && Reachable.Count > 0 && await SetRebalancingAsync(spec with { ClusterId = maker.ClusterId, Hosts = [new(Reachable[0], HostRole.Manager)] }, ssh, isDryRun: false, cancellation) is { } rebalancing)
+            Tell(null, rebalancing);
         var managers = nodes.Count(node => node.Role == HostRole.Manager);
         var times = string.Join(", ", maker.Times.GroupBy(time => NameOf(time.Key), time => time.Value.TotalSeconds).Where(time => time.Sum() >= 0.1).Select(time => string.Create(CultureInfo.InvariantCulture, $"{time.Key} {time.Sum():0.0} s")));
         _output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Environment.NewLine}{managers} manager{(managers == 1 ? "" : "s")} and {nodes.Count - managers} worker{(nodes.Count - managers == 1 ? "" : "s")} after {_clock.Elapsed.TotalSeconds:0.0} s{(times.Length > 0 ? $": {times}" : "")}"));
-        if (Reachable.Count > 0 && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
+        if (Reachable.Count > 0 && !KeepsContext && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
             _output.WriteLine(news);
         var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
         if (arguments.GetValue(options.Json))
             Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))) }.ToJsonString());
         ThrowForFailures(maker, failures, Retry(maker.Failures.Keys) + options.Given(arguments));
+    }
+
+    /// <returns>The change in words; null if there is none.</returns>
+    private static async Task<string?> SetRebalancingAsync(ClusterSpec cluster, Ssh ssh, bool isDryRun, CancellationToken cancellation)
+    {
+        if (cluster is not { Rebalances: { } wanted, ClusterId: not null })
+            return null;
+        using var link = await ManagerLink.AnyAsync(cluster, ssh, cancellation);
+        if (SkepManagers.IsSet(await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation), Wire.AutomationLabels.Rebalance) == wanted)
+            return null;
+        if (!isDryRun)
+            await SkepManagers.SetAsync(link.Api, Wire.AutomationLabels.Rebalance, wanted, cancellation);
+        return $"switch rebalancing {(wanted ? "on" : "off")}";
     }
 
     private void Keep(string clusterId, IReadOnlySet<SshTarget> answered)

@@ -1,6 +1,7 @@
 using Skep.Dispatch;
 using Skep.Errands.Faults;
 using Skep.Errands.Load;
+using Skep.Errands.Repositories;
 
 namespace Skep.Daemon.Swarm;
 
@@ -15,4 +16,7 @@ internal sealed record ManagerOptions
 
     /// <summary>Who measures loads while this manager leads; null: nobody.</summary>
     public ILoadSource? Loads { get; init; }
+
+    /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
+    public IRepositories? Repositories { get; init; }
 }

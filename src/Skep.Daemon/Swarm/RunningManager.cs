@@ -44,6 +44,7 @@ internal sealed class RunningManager : IOpenMember
             Dispatch = options.Dispatch,
             Faults = options.Faults,
             Loads = options.Loads,
+            Repositories = options.Repositories,
         });
         Peers = new ManagerPeers(notes.Present, Member.Store, certificate, new ClusterTrust(certificate, time));
         _transport = new GrpcTransport(Peers.ChannelOf, time, loggers.CreateLogger<GrpcTransport>());

@@ -42,8 +42,11 @@ public sealed class SimulatedCloud : IAsyncDisposable
     public Task<CommandResult> Skep(string line, double seconds = 120)
     {
         Assert.SkipUnless(System.IO.File.Exists(SkepTool.Program), $"{SkepTool.Program} is not there; run ./build first");
-        return Command.Run("env", ["-C", _home, $"HOME={_home}", $"DOCKER_CONFIG={_home}/.docker", $"PATH={_home}/.cache/skep/cloud-{_network}/bin:{Environment.GetEnvironmentVariable("PATH")}", .. _account, SkepTool.Program, .. Command.Words(line)], TimeSpan.FromSeconds(seconds));
+        return Command.Run("env", AtHome(SkepTool.Program, line), TimeSpan.FromSeconds(seconds));
     }
+
+    /// <summary>Starts a program in the operator's home.</summary>
+    public BackgroundProgram Start(string program, string line) => new("env", AtHome(program, line));
 
     /// <summary>Cuts the power of hosts, or gives it back.</summary>
     public async Task Power(bool on, params IEnumerable<int> hosts) =>
@@ -59,4 +62,7 @@ public sealed class SimulatedCloud : IAsyncDisposable
         (await Skep($"lab cloud --network {_network} --stop")).OrFail();
         Directory.Delete(_home, recursive: true);
     }
+
+    private string[] AtHome(string program, string line) =>
+        ["-C", _home, $"HOME={_home}", $"DOCKER_CONFIG={_home}/.docker", $"PATH={_home}/.cache/skep/cloud-{_network}/bin:{Environment.GetEnvironmentVariable("PATH")}", .. _account, program, .. Command.Words(line)];
 }

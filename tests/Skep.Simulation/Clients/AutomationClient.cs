@@ -44,6 +44,8 @@ internal sealed class AutomationClient(World world)
             return Set(node, Availability.Active);
         if (world.ClientsRest)
             return null;
+        if (Managers.SimulatedRepository.In(state) is null)
+            return new Wire.CreateSecretRequest { Spec = new() { Annotations = new() { Name = "skep-follow-app", Labels = { ["skep.follow"] = "app.git", ["skep.follow.every"] = "10" } }, Data = ByteString.CopyFromUtf8("{}") } };
         var name = s_names[_random.Next(s_names.Length)];
         if (state.ServiceByName(name) is not { } service)
             return new Wire.CreateServiceRequest { Spec = New(name) };

@@ -6,7 +6,7 @@ namespace Skep.Simulation.Invariants;
 internal sealed class Convergence(World world)
 {
     /// <summary>What is not right yet, or null.</summary>
-    public string? Missing() => Leadership() ?? States() ?? Nodes() ?? Services() ?? Engines() ?? world.Statuses.Missing();
+    public string? Missing() => Leadership() ?? States() ?? Nodes() ?? Services() ?? Engines() ?? world.Statuses.Missing() ?? Managers.SimulatedRepository.Missing(world);
 
     private string? Leadership()
     {

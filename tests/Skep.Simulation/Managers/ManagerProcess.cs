@@ -49,6 +49,7 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
             SeenByNodes = world.Seams.SeenByNodes,
             Dispatch = world.Options.Dispatch,
             Loads = new SimulatedLoads(world, host.Random, skepd.Time),
+            Repositories = new SimulatedRepository(world, host.Random, skepd.Time),
             Faults = new FaultOutlet(new ReportReceiver(world, world.Reports, host.Random, skepd.Time), new RecentFailures(), (_, _, _) => Task.FromResult<IReadOnlyList<string>>([])),
         });
         Leader = new LeaderService(Service);

@@ -1,0 +1,127 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Skep.Cli.Automation;
+using Skep.Client;
+using Skep.Docker;
+using static Skep.Wire.FollowedRepository;
+
+namespace Skep.Cli.Follow;
+
+/// <summary>skep deploy --follow hands a repository to the managers, and waits for its first commit.</summary>
+internal sealed class FollowOptions
+{
+    private readonly Option<string?> _follow = new("--follow") { Description = "Let the cluster deploy this branch, now and after each push. Files are then those of the repository", HelpName = "url#branch" };
+    private readonly Option<string?> _unfollow = new("--unfollow") { Description = "Follow this one no longer. Its services stay", HelpName = "name" };
+    private readonly Option<string?> _every = new("--every") { Description = "With --follow: how often to look (default: 15s)", HelpName = "time" };
+    private readonly Option<string?> _token = new("--token-file") { Description = "With --follow: the token of a private repository", HelpName = "file" };
+    private readonly Option<string?> _sopsKey = new("--sops-key") { Description = "With --follow: the age key for files that sops has encrypted", HelpName = "file" };
+    private readonly Option<string?> _forge = new Option<string?>("--forge") { Description = "With --follow: show the state of each commit at a forge of this kind" }.AcceptOnlyFromAmong(ForgeStatus.Kinds);
+
+    public IEnumerable<Option<string?>> All => [_follow, _unfollow, _every, _token, _sopsKey, _forge];
+
+    public static async Task<IReadOnlyList<Wire.FollowedRepository>> ListAsync(DockerApi api, CancellationToken cancellation) =>
+        [.. (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", AddressLabel))).Select(secret => Of(new() { Name = secret.Spec.Name, Labels = { secret.Spec.Labels ?? [] } })).OfType<Wire.FollowedRepository>()];
+
+    public static JsonNode ToJson(Wire.FollowedRepository followed) => new JsonObject
+    {
+        ["name"] = followed.Name,
+        ["address"] = followed[AddressLabel],
+        ["commit"] = followed[CommitLabel],
+        ["state"] = followed[StateLabel],
+        ["why"] = followed[WhyLabel],
+        ["fault"] = followed[FaultLabel],
+    };
+
+    public async Task RunAsync(ParseResult arguments, DeployWishes wishes, CancellationToken cancellation)
+    {
+        using var api = DockerApi.Connect(wishes.Host);
+        await SkepManagers.RequireAsync(api, cancellation);
+        var (all, output) = (await ListAsync(api, cancellation), wishes.IsJson ? Console.Error : Console.Out);
+        if (arguments.GetValue(_unfollow) is { } gone)
+        {
+            if (all.All(other => other.Name != gone))
+                throw new CommandException($"nothing is followed as '{gone}'. skep status lists what is");
+            if (!wishes.IsPlan)
+                await api.DeleteAsync($"/secrets/{Prefix}{gone}", cancellation);
+            output.WriteLine($"{gone} {(wishes.IsPlan ? "would be" : "is")} followed no longer. Its services stay.");
+            return;
+        }
+        var (settings, seconds) = (SettingsOf(arguments, wishes), SecondsOf(arguments.GetValue(_every) ?? "15s"));
+        var (name, address) = (wishes.Name ?? settings.Folder, $"{settings.Url}#{settings.Branch}".TrimEnd('#'));
+        var present = all.FirstOrDefault(other => other.Name == name);
+        if (present is not null && present[AddressLabel].Split('#')[0] != settings.Url)
+            throw new CommandException($"{name} follows {present[AddressLabel]}. Choose another name with -p, or first: skep deploy --unfollow {name}");
+        if (wishes.IsPlan || !wishes.IsAgreed)
+            (wishes.IsPlan ? Console.Out : output).Write(await PlanAsync(settings, wishes, cancellation));
+        if (wishes.IsPlan)
+            return;
+        output.WriteLine($"Whoever can push to {address} can then run anything on this cluster.");
+        if (!wishes.IsAgreed)
+            Agreement.Ask();
+        var hook = RandomNumberGenerator.GetHexString(32, lowercase: true);
+        var secret = new Types.SecretSpec
+        {
+            Name = Prefix + name,
+            Labels = new() { [AddressLabel] = address, [EveryLabel] = $"{seconds}", [HookLabel] = present?[HookLabel] ?? HashOf(hook), [CalledLabel] = Retry },
+            Data = JsonSerializer.SerializeToUtf8Bytes(settings, FollowJson.Default.FollowSettings),
+        };
+        await (present is null ? api.SendAsync("/secrets/create", secret, cancellation) : api.UpdateAsync<Types.SecretSpec>($"/secrets/{secret.Name}", spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
+        if (present is null)
+            output.WriteLine($"Its webhook, on managers that run with --hook-addr: POST /follow/{hook}");
+        var result = await WaitAsync(api, name, output, cancellation);
+        if (wishes.IsJson)
+            Console.WriteLine(ToJson(result).ToJsonString());
+    }
+
+    private static long SecondsOf(string text) =>
+        GoDuration.TryParse(text, out var nanoseconds, hasDays: true) && nanoseconds / 1_000_000_000 is >= 1 and <= 86_400 and var seconds ? seconds : throw new CommandException("--every takes a time from 1s to 1d, such as 1m");
+
+    private static async Task<string> PlanAsync(FollowSettings settings, DeployWishes wishes, CancellationToken cancellation)
+    {
+        using var checkout = new Checkout(settings);
+        var head = await checkout.HeadAsync(cancellation);
+        await checkout.FetchAsync(head, cancellation);
+        return await checkout.DeployAsync(head, ["--plan", $"--json={wishes is { IsPlan: true, IsJson: true }}", .. wishes.Host is { } host ? (string[])["-H", host] : []], cancellation);
+    }
+
+    private static async Task<Wire.FollowedRepository> WaitAsync(DockerApi api, string name, TextWriter output, CancellationToken cancellation)
+    {
+        for (var (told, seconds) = ("", 0); ; seconds++)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+            var followed = (await ListAsync(api, cancellation)).FirstOrDefault(other => other.Name == name) ?? throw new CommandException($"{name} is followed no longer");
+            if (followed[FaultLabel].Length > 0 || followed[StateLabel] == Failed)
+                throw new CommandException($"{followed.Describe().TrimEnd('.')}. The managers keep following it, until: skep deploy --unfollow {name}");
+            if (followed.Describe() != told)
+                output.WriteLine(told = followed.Describe());
+            if (followed[StateLabel] == Deployed)
+                return followed;
+            if (SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)))
+                throw new CommandException(PauseCommands.Paused);
+            if (followed[StateLabel].Length == 0 && seconds > 120)
+                throw new CommandException("the leader has not looked yet: it is busy with other deployments, or older than this skep. See: skep status");
+        }
+    }
+
+    private FollowSettings SettingsOf(ParseResult arguments, DeployWishes wishes)
+    {
+        var parts = arguments.GetValue(_follow) is [not '#', ..] given ? given.Split('#', 2) : throw new CommandException("name the repository, as in: --follow https://example.com/app.git#main");
+        var isHttp = Uri.TryCreate(parts[0], UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
+        if (isHttp && url!.UserInfo.Length > 0)
+            throw new CommandException("everybody sees the repository's address: leave the login out of it, and give TOKEN or USER:TOKEN with --token-file");
+        var (token, key) = (Read(_token), Read(_sopsKey));
+        if (token is not null && (token.Length == 0 || token.Any(letter => letter is <= ' ' or > '~')))
+            throw new CommandException("the file of --token-file must have one line: TOKEN or USER:TOKEN");
+        if (arguments.GetValue(_forge) is not null && (token is null || !isHttp))
+            throw new CommandException("--forge needs an https address of the repository, and --token-file");
+        return new(Directory.Exists(parts[0]) ? Path.GetFullPath(parts[0]) : parts[0], parts.ElementAtOrDefault(1) ?? "", wishes.Arguments, token, key, arguments.GetValue(_forge));
+
+        string? Read(Option<string?> option) => arguments.GetValue(option) is { } file ? TextFile.Read(file).Trim() : null;
+    }
+}
+
+/// <summary>What the other options of skep deploy say.</summary>
+/// <param name="Arguments">Those that each commit is deployed with.</param>
+internal sealed record DeployWishes(string? Host, string? Name, IReadOnlyList<string> Arguments, bool IsPlan, bool IsAgreed, bool IsJson);

@@ -1,0 +1,118 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Globalization;
+using Skep.Cli.Automation;
+using Skep.Client;
+using Skep.Hosts;
+
+namespace Skep.Cli.Hosts;
+
+/// <summary>skep apply --watch carries out what <see cref="NodeScaler"/> decides. It touches only machines beyond the count of their group.</summary>
+internal sealed class NodeWatch(ParseResult arguments, HostOptions options, ClusterSpec spec, string file)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Providers take a while to list a new machine. Until then it counts as one that costs.</summary>
+    private static readonly TimeSpan Unlisted = TimeSpan.FromMinutes(5);
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly Dictionary<string, (TimeSpan At, string Why)> _ordered = [];
+    private string _told = "";
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        if (!spec.Groups.Any(group => group.Grows))
+            throw new CommandException($"no group of workers in {file} may grow: give one a max above its count");
+        if (spec.ClusterId is null || spec.MachineTag is null)
+            throw new CommandException("make the cluster first: skep apply");
+        using var machines = await GroupMachines.FindAsync(spec, file, cancellation);
+        var scaler = new NodeScaler(spec, spec.MostCost is null ? [] : await machines.CostsAsync(cancellation));
+        foreach (var group in spec.Groups.Where(group => group.Grows))
+            Console.WriteLine($"{group.Name}: {group.Count} to {group.Most} machines. Those beyond {group.Count} are destroyed with all that is on them when they stand empty.");
+        options.Confirm(arguments);
+        using var ssh = options.Ssh.Connect(arguments, machines.Identity, acceptsNewHosts: true);
+        while (true)
+        {
+            try
+            {
+                await machines.LookAsync(cancellation);
+                using var link = await ManagerLink.AnyAsync(spec with { Hosts = [.. spec.Hosts, .. machines.Hosts] }, ssh, cancellation);
+                if (SkepManagers.ArePaused(await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation)))
+                    Tell(PauseCommands.Paused);
+                else if (await StepAsync(link, machines, scaler, cancellation))
+                    continue;
+            }
+            catch (CommandException e)
+            {
+                Tell($"{e.Message}. It is tried again");
+            }
+            await Task.Delay(Interval, cancellation);
+        }
+    }
+
+    private static async Task<MachineDemand> ReadAsync(DockerApi api, CancellationToken cancellation) =>
+        new(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation));
+
+    /// <summary>The history tells of this label.</summary>
+    private static Task NoteAsync(ManagerLink link, Types.Node node, string words, CancellationToken cancellation) => link.UpdateAsync(node.ID, node => (node.Labels ??= [])[Wire.AutomationLabels.Decision] = words, cancellation);
+
+    /// <returns>Whether a machine has gone, so that the next one may follow at once.</returns>
+    private async Task<bool> StepAsync(ManagerLink link, ClusterMachines machines, NodeScaler scaler, CancellationToken cancellation)
+    {
+        var demand = await ReadAsync(link.Api, cancellation);
+        foreach (var (name, (at, why)) in _ordered.ToList())
+        {
+            if (demand.NodeOf(name) is { } node)
+                await NoteAsync(link, node, $"its machine was made, because {why}", cancellation);
+            if (demand.NodeOf(name) is not null || (_clock.Elapsed - at > Unlisted && !machines.Names.Contains(name)))
+                _ordered.Remove(name);
+        }
+        var decision = scaler.Decide(demand, [.. machines.Names.Union(_ordered.Keys)], _clock.Elapsed);
+        if (decision is { Destroy: { } idle })
+            return await DestroyAsync(link, machines, idle, demand.NodeOf(idle), decision.Why, cancellation);
+        if (decision is not null)
+            Tell(decision.Make.Count > 0 ? $"making {string.Join(", ", decision.Make)}: {decision.Why}" : decision.Why);
+        if (decision is { Make.Count: > 0 })
+        {
+            foreach (var name in decision.Make)
+                _ordered[name] = (_clock.Elapsed, decision.Why);
+            await machines.OrderAsync(decision.Group, decision.Make, cancellation);
+        }
+        var joining = machines.Hosts.Select(host => host.Machine!).Where(name => demand.NodeOf(name) is null && spec.Groups.Any(group => group.IsExtra(name))).ToHashSet();
+        if (joining.Count > 0)
+            await new HostRun(arguments, options, spec, file) { KeepsContext = true }.MakeAsync(all => all.Hosts.Where(host => joining.Contains(host.Machine ?? "")), cancellation);
+        return false;
+    }
+
+    /// <summary>The node is closed to new tasks and looked at again, because one may have come meanwhile.</summary>
+    private async Task<bool> DestroyAsync(ManagerLink link, ClusterMachines machines, string name, Types.Node? node, string why, CancellationToken cancellation)
+    {
+        var isGone = false;
+        try
+        {
+            if (node is not null)
+            {
+                await link.UpdateAsync(node.ID, closed => (closed.Availability, (closed.Labels ??= [])[NodeFacts.DrainedLabel]) = ("pause", "active"), cancellation);
+                if (!(await ReadAsync(link.Api, cancellation)).IsEmpty(node))
+                    return false;
+                await NoteAsync(link, node, $"its machine is destroyed, because {why}", cancellation);
+            }
+            await machines.DestroyAsync(name, cancellation);
+            _ordered.Remove(name);
+            Tell($"{name} is destroyed: {why}");
+            isGone = true;
+            return node is not null;
+        }
+        finally
+        {
+            if (node is not null)
+                await (isGone ? link.RemoveAsync(node.ID, CancellationToken.None) : link.UseAgainAsync(node.ID, CancellationToken.None));
+        }
+    }
+
+    private void Tell(string text)
+    {
+        if (text != _told)
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{DateTimeOffset.Now:yyyy-MM-dd HH:mm:ss}  {_told = text}"));
+    }
+}

@@ -1,0 +1,43 @@
+using System.Diagnostics;
+using Google.Protobuf;
+using Skep.Client;
+using Skep.Errands.Repositories;
+using Skep.Leader.Errands;
+
+namespace Skep.Daemon.Swarm;
+
+/// <summary>Lets the program skep read and deploy repositories. So a deployment is the same as one by hand, and no file of a repository is parsed in the manager's process.</summary>
+/// <param name="socket">Where this skepd serves the Docker API; null if it has no unix socket.</param>
+internal sealed class SkepRepositories(string? socket) : IRepositories
+{
+    public async Task<string> HeadAsync(ByteString settings, CancellationToken cancellation) => (await RunAsync(settings, [], TimeSpan.FromMinutes(1), cancellation)).Trim();
+
+    public async Task<(bool Runs, string Why)> DeployAsync(ByteString settings, string commit, CancellationToken cancellation) =>
+        (await RunAsync(settings, [commit], TimeSpan.FromHours(3), cancellation)).Split('\n', 2) is [var state, var why] ? (state == Wire.FollowedRepository.Deployed, why) : throw new ErrandException("skep did not say how the deployment ended");
+
+    private async Task<string> RunAsync(ByteString settings, string[] arguments, TimeSpan limit, CancellationToken cancellation)
+    {
+        var beside = Path.Combine(AppContext.BaseDirectory, "skep");
+        var start = new ProcessStartInfo(File.Exists(beside) ? beside : "skep", ["follow", .. arguments]);
+        // Compose files read variables, and skepd's settings are none of their business.
+        foreach (var name in start.Environment.Keys.Where(name => name.Split('_')[0] is "SKEPD" or "DOCKER" or "COMPOSE" or "LISTEN" or "NOTIFY").ToList())
+            start.Environment.Remove(name);
+        start.Environment["DOCKER_HOST"] = socket ?? throw new ErrandException("the leader serves no unix socket, which deployments need: give skepd one with -H");
+        start.Environment["HOME"] = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
+        // A process that is killed cannot remove what it has decrypted.
+        var folder = Directory.CreateTempSubdirectory("skepd-");
+        start.Environment["TMPDIR"] = folder.FullName;
+        try
+        {
+            return await ShellCommand.RunAsync(start, $"on {Environment.MachineName}", limit, cancellation, settings.ToStringUtf8());
+        }
+        catch (CommandException e)
+        {
+            throw new ErrandException(e.Message);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+}

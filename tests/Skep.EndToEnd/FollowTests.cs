@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>The leader deploys what is pushed to a repository.</summary>
+[Trait("Category", "long")]
+public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second), IDisposable
+{
+    private const int HookPort = 9330;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-repository-");
+    private string _path = "";
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_push_runs_and_a_broken_one_is_taken_back()
+    {
+        await BeginAsync();
+        await PushAsync("one", "cat /word; sleep 1d");
+        Assert.Contains("create  shop_web", await ShellAsync("skep deploy --follow ../shop.git#main --plan"));
+        var hook = (await ShellAsync("skep deploy --follow ../shop.git#main --yes")).Split("POST ")[1].Split('\n')[0];
+
+        var clock = Stopwatch.StartNew();
+        await PushAsync("two", "cat /word; sleep 1d");
+        await SeeAsync("docker service logs --raw shop_web", "two");
+        Cluster.Measure("from a push until it runs", clock.Elapsed.TotalSeconds, "s");
+        await SeeAsync("skep status", "deployed (shop_web updated)");
+
+        await ShellAsync("skep deploy --follow ../shop.git#main --every 1h --yes");
+        await PushAsync("three", "exit 3");
+        using var forge = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{Cluster.Hosts.Address("h1")}:{HookPort}") };
+        Assert.Equal(404, (int)(await forge.PostAsync("/follow/wrong", null, TestContext.Current.CancellationToken)).StatusCode);
+        Assert.Equal(202, (int)(await forge.PostAsync(hook, null, TestContext.Current.CancellationToken)).StatusCode);
+        await SeeAsync("skep history --kind repository", "shop_web does not get ready");
+        await Cluster.WaitForReplicas("shop_web", "1/1");
+        await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+    }
+
+    [Fact]
+    public async Task Files_of_sops_are_decrypted()
+    {
+        Assert.SkipUnless((await Command.Run("sh", ["-c", "command -v sops && command -v age-keygen"], TimeSpan.FromSeconds(10))).ExitCode == 0, "sops and age are not installed");
+        await BeginAsync();
+        await ShellAsync("age-keygen -o ../key; echo PIN=4711 >.env; sops -e -i --age $(age-keygen -y ../key) .env");
+        await PushAsync("hidden", "echo $$(cat /word) ${PIN}; sleep 1d", "sops -e -i --age $(age-keygen -y ../key) word");
+        Assert.Contains("cannot be decrypted without --sops-key", await ShellAsync("! skep deploy --follow ../shop.git#main --yes 2>&1"));
+        await ShellAsync("skep deploy --follow ../shop.git#main --sops-key ../key --yes");
+        await SeeAsync("docker service logs --raw shop_web", "hidden 4711");
+        await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+    }
+
+    /// <summary>Gives the manager docker compose, and makes the repository.</summary>
+    private async Task BeginAsync()
+    {
+        OnlySkepd("stock managers follow nothing");
+        var (hosts, compose) = (Cluster.Hosts, await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3)));
+        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
+        _path = $"PATH={compose.OrFail().Out.Trim()}:{Path.GetDirectoryName(SkepTool.Program)}:{Environment.GetEnvironmentVariable("PATH")}";
+        await hosts.Stop("h1", "skepd");
+        await hosts.Start("h1", "skepd", "env", _path, SkepdPeer.Program, "-H", Cluster.Peer.Socket(hosts), "--engine", hosts.EngineSocket("h1"), "--data-dir", $"{hosts.Folder}/h1/skep", "--hook-addr", $"{hosts.Address("h1")}:{HookPort}");
+        await SeeAsync("skep status || true", "2 of 2 nodes ready");
+        await ShellAsync("git init -q --bare ../shop.git; git init -q -b main");
+    }
+
+    private Task<string> PushAsync(string word, string command, string before = "") => ShellAsync($$"""
+        cat >compose.yaml <<'END'
+        services:
+          web: { image: "box:1", command: [sh, -c, "{{command}}"], stop_signal: KILL, secrets: [{ source: word, target: /word }] }
+          other: { image: "box:1", command: "sleep 1d", stop_signal: KILL, volumes: ["./conf:/conf:ro", "./data:/data"] }
+        secrets: { word: { file: ./word } }
+        END
+        echo {{word}} >word; echo same >conf; {{before}}
+        git add -A; git -c user.name=test -c user.email=test@example.test commit -qm {{word}}; git push -q ../shop.git main
+        """);
+
+    private async Task SeeAsync(string script, string words) =>
+        TestContext.Current.TestOutputHelper?.WriteLine(await Eventually.SeeAsync(words, 180, () => ShellAsync($"sleep 0.5; {script}"), said => said.Contains(words, StringComparison.Ordinal)));
+
+    private async Task<string> ShellAsync(string script) =>
+        (await Command.Run("env", ["-C", _folder.CreateSubdirectory("work").FullName, _path, $"DOCKER_HOST={Cluster.Peer.Socket(Cluster.Hosts)}", "sh", "-ec", script], TimeSpan.FromMinutes(3))).OrFail().Out;
+}

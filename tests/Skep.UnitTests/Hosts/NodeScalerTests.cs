@@ -1,0 +1,63 @@
+using Skep.Cli.Hosts;
+using Skep.Hosts;
+using Xunit;
+
+namespace Skep.UnitTests.Hosts;
+
+public sealed class NodeScalerTests
+{
+    private readonly List<string> _machines = ["w1"];
+    private readonly List<Docker.Types.Task> _tasks = [TaskOn("w1")];
+    private readonly List<Docker.Types.Service> _services = [];
+    private readonly NodeScaler _scaler = new(
+        ClusterFile.Parse("max-cost: $0.45\nworkers: {driver: digitalocean, name: w, count: 1, max: 9, labels: {disk: ssd}}", "cluster.yaml", _ => null), new Dictionary<string, decimal> { ["w"] = 0.1m });
+
+    [Theory]
+    [InlineData(3, 1, "node.labels.disk==ssd", "w2 w3")]
+    [InlineData(30, 1, "node.role==worker", "w2 w3 w4")]
+    [InlineData(3, 1, "node.labels.disk==tape", "")]
+    [InlineData(3, 3, "node.role==worker", "")]
+    public void Machines_are_made_for_tasks_that_would_fit_and_within_the_cost(int tasks, int cpus, string constraint, string made)
+    {
+        _tasks.AddRange(Enumerable.Range(0, tasks).Select(_ => TaskOn("", cpus, constraint)));
+        Assert.Null(At(0));
+        Assert.Equal(made, string.Join(' ', At(1)?.Make ?? []));
+    }
+
+    [Fact]
+    public void A_machine_that_did_not_help_goes_and_is_not_made_again()
+    {
+        _tasks.Add(TaskOn(""));
+        _machines.Add("w2");
+        Assert.Null(At(0) ?? At(9));
+        Assert.Equal("w2", At(10)?.Destroy);
+        _machines.Remove("w2");
+        Assert.Null(At(11) ?? At(12));
+    }
+
+    [Fact]
+    public void Machines_with_tasks_or_data_stay_and_so_does_the_count()
+    {
+        _machines.AddRange(["w2", "w3", "w4"]);
+        _tasks[0] = TaskOn("w2");
+        _tasks.Add(new() { NodeID = "w3", Status = new() { State = "shutdown" }, Spec = new() { ContainerSpec = new() { Mounts = [new() { Type = "volume" }] } } });
+        _services.Add(new() { ID = "tied", Spec = new() { TaskTemplate = new() { Placement = new() { Constraints = ["node.id == w4"] } } } });
+        Assert.Null(At(0) ?? At(60));
+    }
+
+    private static Docker.Types.Task TaskOn(string node, int cpus = 1, string constraint = "node.role==worker") => new()
+    {
+        ID = $"{Guid.NewGuid()}",
+        NodeID = node,
+        Status = node.Length > 0 ? new() { State = "running" } : new() { State = "pending", Err = "no suitable node (insufficient resources on 1 node)" },
+        Spec = new() { Resources = new() { Reservations = new() { NanoCPUs = cpus * 1_000_000_000L } }, Placement = new() { Constraints = [constraint] } },
+    };
+
+    private NodeDecision? At(int minute) => _scaler.Decide(new([.. _machines.Select(name => new Docker.Types.Node
+    {
+        ID = name,
+        Spec = new() { Availability = "active" },
+        Status = new() { State = "ready" },
+        Description = new() { Hostname = name, Resources = new() { NanoCPUs = 2_000_000_000, MemoryBytes = 1 << 30 } },
+    })], _services, _tasks), _machines, TimeSpan.FromMinutes(minute));
+}
