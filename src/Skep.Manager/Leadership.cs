@@ -63,7 +63,12 @@ public sealed class Leadership : IAsyncDisposable
             var status = await replica.StatusAsync(cancellation);
             var target = status.Peers.Where(peer => peer.Id != status.Id && !peer.IsLearner && peer.RecentActive).OrderByDescending(peer => peer.Match).Select(peer => peer.Id).FirstOrDefault();
             if (target == 0)
+            {
+                // A leader that is demoted tries again as soon as its next term begins, and each term copies the state.
+                if (status.Peers.Any(peer => peer.Id != status.Id))
+                    await Task.Delay(Pause, _time, cancellation);
                 return false;
+            }
             await replica.TransferLeaderAsync(target, cancellation);
             var began = _time.GetTimestamp();
             while (_time.GetElapsedTime(began) < TransferTimeout)

@@ -11,7 +11,6 @@ public sealed class NodesByLoadTests
     public async Task Machines_come_for_waiting_tasks_up_to_the_cost_and_go_when_they_are_empty()
     {
         await using var cloud = await SimulatedCloud.UpAsync(hosts: 0);
-        (await cloud.Skep("cluster new shop --driver digitalocean --define size=s-2vcpu-4gb")).OrFail();
         await File.WriteAllTextAsync(cloud.File, "name: shop\nrebalance: true\nmax-cost: 3.5\nmanagers: {driver: digitalocean, count: 1, availability: drain}\nworkers: {driver: digitalocean, count: 1, max: 9, cost: 1, idle: 15s}\n");
         Assert.Contains("switch rebalancing on", (await cloud.Skep("apply --yes")).OrFail().Out);
         using var watch = cloud.Start(SkepTool.Program, "apply --watch --yes");
@@ -22,9 +21,10 @@ public sealed class NodesByLoadTests
 
         using var shrink = cloud.Start(Cluster.DockerCli, "service scale -d web=2");
         await SaysAsync("is destroyed: it stood empty");
-        Assert.Equal(2, (await cloud.Skep("ls --all")).Lines.Count(line => line.Contains("shop-worker", StringComparison.Ordinal)));
         Assert.Contains("\"whole\":true", (await cloud.Skep("status --json")).Out);
         Assert.Contains("its machine was made, because 4 tasks waited for room", (await cloud.Skep("history --kind node")).Out);
+        (await cloud.Skep("cluster new account --driver digitalocean")).OrFail();
+        Assert.Equal(2, (await cloud.Skep("ls --all")).Lines.Count(line => line.Contains("shop-worker", StringComparison.Ordinal)));
         TestContext.Current.TestOutputHelper?.WriteLine(watch.Said);
 
         Task SaysAsync(string words) => Eventually.SeeAsync(words, 240, () => Task.FromResult(watch.Said + create.Said), said => said.Contains(words, StringComparison.Ordinal));

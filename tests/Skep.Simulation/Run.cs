@@ -31,7 +31,7 @@ internal sealed class Run(RunOptions options)
         {
             _world.Loop.Fail("no exceptions", e.ToString());
         }
-        return new RunResult(options.Seed, options.Managers, options.Rounds, _world.Loop.Failure, _world.Loop.Now, _world.Loop.Steps, _history.Count, _world.Witness.Index, _world.Trace.Hash, _world.Faults);
+        return new RunResult(options.Seed, options.Managers, options.Calm, _world.Loop.Failure, _world.Loop.Now, _world.Loop.Steps, _history.Count, _world.Witness.Index, _world.Trace.Hash, _world.Faults);
     }
 
     private void Begin()
@@ -55,10 +55,13 @@ internal sealed class Run(RunOptions options)
 
     private void Round(FaultPlan faults)
     {
+        _world.AutomationRests = false;
+        if (options.Calm > 0)
+            _world.Loop.Run(TimeSpan.FromSeconds(options.Calm));
         _world.ClientsRest = false;
         faults.Begin();
         _world.Loop.Run(options.FaultTime);
-        _world.ClientsRest = true;
+        _world.ClientsRest = _world.AutomationRests = true;
         var repaired = Do(faults.EndAsync);
         var convergence = new Convergence(_world);
         var next = TimeSpan.Zero;
@@ -105,4 +108,4 @@ internal sealed class Run(RunOptions options)
 /// <param name="Index">Of the last committed batch.</param>
 /// <param name="TraceHash">Of all that happened.</param>
 /// <param name="Faults">What was injected.</param>
-internal sealed record RunResult(int Seed, int Managers, int Rounds, Violation? Failure, TimeSpan Simulated, long Steps, int Operations, ulong Index, ulong TraceHash, FaultCount Faults);
+internal sealed record RunResult(int Seed, int Managers, int Calm, Violation? Failure, TimeSpan Simulated, long Steps, int Operations, ulong Index, ulong TraceHash, FaultCount Faults);

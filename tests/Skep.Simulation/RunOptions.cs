@@ -20,6 +20,9 @@ internal sealed record RunOptions
     /// <summary>Rounds of faults, each followed by a time without, in which everything must come right.</summary>
     public int Rounds { get; init; } = 4;
 
+    /// <summary>Seconds before each round in which nothing fails, and services are rebalanced, scaled, scheduled, updated and drained.</summary>
+    public int Calm { get; init; }
+
     public TimeSpan FaultTime { get; init; } = TimeSpan.FromSeconds(120);
 
     /// <summary>How long after the faults everything must have come right.</summary>

@@ -17,7 +17,7 @@ internal static class Simulate
           --minutes M    so many minutes of real time at most (default 10)
           --seed S       the first seed (default: by chance); with --seeds 1 a run is replayed
           --managers K   3 to 7 (default: the seed decides)
-          --rounds R     rounds of faults in each run, of over two minutes each (default 4)
+          --calm S       seconds without faults before each of the four rounds, with loads, schedules, updates and drains (default 0)
           --trace FILE   write what happens, event by event (with --seeds 1)
           --json         the figures as JSON
           --mutant NAME  break a promise on purpose (Mutants/Hunt.cs); a violation is then what is wanted
@@ -27,7 +27,7 @@ internal static class Simulate
 
     public static int Main(string[] args)
     {
-        int seeds = 100, rounds = 4, seed = Environment.TickCount & 0xFFFFFF;
+        int seeds = 100, calm = 0, seed = Environment.TickCount & 0xFFFFFF;
         int? managers = null;
         var minutes = 10.0;
         string? trace = null, mutant = null;
@@ -38,7 +38,7 @@ internal static class Simulate
             var valid = args[i] switch
             {
                 "--seeds" => int.TryParse(value, out seeds) && seeds > 0 && ++i > 0,
-                "--rounds" => int.TryParse(value, out rounds) && rounds > 0 && ++i > 0,
+                "--calm" => int.TryParse(value, out calm) && calm >= 0 && ++i > 0,
                 "--seed" => int.TryParse(value, out seed) && ++i > 0,
                 "--minutes" => double.TryParse(value, CultureInfo.InvariantCulture, out minutes) && ++i > 0,
                 "--managers" => int.TryParse(value, out var k) && k is >= 3 and <= 7 && (managers = k) > 0 && ++i > 0,
@@ -53,17 +53,17 @@ internal static class Simulate
                 return 2;
             }
         }
-        return Go(seed, seeds, rounds, TimeSpan.FromMinutes(minutes), managers, trace, mutant, json);
+        return Go(seed, seeds, calm, TimeSpan.FromMinutes(minutes), managers, trace, mutant, json);
     }
 
-    private static int Go(int seed, int seeds, int rounds, TimeSpan limit, int? managers, string? trace, string? mutant, bool json)
+    private static int Go(int seed, int seeds, int calm, TimeSpan limit, int? managers, string? trace, string? mutant, bool json)
     {
         var total = new Totals();
         var watch = Stopwatch.StartNew();
         using var text = trace is null ? null : new StreamWriter(trace);
         for (var i = 0; i < seeds && watch.Elapsed < limit && total.Failure is null; i++)
         {
-            total.Add(new Run(RunOptions.For(seed + i, managers) with { Rounds = rounds, TraceTo = text, Seams = mutant is null ? Seams.None : Mutants.Hunt.Mutants[mutant]() }).Go());
+            total.Add(new Run(RunOptions.For(seed + i, managers) with { Calm = calm, TraceTo = text, Seams = mutant is null ? Seams.None : Mutants.Hunt.Mutants[mutant]() }).Go());
             if (!json && i % 50 == 49)
                 Console.WriteLine($"{total.Seeds} seeds, {total.Simulated.TotalSeconds:0} simulated seconds in {watch.Elapsed.TotalSeconds:0} s");
         }
@@ -88,7 +88,7 @@ internal static class Simulate
     }
 
     /// <summary>The command that does a run again.</summary>
-    public static string ReplayCommand(RunResult run) => $"./test simulate --seed {run.Seed} --seeds 1 --managers {run.Managers} --rounds {run.Rounds}";
+    public static string ReplayCommand(RunResult run) => $"./test simulate --seed {run.Seed} --seeds 1 --managers {run.Managers} --calm {run.Calm}";
 
     private static string Text(long speed, Totals total, int seed, TimeSpan elapsed)
     {

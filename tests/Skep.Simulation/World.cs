@@ -62,6 +62,9 @@ internal sealed class World
     /// <summary>Clients ask for nothing, so that what they asked for can come to its end.</summary>
     public bool ClientsRest { get; set; } = true;
 
+    /// <summary>The same for loads, commits, and the users of rebalancing, schedules and scaling.</summary>
+    public bool AutomationRests { get; set; } = true;
+
     /// <summary>The overlay network that services may use.</summary>
     public string NetworkId { get; set; } = "";
 

@@ -42,7 +42,7 @@ internal sealed class AutomationClient(World world)
             return null;
         if (node.Spec.Availability == Availability.Drain)
             return Set(node, Availability.Active);
-        if (world.ClientsRest)
+        if (world.AutomationRests)
             return null;
         if (Managers.SimulatedRepository.In(state) is null)
             return new Wire.CreateSecretRequest { Spec = new() { Annotations = new() { Name = "skep-follow-app", Labels = { ["skep.follow"] = "app.git", ["skep.follow.every"] = "10" } }, Data = ByteString.CopyFromUtf8("{}") } };

@@ -9,7 +9,7 @@ namespace Skep.Simulation.Managers;
 /// <summary>Loads that jump about, are told late, and are sometimes not known. While clients rest, they stay low.</summary>
 internal sealed class SimulatedLoads(World world, Random random, TimeProvider time) : ILoadSource
 {
-    private double Load => world.ClientsRest ? 0.1 : random.NextDouble();
+    private double Load => world.AutomationRests ? 0.1 : random.NextDouble();
 
     public async Task<IReadOnlyDictionary<string, Amount>> UsageAsync(StateStore store, CancellationToken cancellation) =>
         await IsKnownAsync(cancellation) ? world.Witness.State.Tasks.All.Where(task => task.State == Wire.TaskState.Running).ToDictionary(task => task.Id, _ => new Amount(Load / 2, 0)) : [];
@@ -23,6 +23,6 @@ internal sealed class SimulatedLoads(World world, Random random, TimeProvider ti
     {
         await Work.Pause.ForAsync(TimeSpan.FromSeconds(2) * random.NextDouble(), time, cancellation);
         cancellation.ThrowIfCancellationRequested();
-        return world.ClientsRest || random.Next(8) > 0;
+        return world.AutomationRests || random.Next(8) > 0;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class SimulatedRepository(World world, Random random, TimeProvid
     public async Task<string> HeadAsync(ByteString settings, CancellationToken cancellation)
     {
         await WorkAsync(1, cancellation);
-        return $"{(!world.ClientsRest && random.Next(4) == 0 ? ++world.Commits : world.Commits)}";
+        return $"{(!world.AutomationRests && random.Next(4) == 0 ? ++world.Commits : world.Commits)}";
     }
 
     public async Task<(bool Runs, string Why)> DeployAsync(ByteString settings, string commit, CancellationToken cancellation)
@@ -31,7 +31,7 @@ internal sealed class SimulatedRepository(World world, Random random, TimeProvid
     {
         await Work.Pause.ForAsync(TimeSpan.FromSeconds(seconds) * random.NextDouble(), time, cancellation);
         cancellation.ThrowIfCancellationRequested();
-        if (!world.ClientsRest && random.Next(10) == 0)
+        if (!world.AutomationRests && random.Next(10) == 0)
             throw new ErrandException("the repository does not answer");
     }
 }
