@@ -18,8 +18,8 @@ internal static class FailedTasks
     private static bool IsPresent(ServiceCase about, TaskGroup group)
     {
         var (service, newest) = (about.Service, group.Newest.Since);
-        // What failed before the last change may be mended.
-        if (newest <= service.UpdatedAt)
+        // What failed before the last change may be mended, and so may what was under way then. Advice for it would take the change back.
+        if (newest <= service.UpdatedAt || group.Newest.Created < service.UpdatedAt)
             return false;
         // A task that has failed once is started again, and that is no trouble yet: its node may have had to restart. An update that stands still has a reason, though.
         if (group.Repeats == 1)

@@ -131,7 +131,8 @@ public sealed partial class DashboardTests
                 foreach (var trouble in left.Where(trouble => !done.ContainsKey(trouble.Remedy)))
                     done[trouble.Remedy] = DoAsync(trouble.Remedy);
             }
-            return (Missing: string.Join(' ', missing.Keys), Left: string.Join("\n", left));
+            await Task.WhenAll(done.Values.Where(advice => advice.IsFaulted));
+            return (Missing: string.Join(' ', missing.Keys), Left: string.Join("\n", left), Done: string.Join("\n", done.Keys));
         }, seen => seen is { Missing: "", Left: "" });
         await Task.WhenAll(done.Values);
     }

@@ -231,6 +231,15 @@ public sealed class ServiceTroublesTests
     }
 
     [Fact]
+    public void A_task_that_was_under_way_when_its_service_was_mended_is_no_reason_to_roll_back()
+    {
+        var group = Group("failed", $"starting container failed: secret {SecretId} not found", times: 4);
+        var about = Case(group) with { TellsAll = false, Needs = () => Updated };
+        Assert.Equal("`docker service rollback web`", Assert.Single(ServiceTroubles.Of(about with { Service = Web with { UpdatedAt = group.Newest.Created } })).Remedy);
+        Assert.Empty(ServiceTroubles.Of(about with { Service = Web with { UpdatedAt = group.Newest.Since.AddSeconds(-1) } }));
+    }
+
+    [Fact]
     public void Files_are_added_again_as_they_were()
     {
         Assert.Equal("", StoredFile.OptionsOf("secret", "pw", "pw", "0", "0", 0x124));
@@ -246,7 +255,7 @@ public sealed class ServiceTroublesTests
 
     private static TaskGroup Group(string state, string error, int times = 1)
     {
-        var task = new TaskRow("t", "web.1", "s", "web", "n", "w1", Web.Image, state, "running", Now.AddMinutes(-5), error, null, "c");
+        var task = new TaskRow("t", "web.1", "s", "web", "n", "w1", Web.Image, state, "running", Now.AddMinutes(-5), error, null, "c") { Created = Now.AddMinutes(-6) };
         return new(state, error, times, task, task.Since, Places: 1, Repeats: times);
     }
 }
