@@ -19,8 +19,18 @@ public interface ISwarmInfo
     /// <summary>Makes sure that <see cref="IsManagedByEngine"/> is true to the moment.</summary>
     Task LookAtEngineAsync(CancellationToken cancellation) => Task.CompletedTask;
 
+    /// <summary>Whether those who live in a namespace may use this host's engine.</summary>
+    bool AllowsEngine(string space) => false;
+
+    /// <summary>Tells that somebody's role did not allow a change.</summary>
+    /// <param name="request">Its method and its endpoint.</param>
+    void NoteRefusal(History.Asker asker, string request)
+    {
+    }
+
     /// <summary>The <c>Swarm</c> object of /info (NodeID, NodeAddr, LocalNodeState, ControlAvailable, …).</summary>
-    ValueTask<JsonObject> GetInfoAsync(CancellationToken cancellationToken);
+    /// <param name="space">The asker's namespace.</param>
+    ValueTask<JsonObject> GetInfoAsync(string space, CancellationToken cancellationToken);
 }
 
 /// <summary>The answers of a host that is in no swarm.</summary>
@@ -28,7 +38,7 @@ public sealed class InactiveSwarm : ISwarmInfo
 {
     public string PingStatus => "inactive";
 
-    public ValueTask<JsonObject> GetInfoAsync(CancellationToken cancellationToken) => ValueTask.FromResult(new JsonObject
+    public ValueTask<JsonObject> GetInfoAsync(string space, CancellationToken cancellationToken) => ValueTask.FromResult(new JsonObject
     {
         ["NodeID"] = "",
         ["NodeAddr"] = "",

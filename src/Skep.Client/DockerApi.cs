@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Skep.Docker;
+using Skep.Docker.Access;
 using Skep.Docker.Json;
 
 namespace Skep.Client;
@@ -32,9 +33,9 @@ public sealed class DockerApi : IDisposable
     private readonly string _host;
     private readonly Ssh? _ssh;
 
-    private DockerApi(HttpMessageHandler connections, string host, Uri? address = null, Ssh? ssh = null)
+    private DockerApi(HttpMessageHandler connections, string host, Uri? address = null, Ssh? ssh = null, Dictionary<string, string>? headers = null)
     {
-        var handler = new VersionNegotiation(connections);
+        var handler = new VersionNegotiation(headers is { Count: > 0 } ? new CallerHeaders(headers, connections) : connections);
         _client = new HttpClient(handler) { BaseAddress = address ?? Local, Timeout = Timeout };
         _uploads = new HttpClient(handler, disposeHandler: false) { BaseAddress = _client.BaseAddress, Timeout = System.Threading.Timeout.InfiniteTimeSpan };
         _host = host;
@@ -43,9 +44,11 @@ public sealed class DockerApi : IDisposable
 
     /// <param name="host">The address, like docker's -H; null for what the docker command would use (see <see cref="DockerEndpoint.Find(string?)"/>).</param>
     /// <param name="connections">The connections for an ssh:// address, which the caller disposes; null to open new ones.</param>
+    /// <param name="permit">What an admin limits this connection to; null for what the user's settings say.</param>
     /// <exception cref="CommandException">The address has an unknown form.</exception>
-    public static DockerApi Connect(string? host, Ssh? connections = null)
+    public static DockerApi Connect(string? host, Ssh? connections = null, Permit? permit = null)
     {
+        var headers = permit is null ? CallerHeaders.OfUser() : CallerHeaders.Of(permit);
         var endpoint = DockerEndpoint.Find(host);
         var managers = endpoint.Managers();
         var ssh = connections ?? (managers.Any(manager => manager.StartsWith("ssh://", StringComparison.Ordinal)) ? new Ssh() : null);
@@ -53,13 +56,13 @@ public sealed class DockerApi : IDisposable
         if (managers.Count == 1)
         {
             var (address, handler) = ConnectionsTo(endpoint, ssh);
-            return new DockerApi(handler, endpoint.Address, address, own);
+            return new DockerApi(handler, endpoint.Address, address, own, headers);
         }
         return new DockerApi(new AnyManager([.. managers.Select(manager => ConnectionsTo(endpoint with { Address = manager }, ssh))], found =>
         {
             Console.Error.WriteLine($"skep: {managers[0]} does not answer as a manager. skep and docker go to {managers[found]} from now on");
             endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
-        }), endpoint.Address, ssh: own);
+        }), endpoint.Address, ssh: own, headers: headers);
     }
 
     /// <summary>Where requests to an endpoint go, and the connections that lead there.</summary>

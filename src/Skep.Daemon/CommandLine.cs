@@ -166,7 +166,7 @@ public sealed class CommandLine
             var address = Valid(() => ListenAddress.Parse(host, tls is not null));
             if (address is ListenAddress.Tcp { IsLoopback: false } && tls is null && !Flag("insecure-tcp"))
                 throw new OptionsException($"{address} would make everyone who reaches it root on this host: add --tlsverify with --tlscacert, --tlscert and --tlskey, listen on 127.0.0.1, or insist with --insecure-tcp");
-            if (listen.Contains(address)) throw new OptionsException($"{address} is given twice");
+            if (listen.Exists(other => other.ToString() == address.ToString())) throw new OptionsException($"{address} is given twice");
             listen.Add(address);
         }
 

@@ -71,7 +71,7 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         await using var api = new ApiHost(
             new ApiHostOptions
             {
-                Listen = [.. options.Hosts.Union(InheritedSockets.Paths.Select(path => new ListenAddress.Unix(path))), .. options.Dashboard is null ? [] : (ListenAddress[])[TeamDashboard.SocketOf(options.DataDir)]],
+                Listen = [.. options.Hosts.UnionBy(InheritedSockets.Paths.Select(path => new ListenAddress.Unix(path)), listen => listen.ToString()), .. options.Dashboard is null ? [] : (ListenAddress[])[TeamDashboard.SocketOf(options.DataDir)]],
                 Tls = tls,
                 Engine = options.Engine,
                 Routes = routes,

@@ -3,6 +3,8 @@ using Skep.Api.Hosting;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Dashboard;
+using Skep.Docker.Access;
+using Skep.View;
 
 namespace Skep.Daemon;
 
@@ -16,8 +18,7 @@ internal sealed class TeamDashboard : IAsyncDisposable
     /// <summary>Shorter tokens can be guessed.</summary>
     private const int ShortestToken = 16;
 
-    private readonly DockerApi _api;
-    private readonly AgentUsage _usage;
+    private readonly List<IDisposable> _opened = [];
     private readonly DashboardServer _server;
 
     private TeamDashboard(DashboardSettings settings, string dataDir, ServerTls? tls, ILoggerFactory logs)
@@ -28,11 +29,21 @@ internal sealed class TeamDashboard : IAsyncDisposable
             Token = settings.TokenFile is { } file ? ReadToken(file) : null,
             Tls = tls is null ? null : listen => tls.Configure(listen, asksForCertificate: settings.TokenFile is null),
             CanWrite = settings.CanWrite,
+            PersonOf = tls is null ? null : tls.Admit,
+            OpenFor = Open,
         };
-        _api = DockerApi.Connect(SocketOf(dataDir).ToString());
-        var view = new SkepView(_api);
-        _usage = new AgentUsage(_api, view, TimeProvider.System);
-        _server = new DashboardServer(options, view, _usage, new DockerClusterApi(_api), logs);
+        var all = Open(Permit.All);
+        _server = new DashboardServer(options, all.View, all.Usage, all.Cluster, logs);
+
+        // The API keeps the permit, as it does for the docker command.
+        (IClusterView View, IUsageView Usage, IClusterApi Cluster) Open(Permit permit)
+        {
+            var api = DockerApi.Connect(SocketOf(dataDir).ToString(), permit: permit);
+            var view = new SkepView(api);
+            var usage = new AgentUsage(api, view, TimeProvider.System);
+            _opened.AddRange(usage, api);
+            return (view, usage, new DockerClusterApi(api));
+        }
     }
 
     /// <summary>Only root gets to this socket, since the data directory is closed to others.</summary>
@@ -60,8 +71,7 @@ internal sealed class TeamDashboard : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
-        _usage.Dispose();
-        _api.Dispose();
+        _opened.ForEach(opened => opened.Dispose());
     }
 
     /// <summary>Reads the token, or makes one if there is no such file yet.</summary>

@@ -1,5 +1,9 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Skep.Docker.Access;
+using Skep.View;
 
 namespace Skep.Dashboard;
 
@@ -14,6 +18,12 @@ public sealed record DashboardOptions
 
     /// <summary>Adds TLS to the connections; null for none.</summary>
     public Action<ListenOptions>? Tls { get; init; }
+
+    /// <summary>Finds the person for whom a token stands; null where people have no tokens of their own.</summary>
+    public Func<HttpContext, string, X509Certificate2?>? PersonOf { get; init; }
+
+    /// <summary>Opens the cluster as it is for those with a permit. It is called once for each; null where only admins may come in.</summary>
+    public Func<Permit, (IClusterView View, IUsageView Usage, IClusterApi Cluster)>? OpenFor { get; init; }
 
     /// <summary>Whether the page may change the cluster.</summary>
     public bool CanWrite { get; init; }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Skep.Docker.Access;
 using Skep.View;
 using Skep.Web;
 
@@ -20,7 +21,7 @@ public sealed class DashboardServer : IAsyncDisposable
     private readonly DashboardOptions _options;
     private readonly WebApplication _app;
     private readonly Door _door;
-    private readonly PageData _data;
+    private readonly Dictionary<Permit, PageData> _data = [];
 
     /// <param name="shells">Null where no shells can be opened.</param>
     public DashboardServer(DashboardOptions options, IClusterView view, IUsageView usage, IClusterApi cluster, ILoggerFactory logs, IShells? shells = null)
@@ -31,7 +32,7 @@ public sealed class DashboardServer : IAsyncDisposable
         _options = options;
         _door = new Door(options);
         _app = WebServer.CreateBuilder(TimeSpan.FromSeconds(1), Configure, logs).Build();
-        _data = new PageData(new MeasuredView(view, usage), usage, cluster, shells, new PageSettings(Version, options.CanWrite, options.CanWrite && shells is not null), _app.Lifetime.ApplicationStopping);
+        _data[Permit.All] = new PageData(new MeasuredView(view, usage), usage, cluster, shells, new PageSettings(Version, options.CanWrite, options.CanWrite && shells is not null), _app.Lifetime.ApplicationStopping);
         _app.Run(AnswerAsync);
     }
 
@@ -116,15 +117,26 @@ public sealed class DashboardServer : IAsyncDisposable
             return;
         }
         var token = request.Query["token"].ToString();
-        var mayEnter = _door.HasPass(request) || (token.Length > 0 && await _door.EnterAsync(http, token));
+        var mayEnter = _door.AskerOf(http) is not null || (token.Length > 0 && await _door.EnterAsync(http, token));
         await (mayEnter ? PageFiles.Index : PageFiles.Refused).SendAsync(http, mayEnter ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden);
     }
 
     private async Task DataAsync(HttpContext http, PathString what)
     {
-        if (!Door.IsOwnPage(http.Request) || !_door.HasPass(http.Request))
+        if (!Door.IsOwnPage(http.Request) || _door.AskerOf(http) is not { } asker || DataFor(asker.Permit) is not { } data)
             await PageData.RefuseAsync(http, StatusCodes.Status403Forbidden, "this page may no longer look at the cluster: open its address anew");
         else
-            await _data.AnswerAsync(http, what);
+            await data.AnswerAsync(http, asker, what);
+    }
+
+    /// <summary>People with different permits share no answers.</summary>
+    private PageData? DataFor(Permit permit)
+    {
+        lock (_data)
+        {
+            if (!_data.ContainsKey(permit) && _options.OpenFor?.Invoke(permit) is var (view, usage, cluster))
+                _data[permit] = new PageData(new MeasuredView(view, usage), usage, cluster, shells: null, new PageSettings(Version, _options.CanWrite && permit.Role >= Role.Developer, false), _app.Lifetime.ApplicationStopping);
+            return _data.GetValueOrDefault(permit);
+        }
     }
 }

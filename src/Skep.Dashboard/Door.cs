@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
+using Skep.History;
 
 namespace Skep.Dashboard;
 
@@ -46,20 +47,34 @@ internal sealed class Door(DashboardOptions options)
         };
     }
 
-    public bool HasPass(HttpRequest request) => _pass is null || (request.Cookies[NameOf(request)] is { } pass && AreEqual(pass, _pass));
+    /// <summary>Who sends a request, by the certificate or the cookie; null for a stranger.</summary>
+    public Asker? AskerOf(HttpContext http)
+    {
+        var pass = http.Request.Cookies[NameOf(http.Request)] ?? "";
+        var person = http.Connection.ClientCertificate ?? options.PersonOf?.Invoke(http, pass);
+        try
+        {
+            return person is not null || (_pass is not null && AreEqual(pass, _pass)) ? Asker.Of(person, http.Connection.RemoteIpAddress) : null;
+        }
+        catch (FormatException)
+        {
+            // A certificate with a role that there is not permits nothing.
+            return null;
+        }
+    }
 
     /// <summary>Takes a token, and gives a cookie for it that later requests show.</summary>
     public async Task<bool> EnterAsync(HttpContext http, string token)
     {
-        if (_pass is null)
-            return true;
-        if (!AreEqual(token, options.Token!))
+        // A person's own token is looked up with each request, so that it ends when it is revoked.
+        var pass = options.Token is not null && AreEqual(token, options.Token) ? _pass : options.PersonOf?.Invoke(http, token) is null ? null : token;
+        if (pass is null)
         {
             await Task.Delay(WrongTokenPause, http.RequestAborted);
             return false;
         }
         // "Lax" lets people follow a link to the page. What other sites' pages ask for comes without it.
-        var cookie = new SetCookieHeaderValue(NameOf(http.Request), _pass) { Path = "/", HttpOnly = true, SameSite = Microsoft.Net.Http.Headers.SameSiteMode.Lax, Secure = http.Request.IsHttps };
+        var cookie = new SetCookieHeaderValue(NameOf(http.Request), pass) { Path = "/", HttpOnly = true, SameSite = Microsoft.Net.Http.Headers.SameSiteMode.Lax, Secure = http.Request.IsHttps };
         http.Response.Headers.Append(HeaderNames.SetCookie, cookie.ToString());
         return true;
     }

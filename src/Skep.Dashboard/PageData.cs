@@ -35,14 +35,14 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
     private readonly PageShells? _shells = shells is null ? null : new(shells);
     private int _logs;
 
-    public async Task AnswerAsync(HttpContext http, PathString what)
+    public async Task AnswerAsync(HttpContext http, Asker asker, PathString what)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         var end = either.Token;
         try
         {
             if (HttpMethods.IsPost(http.Request.Method))
-                await ChangeAsync(http, what, end);
+                await ChangeAsync(http, asker, what, end);
             else
                 await ReadAsync(http, what, end);
         }
@@ -126,7 +126,7 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
         }
     }
 
-    private async Task ChangeAsync(HttpContext http, PathString what, CancellationToken end)
+    private async Task ChangeAsync(HttpContext http, Asker asker, PathString what, CancellationToken end)
     {
         if (!settings.CanWrite)
         {
@@ -146,7 +146,7 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
             return;
         }
         if (what == "/change")
-            await cluster.ChangeAsync(request, Asker.Of(http.Connection.ClientCertificate, http.Connection.RemoteIpAddress), end);
+            await cluster.ChangeAsync(request, asker, end);
         http.Response.StatusCode = what == "/change" ? StatusCodes.Status204NoContent : StatusCodes.Status404NotFound;
     }
 

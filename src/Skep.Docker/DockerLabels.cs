@@ -5,4 +5,7 @@ public static class DockerLabels
 {
     /// <summary>The stack that an object belongs to.</summary>
     public const string Stack = "com.docker.stack.namespace";
+
+    /// <summary>Skep's own, on a node: the namespace that it is to belong to.</summary>
+    public const string Namespace = "skep.namespace";
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Skep.Docker.Access;
 
 namespace Skep.History;
 
@@ -13,10 +14,16 @@ public sealed record Asker(string By, string? From)
 
     public static Asker Somebody { get; } = new("somebody", null);
 
+    public Permit Permit { get; init; } = Permit.All;
+
     /// <summary>Whoever is at the other end of a network connection.</summary>
     /// <param name="certificate">The client's certificate, whose subject is a person.</param>
+    /// <exception cref="FormatException">The certificate names no valid role.</exception>
     public static Asker Of(X509Certificate2? certificate, IPAddress? address) =>
-        new(certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) is { Length: > 0 } name ? name : Somebody.By, address?.ToString());
+        new(certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) is { Length: > 0 } name ? name : Somebody.By, address?.ToString())
+        {
+            Permit = certificate is null ? Permit.All : PersonCertificate.PermitOf(certificate),
+        };
 
     /// <param name="header">The text of <see cref="ToHeader"/>.</param>
     public static Asker Parse(string header)

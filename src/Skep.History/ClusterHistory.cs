@@ -62,10 +62,11 @@ public sealed class ClusterHistory : IAsyncDisposable
     public void Add(HistoryEntry entry) => Note(new News(entry.At) { Entry = entry });
 
     /// <summary>Returns what is wanted, oldest first.</summary>
-    public IReadOnlyList<HistoryEntry> Read(HistoryQuery query)
+    /// <param name="seen">Each entry as the reader may see it, or null; null for a reader of all.</param>
+    public IReadOnlyList<HistoryEntry> Read(HistoryQuery query, Func<HistoryEntry, HistoryEntry?>? seen = null)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return query.Choose(_files.Read(query));
+        return query.Choose(seen is null ? _files.Read(query) : _files.Read(query).Select(seen).OfType<HistoryEntry>());
     }
 
     public async ValueTask DisposeAsync()

@@ -13,8 +13,8 @@ public static partial class ClusterFile
     private const int Version = 1;
 
     private const string SiteLabel = "site";
-    private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost", "managers", "workers", "machines", "hosts"];
-    private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "labels"];
+    private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost", "managers", "workers", "machines", "namespaces", "hosts"];
+    private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels"];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
     /// <exception cref="CommandException">There is no such file, or it is not what it may be.</exception>
@@ -68,7 +68,7 @@ public static partial class ClusterFile
         var twice = spec.Hosts.GroupBy(host => host.Target).FirstOrDefault(group => group.Count() > 1);
         if (spec.Groups.FirstOrDefault(group => spec.Groups.Any(other => other != group && other.Name == group.Name)) is { } same)
             throw new CommandException($"{name}: two groups of machines are called '{same.Name}'. Give one of them another name, as in name: db");
-        return twice is null ? spec : throw reader.Wrong(root["hosts"], $"the host {twice.Key} stands here twice");
+        return twice is null ? spec with { Namespaces = NamespacesOf(root.GetValueOrDefault("namespaces"), spec, reader) } : throw reader.Wrong(root["hosts"], $"the host {twice.Key} stands here twice");
     }
 
     /// <summary>A mark for the machines of a cluster. Providers take small letters, digits, dashes and underscores.</summary>
@@ -240,6 +240,8 @@ public static partial class ClusterFile
         if (!int.TryParse(Take("count"), NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count > MachineGroup.MostMachines)
             throw reader.Wrong(node, $"a group of machines needs a count from 0 to {MachineGroup.MostMachines}");
         var labels = values.Remove("labels", out var given) ? reader.Texts(given) : [];
+        if (Take("namespace") is { } space)
+            labels[Docker.DockerLabels.Namespace] = space;
         if (Take("site") is { } site)
             labels[SiteLabel] = site;
         var availability = Take("availability");
@@ -269,6 +271,8 @@ public static partial class ClusterFile
         };
         var role = OneOf("role", "manager", "worker") == "manager" ? HostRole.Manager : HostRole.Worker;
         var labels = host.GetValueOrDefault("labels") is { } given ? reader.Texts(given) : [];
+        if (Text("namespace") is { } space)
+            labels[Docker.DockerLabels.Namespace] = space;
         if (Text("site") is { } site)
             labels[SiteLabel] = site;
         var ssh = Text("ssh") ?? throw reader.Wrong(node, "a host needs the key ssh, as in ssh: root@10.0.0.1");

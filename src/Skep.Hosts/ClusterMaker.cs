@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Skep.Hosts.Namespaces;
 
 namespace Skep.Hosts;
 
@@ -70,6 +71,11 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         return [.. changes.Concat(WhenJoined(seen, scope)).Where(change => !_failures.ContainsKey(change.Host.Target))];
     }
 
+    /// <summary>After <see cref="PlanAsync"/>: what would change of the namespaces.</summary>
+    public async Task<IReadOnlyList<string>> PlanNamespacesAsync(CancellationToken cancellation) => _managers is null
+        ? [.. spec.Namespaces.Select(space => $"make namespace {space.Name}")]
+        : await new ClusterNamespaces(_managers.Api).ApplyAsync(spec.Namespaces, isDryRun: true, cancellation);
+
     /// <param name="scope">The hosts that may be changed; null for all.</param>
     public async Task<IReadOnlyList<NodeFacts>> MakeAsync(IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
     {
@@ -97,6 +103,12 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 Settled(ClusterId, _facts.Keys.ToHashSet());
             }
             var changes = plan.Where(change => !_failures.ContainsKey(change.Host.Target) && !(_isStopped && change.Disturbs) && !(change is HostChange.Remove && !isComplete)).ToList();
+            // Before the labels that lead nodes to them.
+            if (_managers is not null && (changes is [{ Phase: Phase.Node }, ..] || (changes.Count == 0 && scope is null)))
+            {
+                foreach (var made in await new ClusterNamespaces(_managers.Api).ApplyAsync(spec.Namespaces, isDryRun: false, cancellation))
+                    tell(null, $"{made}: done");
+            }
             if (changes.Count == 0 && isComplete)
             {
                 foreach (var waiting in ClusterPlan.Waiting(spec, seen, scope))

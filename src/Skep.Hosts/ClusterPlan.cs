@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Skep.Docker;
 using Skep.Hosts.Access;
 
 namespace Skep.Hosts;
@@ -59,9 +60,9 @@ public static class ClusterPlan
             throw new CommandException($"{twice.First} and {twice.Second} are the same machine: use only one of these names");
     }
 
-    /// <summary>Whether a change takes a host, a manager or a newer version from the cluster, so that the user is asked before.</summary>
+    /// <summary>Whether a change takes a host, a manager or a newer version from the cluster, or its tasks from a node, so that the user is asked before.</summary>
     public static bool IsLoss(ClusterSpec spec, HostChange change) =>
-        change is HostChange.ChangeRole { Host.Role: HostRole.Worker } or HostChange.UpgradeSkepd { IsBack: true } or HostChange.UpgradeEngine { IsBack: true } || (change is HostChange.Remove removal && TakesHost(spec, removal));
+        change is HostChange.ChangeRole { Host.Role: HostRole.Worker } or HostChange.UpdateNode { Moves: true, Node.Host: not null } or HostChange.UpgradeSkepd { IsBack: true } or HostChange.UpgradeEngine { IsBack: true } || (change is HostChange.Remove removal && TakesHost(spec, removal));
 
     /// <summary>skepd answers only together with its engine. So while no manager answers, the engines beside the managers come first.</summary>
     private static List<HostChange> StoppedManagers(ClusterSpec spec, Observation seen) =>
@@ -193,6 +194,7 @@ public static class ClusterPlan
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])
             .Concat(host.Machine is { } machine ? [KeyValuePair.Create(NodeFacts.MachineLabel, (string?)machine)] : [])
+            .Concat(!host.Labels.ContainsKey(DockerLabels.Namespace) && spec.Namespaces.Any(space => space.Name == node.Labels.GetValueOrDefault(DockerLabels.Namespace)) ? [KeyValuePair.Create(DockerLabels.Namespace, (string?)null)] : [])
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();
         if (labels.Count > 0 || availability != node.Availability)
             yield return new HostChange.UpdateNode(host, node, labels, availability == node.Availability ? null : availability);

@@ -47,6 +47,8 @@ public sealed record ClusterSpec
     /// <summary>The certificates for <see cref="Tls"/>, which are not in the file; null without TLS.</summary>
     public HostAccess? Access { get; init; }
 
+    public IReadOnlyList<Types.NamespaceSpec> Namespaces { get; init; } = [];
+
     public IReadOnlyList<HostSpec> Hosts { get; init; } = [];
 
     /// <summary>Machines that providers make for the cluster.</summary>

@@ -1,6 +1,7 @@
 using Skep.Leader.Allocation;
 using Skep.Leader.Certificates;
 using Skep.Leader.Enforcement;
+using Skep.Leader.Namespaces;
 using Skep.Leader.Nodes;
 using Skep.Leader.Orchestration;
 using Skep.Leader.Scheduling;
@@ -15,6 +16,7 @@ public static class ManagerRules
         new MissingNodesRule(),
         new UnseenNodesRule(),
         new ExpiredNodesRule(),
+        new NodeMoveRule(),
         new GossipKeysRule(),
         new RootRotationRule(),
         .. ServiceRules.Create(),

@@ -32,4 +32,6 @@ public sealed record ConfigChange(Wire.Config? Old, Wire.Config? New) : ObjectCh
 
 public sealed record ErrandRecordChange(ErrandRecord? Old, ErrandRecord? New) : ObjectChange<ErrandRecord>(Old, New);
 
+public sealed record NamespaceChange(Wire.ClusterNamespace? Old, Wire.ClusterNamespace? New) : ObjectChange<Wire.ClusterNamespace>(Old, New);
+
 public sealed record TaskChange(TaskRecord? Old, TaskRecord? New) : ObjectChange<TaskRecord>(Old, New);

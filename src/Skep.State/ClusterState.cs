@@ -17,13 +17,16 @@ public sealed class ClusterState
     private TaskStatusRecord? _allocatedStatus; // shared by all tasks that the present batch allocates
 
     // A snapshot stores the tables in this order.
-    public ClusterState() => _tables = [Managers, Nodes, Sessions, Services, Networks, Secrets, Configs, ErrandRecords];
+    public ClusterState() => _tables = [Managers, Nodes, Sessions, Services, Networks, Secrets, Configs, ErrandRecords, Namespaces];
 
     /// <summary>The number of the last batch; 0 if there was none. The API shows it as Version.Index of the objects that the batch changed.</summary>
     public ulong Version { get; private set; }
 
     /// <summary>The time at which the last batch was made, by the clock of the leader that made it.</summary>
     public DateTimeOffset Time { get; private set; } = DateTimeOffset.UnixEpoch;
+
+    /// <summary>True for what one namespace sees of the cluster.</summary>
+    public bool IsPart { get; internal init; }
 
     /// <summary>The one cluster object; null before swarm init.</summary>
     public Wire.Cluster? Cluster { get; private set; }
@@ -54,10 +57,24 @@ public sealed class ClusterState
     public ObjectTable<ErrandRecord> ErrandRecords { get; } = new(record => record.Id, (old, now) => new ErrandRecordChange(old, now),
         m => m.PutErrandRecord?.Record, m => m.RemoveErrandRecord?.Id, r => r.ErrandRecord, record => new() { ErrandRecord = record });
 
+    /// <summary>By name.</summary>
+    public ObjectTable<Wire.ClusterNamespace> Namespaces { get; } = new(space => space.Id, (old, now) => new NamespaceChange(old, now),
+        m => m.PutNamespace, m => m.RemoveNamespace?.Id, r => r.Namespace, space => new() { Namespace = space });
+
     public TaskTable Tasks { get; private init; } = new();
 
     /// <summary>The newest format of batches that every member understands. A leader may write no newer one while managers of two versions are in the group.</summary>
     public uint SharedFormat => Managers.Values.Where(manager => manager.IsMember).Select(manager => manager.KnownFormat).Append(Format).Min();
+
+    /// <summary>The <see cref="Wire.Node.Owner"/> of the nodes that a namespace uses: itself, or "" if it shares the common ones. Nodes of one owner have one routing mesh.</summary>
+    public string NodeOwnerFor(string space) => space.Length == 0 || Namespaces.GetValueOrDefault(space) is { Spec.OwnNodes: false } ? "" : space;
+
+    /// <summary>The owner of the nodes on which a service's tasks run; null if they run on those of all.</summary>
+    public string? NodeOwnerFor(Wire.Annotations service) =>
+        service.Namespace is { Length: > 0 } space ? NodeOwnerFor(space) : service.Labels.GetValueOrDefault(Wire.FullName.EverywhereLabel) == "true" ? null : "";
+
+    /// <summary>Whether a node is one of those that a service's namespace uses.</summary>
+    public bool IsNodeFor(Wire.Annotations service, Wire.Node node) => (NodeOwnerFor(service) ?? node.Owner) == node.Owner;
 
     /// <summary>Finds a service by its name. Names are compared without case, as in stock Docker.</summary>
     public Wire.Service? ServiceByName(string name) => Services.ByName(name);
@@ -121,7 +138,7 @@ public sealed class ClusterState
     /// <summary>Creates a second state that shares the frozen objects. This takes milliseconds for 100,000 tasks.</summary>
     public ClusterState Clone()
     {
-        var copy = new ClusterState { Version = Version, Time = Time, Cluster = Cluster, Tasks = Tasks.Clone() };
+        var copy = new ClusterState { Version = Version, Time = Time, IsPart = IsPart, Cluster = Cluster, Tasks = Tasks.Clone() };
         foreach (var record in Records)
             copy.TryRestore(record);
         foreach (var service in Services.Keys)

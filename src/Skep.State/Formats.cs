@@ -19,6 +19,7 @@ public static class Formats
         MutationKind.CreateTasks or MutationKind.CreateAttachment or MutationKind.AllocateTask or MutationKind.AssignTask or MutationKind.SetTaskDesiredState or MutationKind.SetTaskStatus or MutationKind.RemoveTasks => 1,
         MutationKind.AssignTasks => 2,
         MutationKind.PutErrandRecord or MutationKind.RemoveErrandRecord => 3,
+        MutationKind.PutNamespace or MutationKind.RemoveNamespace => 4,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "no format"),
     };
 
@@ -28,6 +29,7 @@ public static class Formats
         RecordKind.Header or RecordKind.Trailer or RecordKind.Cluster or RecordKind.Manager or RecordKind.Node or RecordKind.Session => 1,
         RecordKind.Service or RecordKind.Network or RecordKind.Secret or RecordKind.Config or RecordKind.TaskSpec or RecordKind.Task => 1,
         RecordKind.ErrandRecord => 2,
+        RecordKind.Namespace => 3,
         _ => throw new ArgumentOutOfRangeException(nameof(record), record, "no format"),
     };
 

@@ -74,7 +74,10 @@ public sealed record TaskRecord
     public bool IsTerminal => Status.State > Wire.TaskState.Running;
 
     /// <summary>Docker's name of the task: web.1.ID, or web.NODE.ID in a global service.</summary>
-    public string Name => ServiceId.Length == 0 ? Id : $"{Spec.ServiceAnnotations.Name}.{(ShownSlot != 0 ? ShownSlot.ToString(System.Globalization.CultureInfo.InvariantCulture) : NodeId)}.{Id}";
+    public string Name => NameIn(Spec.ServiceAnnotations.Name);
+
+    /// <summary>Its name where its service has this one.</summary>
+    public string NameIn(string service) => ServiceId.Length == 0 ? Id : $"{service}.{(ShownSlot != 0 ? ShownSlot.ToString(System.Globalization.CultureInfo.InvariantCulture) : NodeId)}.{Id}";
 }
 
 /// <summary>A place in a service: its slot (replicated) or its node (global).</summary>

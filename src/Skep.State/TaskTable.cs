@@ -41,6 +41,9 @@ public sealed class TaskTable
 
     public IReadOnlyCollection<TaskRecord> OfService(string serviceId) => _byService.TryGetValue(serviceId, out var service) ? new SomeTasks(this, service.Places) : [];
 
+    /// <summary>The tasks of each service that has any, also of one that was removed.</summary>
+    public IEnumerable<IReadOnlyCollection<TaskRecord>> ByService => _byService.Values.Select(service => new SomeTasks(this, service.Places));
+
     /// <summary>The numbers of a service's tasks, by state.</summary>
     public TaskCounts CountsOf(string serviceId) => _byService.TryGetValue(serviceId, out var service) ? service.Counts : default;
 

@@ -12,6 +12,22 @@ public static class ManagerContent
         foreach (var node in state.Nodes.Values.Where(node => state.Managers.ContainsKey(node.Id)))
             yield return $"{node.Description?.Hostname ?? node.Id} has no engine, so it is no node of a stock swarm";
         yield return "stock keeps no history of the cluster; the one of skepd stays in its data directory";
+        yield return "stock knows no roles and no tokens: of those who have access, only admins with a certificate keep it";
+    }
+
+    /// <summary>What a stock manager cannot keep and must not get, each as sentences.</summary>
+    public static IEnumerable<string> ObstaclesOf(ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        if (state.Namespaces.Count > 0)
+        {
+            var names = string.Join(", ", state.Namespaces.Keys.Order(StringComparer.Ordinal));
+            yield return $"Stock cannot keep namespaces ({names}): it has one routing mesh and one set of names, and no limits. Deploy their services outside of them, and then: skep namespace rm NAME.";
+        }
+        else if (state.Nodes.Values.Any(node => node.Owner.Length > 0 || node.Move != Wire.Node.Types.Move.Settled))
+        {
+            yield return "Nodes of a removed namespace are still on their way back: try again in a few seconds.";
+        }
     }
 
     /// <param name="raftId">The only member of the stock managers' Raft group.</param>

@@ -30,6 +30,8 @@ public partial class Service : IVersioned
 
 public partial class Network : IVersioned;
 
+public partial class ClusterNamespace : IVersioned;
+
 /// <summary>A config or a secret.</summary>
 public interface IContent : IVersioned
 {

@@ -9,11 +9,12 @@ internal static class ParityCommand
     private const string Usage = """
         parity: sends the same commands and API calls to stock managers and to skepd, and compares the answers.
 
-          ./test parity [--short] [--only PATTERN] [--engine 20|26|28] [--json FILE]
+          ./test parity [--short] [--only PATTERN] [--engine 20|26|28] [--namespace] [--json FILE]
 
           --short          only the scenarios of the short form (about a minute; ./test runs it)
           --only PATTERN   only scenarios whose name contains PATTERN; "*" stands for anything (may be given several times)
           --engine 26|28   with a newer engine of Debian instead of the system's; with 28 its docker command too
+          --namespace      skepd is asked from inside a namespace that allows everything, beside another one with the same names
           --json FILE      write each step's result to FILE
 
         Examples:
@@ -27,7 +28,7 @@ internal static class ParityCommand
 
     public static async Task<int> Main(string[] args)
     {
-        var isShort = false;
+        var (isShort, inNamespace) = (false, false);
         string? engine = null, json = null;
         var only = new List<string>();
         for (var i = 0; i < args.Length; i++)
@@ -41,6 +42,7 @@ internal static class ParityCommand
             var isValid = args[i] switch
             {
                 "--short" => isShort = true,
+                "--namespace" => inNamespace = true,
                 "--only" => value.Length > 0 && Add(only, value) && ++i > 0,
                 "--engine" => (engine = value) is "20" or "26" or "28" && ++i > 0,
                 "--json" => (json = value).Length > 0 && ++i > 0,
@@ -57,10 +59,10 @@ internal static class ParityCommand
             await Console.Error.WriteLineAsync($"parity: no engine can run here: {reason}");
             return 3;
         }
-        return await Run(isShort, only, engine ?? "20", json);
+        return await Run(isShort, only, engine ?? "20", inNamespace, json);
     }
 
-    private static async Task<int> Run(bool isShort, List<string> only, string engine, string? json)
+    private static async Task<int> Run(bool isShort, List<string> only, string engine, bool inNamespace, string? json)
     {
         var chosen = Scenario.ReadAll(engine).Where(s => (s.IsShort || !isShort) && IsNamed(s, only)).ToList();
         if (chosen.Count == 0)
@@ -72,7 +74,7 @@ internal static class ParityCommand
         if (json is not null) json = Path.GetFullPath(json);
         Environment.CurrentDirectory = Scenario.Folder; // for the files that docker commands name
         var run = new ParityRun(chosen, allowed, Console.Out);
-        await run.Run(engine == "20" ? null : engine);
+        await run.Run(engine == "20" ? null : engine, inNamespace);
         if (json is not null) await File.WriteAllTextAsync(json, JsonSerializer.Serialize(run.Results, Indented));
         if (!isShort && only.Count == 0 && engine == "20")
             foreach (var entry in allowed.Where(a => !a.WasUsed))

@@ -16,13 +16,14 @@ internal sealed class ParityRun(IReadOnlyList<Scenario> scenarios, IReadOnlyList
     public IReadOnlyList<StepResult> Results => _results;
 
     /// <summary>Makes the clusters, runs all scenarios, and removes the clusters.</summary>
-    public async Task Run(string? engine)
+    public async Task Run(string? engine, bool inNamespace = false)
     {
         var hosts = Math.Max(2, scenarios.SelectMany(s => s.Steps).Max(s => s.Host[1] - '0'));
         await output.WriteLineAsync($"parity: starting two clusters of {hosts} hosts");
         var sides = await StartBoth(hosts, engine);
         await using var stock = sides.Stock;
         await using var skepd = sides.Skepd;
+        if (inNamespace) await skepd.EnterNamespace();
         var common = new Pairs();
         for (var i = 1; i <= hosts; i++) common.Pair(stock.Address($"h{i}"), skepd.Address($"h{i}"));
         foreach (var given in new[] { "docker node inspect h1 h2 --format {{.ID}}", "docker network inspect ingress --format {{.ID}}", "docker info --format {{.Swarm.Cluster.ID}}" })

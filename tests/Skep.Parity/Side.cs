@@ -16,6 +16,7 @@ internal sealed partial class Side : IAsyncDisposable
     private readonly Dictionary<string, string> _kept = [];
 
     private readonly string _docker;
+    private bool _isInNamespace;
 
     private Side(Hosts hosts, bool isStock, string docker) => (_hosts, IsStock, _docker) = (hosts, isStock, docker);
 
@@ -44,6 +45,20 @@ internal sealed partial class Side : IAsyncDisposable
             await side.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>From now on h1 is asked from inside a namespace. Another one, and the cluster outside, have objects that must not be noticed.</summary>
+    public async Task EnterNamespace()
+    {
+        await Do("""POST /skep/namespaces/create {"Name":"team-a","Allow":["host-mounts","host-network","privileged","engine"]}""");
+        await Do("""POST /skep/namespaces/create {"Name":"team-b"}""");
+        foreach (var space in (string[])["", "@team-b"])
+        {
+            await Do($"docker secret create s{space} - < 'x'");
+            await Do($"docker config create c{space} - < 'x'");
+            await Do($"docker service create -d -q --no-resolve-image --constraint node.hostname==none --name web{space} box:1");
+        }
+        _isInNamespace = true;
     }
 
     private IEnumerable<string> HostNames => Directory.EnumerateDirectories(_hosts.Folder, "h*").Select(d => Path.GetFileName(d));
@@ -108,7 +123,7 @@ internal sealed partial class Side : IAsyncDisposable
 
     private Task<Answer> Ask(Step step) => step.IsDocker ? Docker(step) : Http(step);
 
-    private string Socket(string host) => IsStock || host == "h2" ? _hosts.EngineSocket(host) : SkepdPeer.SocketOn(_hosts, host);
+    private string Socket(string host) => IsStock || host == "h2" ? _hosts.EngineSocket(host) : SkepdPeer.SocketOn(_hosts, host, _isInNamespace && host == "h1" ? SkepdPeer.AdminInTeamA : "skep");
 
     /// <summary>Puts in what was kept under a name, and the hosts' addresses.</summary>
     private string Fill(string text) => Variable().Replace(text, match => match.Groups[1].Value switch

@@ -68,8 +68,8 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
 
     private async Task InfoAsync(ApiContext context)
     {
-        var info = ObjectOf(await AskAsync(context, InfoTimeout)) ?? OwnInfo();
-        var part = await swarm.GetInfoAsync(context.Aborted);
+        var info = ObjectOf(await AskAsync(context, InfoTimeout)) ?? OwnInfo(context.MayUseEngine);
+        var part = await swarm.GetInfoAsync(context.Namespace, context.Aborted);
         // On a worker, only the engine knows the managers' addresses.
         if (part["RemoteManagers"] is null && info["Swarm"]?["RemoteManagers"] is { } managers) part["RemoteManagers"] = managers.DeepClone();
         info["Swarm"] = part;
@@ -77,7 +77,7 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
     }
 
     /// <summary>Null if skepd has to answer alone.</summary>
-    private async Task<EngineResponse?> AskAsync(ApiContext context, TimeSpan timeout) => AnswersAlone ? await context.AskEngineAsync(timeout) : await context.CallEngineAsync(timeout);
+    private async Task<EngineResponse?> AskAsync(ApiContext context, TimeSpan timeout) => AnswersAlone || !context.MayUseEngine ? await context.AskEngineAsync(timeout) : await context.CallEngineAsync(timeout);
 
     private JsonObject? ObjectOf(EngineResponse? answer) => answer is null ? null
         : answer.EnsureSuccess().Json as JsonObject ?? throw new ApiException(502, $"the Docker daemon at {engine.Address} answered without a JSON object");
@@ -95,7 +95,7 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
         ["KernelVersion"] = Environment.OSVersion.Version.ToString(),
     };
 
-    private JsonObject OwnInfo() => new()
+    private JsonObject OwnInfo(bool missesEngine) => new()
     {
         ["ID"] = "",
         ["Name"] = Environment.MachineName,
@@ -114,7 +114,7 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
         ["KernelVersion"] = Environment.OSVersion.Version.ToString(),
         [nameof(Architecture)] = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "aarch64" : "x86_64",
         ["Labels"] = new JsonArray(),
-        ["Warnings"] = new JsonArray(engine.IsConfigured ? $"The Docker Engine of this host does not answer at {engine.Address}. Only swarm commands work here" : "There is no Docker Engine on this host (skepd runs with --engine none)"),
+        ["Warnings"] = !missesEngine ? null : new JsonArray(engine.IsConfigured ? $"The Docker Engine of this host does not answer at {engine.Address}. Only swarm commands work here" : "There is no Docker Engine on this host (skepd runs with --engine none)"),
     };
 
     private static string GoArch => RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64";

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
+using Skep.Api.Access;
 using Skep.Api.Endpoints;
 using Skep.Api.Engine;
 using Skep.Api.Middleware;
@@ -36,13 +37,13 @@ public sealed class ApiHost : IAsyncDisposable
         _log = logs.CreateLogger<ApiHost>();
         _engine = new EngineClient(options.Engine, options.Time);
 
-        var builder = WebServer.CreateBuilder(logs, options.DrainTime, Configure);
+        var builder = WebServer.CreateBuilder(logs, options.DrainTime, Configure, options.Listen);
         builder.Services.AddHttpForwarder();
         _app = builder.Build();
         _forwarder = new EngineForwarder(options.Engine, _app.Services.GetRequiredService<IHttpForwarder>(), logs);
 
         new SystemEndpoints(_engine, options.Swarm, ProductVersion).Map(options.Routes);
-        var dispatcher = new ApiDispatcher(options.Routes, options.Swarm, _engine, _forwarder, ProductVersion);
+        var dispatcher = new ApiDispatcher(options.Routes, new Askers(options.Tls), options.Swarm, _engine, _forwarder, ProductVersion);
         _app.Use(next => new CallMetrics(next, options.Time, logs.CreateLogger<CallMetrics>()).InvokeAsync);
         _app.Use(next => new ErrorAnswers(next, logs.CreateLogger<ErrorAnswers>()).InvokeAsync);
         _app.Run(dispatcher.InvokeAsync);
@@ -119,7 +120,15 @@ public sealed class ApiHost : IAsyncDisposable
             switch (address)
             {
                 case ListenAddress.Unix unix:
-                    kestrel.ListenUnixSocket(unix.Path, o => Plain(o));
+                    kestrel.ListenUnixSocket(unix.Path, o =>
+                    {
+                        o.Use(next => connection =>
+                        {
+                            connection.Features.Set(unix);
+                            return next(connection);
+                        });
+                        Plain(o);
+                    });
                     break;
                 case ListenAddress.Tcp tcp:
                     kestrel.Listen(tcp.Address, tcp.Port, o =>

@@ -16,6 +16,12 @@ public abstract record ListenAddress
     /// <param name="Path">Absolute path of the socket file, at most 107 bytes (the kernel's limit).</param>
     public sealed record Unix(string Path) : ListenAddress
     {
+        /// <summary>What those may do who come by it.</summary>
+        public Permit Permit { get; init; } = Permit.All;
+
+        /// <summary>The Unix group that may use it; null for the usual one.</summary>
+        public string? Group { get; init; }
+
         public override string ToString() => "unix://" + Path;
     }
 
@@ -47,11 +53,19 @@ public abstract record ListenAddress
         };
     }
 
-    private static Unix ParseUnix(string text, string path)
+    /// <param name="rest">A path, and perhaps ?namespace=team-a&amp;role=viewer&amp;group=staff.</param>
+    private static Unix ParseUnix(string text, string rest)
     {
+        var path = rest.Split('?')[0];
+        var settings = new Dictionary<string, string>();
+        foreach (var setting in rest == path ? [] : rest[(path.Length + 1)..].Split('&'))
+        {
+            if (setting.Split('=') is not [("namespace" or "role" or "group") and var name, var value] || !settings.TryAdd(name, value))
+                throw Bad(text, "a socket may have namespace, role and group, as in unix:///run/team-a.sock?namespace=team-a&role=viewer&group=staff");
+        }
         if (!path.StartsWith('/')) throw Bad(text, "a socket is named by an absolute path, as in unix:///run/skep.sock");
         if (System.Text.Encoding.UTF8.GetByteCount(path) > 107) throw Bad(text, "the path of a socket may hold at most 107 bytes");
-        return new Unix(path);
+        return new Unix(path) { Permit = Permit.Of(settings.GetValueOrDefault("role"), settings.GetValueOrDefault("namespace")), Group = settings.GetValueOrDefault("group") };
     }
 
     private static Tcp ParseTcp(string text, string rest, bool tls)

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -13,13 +14,14 @@ namespace Skep.Api.Hosting;
 
 /// <summary>
 /// The TLS settings of the API's TCP addresses, as with dockerd's --tlsverify: TLS 1.2 or newer, and only clients with a valid client certificate from the given CA.
-/// Whoever is to lose access is taken out of the CA file, which may also name clients one by one.
+/// Whoever is to lose access is taken out of the CA file, which may also name clients one by one. While it names people with tokens, clients may also connect
+/// without a certificate, and each of their requests must pass <see cref="Admit"/>.
 /// </summary>
 public sealed class ServerTls
 {
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
-    private readonly ConcurrentDictionary<ConnectionContext, X509Certificate2> _open = new();
+    private readonly ConcurrentDictionary<string, (ConnectionContext Connection, X509Certificate2? Client)> _open = new();
     private volatile Files _files;
 
     private ServerTls(Files files) => _files = files;
@@ -35,11 +37,21 @@ public sealed class ServerTls
     public void Reload(string caFile, string certFile, string keyFile)
     {
         _files = Read(caFile, certFile, keyFile);
-        foreach (var (connection, client) in _open)
+        foreach (var (connection, client) in _open.Values)
         {
-            if (!IsTrusted(client, _files.Authorities, intermediates: null))
+            if (client is not null && !IsTrusted(client, _files.Authorities, intermediates: null))
                 connection.Abort(new ConnectionAbortedException("the client's certificate is no longer trusted"));
         }
+    }
+
+    /// <summary>The person for whom a token stands; null if there is none. The request's connection ends when that person loses access.</summary>
+    public X509Certificate2? Admit(HttpContext http, string token)
+    {
+        if (!_files.ByToken.TryGetValue(PersonCertificate.UnitOfToken(token), out var person) || person.NotAfter.ToUniversalTime() < DateTime.UtcNow)
+            return null;
+        if (_open.TryGetValue(http.Connection.Id, out var open))
+            _open.TryUpdate(http.Connection.Id, (open.Connection, person), open);
+        return person;
     }
 
     /// <param name="asksForCertificate">False where a token says who may come in.</param>
@@ -50,18 +62,16 @@ public sealed class ServerTls
             HandshakeTimeout = TimeSpan.FromSeconds(10),
             OnConnection = _ => ValueTask.FromResult(asksForCertificate ? _files.Settings : _files.ForAll),
         });
-        if (!asksForCertificate)
-            return;
         listen.Use(next => async connection =>
         {
-            _open[connection] = connection.Features.Get<ITlsConnectionFeature>()!.ClientCertificate!;
+            _open[connection.ConnectionId] = (connection, connection.Features.Get<ITlsConnectionFeature>()!.ClientCertificate);
             try
             {
                 await next(connection);
             }
             finally
             {
-                _open.TryRemove(connection, out _);
+                _open.TryRemove(connection.ConnectionId, out _);
             }
         });
     }
@@ -73,9 +83,10 @@ public sealed class ServerTls
         var certificate = Read(keyFile, "private key", () => X509Certificate2.CreateFromPemFile(certFile, keyFile));
         var server = SslStreamCertificateContext.Create(certificate, chain, offline: true);
         var settings = Settings(server);
+        var byToken = cas.Where(person => PersonCertificate.TokenUnitOf(person) is not null).DistinctBy(PersonCertificate.TokenUnitOf).ToDictionary(person => PersonCertificate.TokenUnitOf(person)!);
         settings.ClientCertificateRequired = true;
-        settings.RemoteCertificateValidationCallback = (_, client, sent, _) => client is X509Certificate2 known && IsTrusted(known, cas, sent?.ChainPolicy.ExtraStore);
-        return new Files(cas, settings, Settings(server));
+        settings.RemoteCertificateValidationCallback = (_, client, sent, _) => client is null ? byToken.Count > 0 : client is X509Certificate2 known && IsTrusted(known, cas, sent?.ChainPolicy.ExtraStore);
+        return new Files(cas, byToken, settings, Settings(server));
     }
 
     private static SslServerAuthenticationOptions Settings(SslStreamCertificateContext server) => new()
@@ -88,8 +99,7 @@ public sealed class ServerTls
 
     private static X509Certificate2Collection Certificates(string file)
     {
-        var all = new X509Certificate2Collection();
-        all.ImportFromPemFile(file);
+        var all = PersonCertificate.ReadAll(File.ReadAllText(file));
         return all.Count > 0 ? all : throw new CryptographicException("it holds no certificate");
     }
 
@@ -118,5 +128,5 @@ public sealed class ServerTls
         }
     }
 
-    private sealed record Files(X509Certificate2Collection Authorities, SslServerAuthenticationOptions Settings, SslServerAuthenticationOptions ForAll);
+    private sealed record Files(X509Certificate2Collection Authorities, Dictionary<string, X509Certificate2> ByToken, SslServerAuthenticationOptions Settings, SslServerAuthenticationOptions ForAll);
 }

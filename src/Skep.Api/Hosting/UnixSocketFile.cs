@@ -18,8 +18,10 @@ internal static partial class UnixSocketFile
     /// that has died is replaced.
     /// </summary>
     /// <exception cref="ListenException">Another process listens on the socket, the file is not a socket, or the folder is not writable.</exception>
-    public static Socket Bind(string path)
+    /// <param name="group">Who may use it, if not the group "docker".</param>
+    public static Socket Bind(string path, string? group = null)
     {
+        if (group is not null && FindGroup(group) is null) throw new ListenException($"cannot listen on unix://{path}: /etc/group has no group {group}. Make it: groupadd {group}");
         if (OperatingSystem.IsWindows()) throw new PlatformNotSupportedException();
         var socket = InheritedSockets.At(path) ?? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
@@ -31,7 +33,7 @@ internal static partial class UnixSocketFile
             }
             // No process can connect before the socket listens, and systemd opens its sockets to root alone. So the first mode does no harm.
             File.SetUnixFileMode(path, OwnerOnly);
-            if (FindGroup(Group) is { } gid && ChangeOwner(path, uint.MaxValue, gid) == 0) File.SetUnixFileMode(path, OwnerAndGroup);
+            if (FindGroup(group ?? Group) is { } gid && ChangeOwner(path, uint.MaxValue, gid) == 0) File.SetUnixFileMode(path, OwnerAndGroup);
             return socket;
         }
         catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException)

@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
-using Skep.Api.Middleware;
 using Skep.History;
 using Skep.Api.Engine;
 using Skep.Api.Hosting;
@@ -21,18 +20,23 @@ public sealed class ApiContext
     /// <summary>This is enough for a service spec, or for a config of 1000 KiB in base64.</summary>
     public const int DefaultMaxBodyBytes = 4 << 20;
 
+    private static readonly EngineClient s_noEngine = new(EngineAddress.None);
+
+    private readonly ApiException? _engineRefusal;
     private readonly IReadOnlyDictionary<string, string> _values;
     private readonly EngineForwarder _forwarder;
 
-    internal ApiContext(HttpContext http, ApiVersion version, string path, RouteMatch match, IEngineClient engine, EngineForwarder forwarder)
+    /// <param name="engineRefusal">Why this call may not go to the engine; null if it may.</param>
+    internal ApiContext(HttpContext http, Asker asker, ApiVersion version, string path, RouteMatch match, IEngineClient engine, EngineForwarder forwarder, ApiException? engineRefusal)
     {
         Http = http;
-        Asker = Askers.Of(http);
+        Asker = asker;
         Version = version;
         Path = path;
         Endpoint = match.Template;
         _values = match.Values;
-        Engine = engine;
+        Engine = engineRefusal is null ? engine : s_noEngine;
+        _engineRefusal = engineRefusal;
         _forwarder = forwarder;
     }
 
@@ -40,6 +44,12 @@ public sealed class ApiContext
 
     /// <summary>Who sent the request. Whoever reads or changes the state for it says so by this context.</summary>
     public Asker Asker { get; }
+
+    /// <summary>The namespace in which the asker lives; empty for the whole cluster.</summary>
+    public string Namespace => Asker.Permit.Namespace;
+
+    /// <summary>If not, the handler finds no engine on this host.</summary>
+    public bool MayUseEngine => _engineRefusal is null;
 
     /// <summary>The API version that the client requested; the engine's newest when the path has none.</summary>
     public ApiVersion Version { get; }
@@ -106,6 +116,7 @@ public sealed class ApiContext
     /// <summary>Passes the call to the local engine without changes. The body must not have been read.</summary>
     public Task ForwardAsync()
     {
+        if (_engineRefusal is not null) throw _engineRefusal;
         Http.Response.Headers.Clear(); // the engine's headers replace them
         return _forwarder.ForwardAsync(Http);
     }
@@ -115,9 +126,10 @@ public sealed class ApiContext
     /// read.
     /// </summary>
     /// <param name="timeout">The limit for the complete answer; null means 30 s.</param>
-    public async Task<EngineResponse> CallEngineAsync(TimeSpan? timeout = null)
+    /// <param name="path">Another path than that of the call.</param>
+    public async Task<EngineResponse> CallEngineAsync(TimeSpan? timeout = null, string? path = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Parse(Http.Request.Method), EngineHandler.UriOf(await PathForEngineAsync()));
+        using var request = new HttpRequestMessage(HttpMethod.Parse(Http.Request.Method), EngineHandler.UriOf(await PathForEngineAsync(path)));
         if (Http.Request.ContentLength > 0 || Http.Request.Headers.TransferEncoding.Count > 0) request.Content = new StreamContent(Http.Request.Body);
         foreach (var (name, values) in Http.Request.Headers)
         {
@@ -129,13 +141,13 @@ public sealed class ApiContext
     }
 
     /// <summary>As <see cref="CallEngineAsync"/>, for what the cluster can answer alone: null if there is no engine, or it gives no answer.</summary>
-    public async Task<EngineResponse?> AskEngineAsync(TimeSpan? timeout = null)
+    public async Task<EngineResponse?> AskEngineAsync(TimeSpan? timeout = null, string? path = null)
     {
         if (!Engine.IsConfigured)
             return null;
         try
         {
-            return await CallEngineAsync(timeout);
+            return await CallEngineAsync(timeout, path);
         }
         catch (ApiException silence) when (silence.StatusCode >= 500)
         {
@@ -144,7 +156,11 @@ public sealed class ApiContext
     }
 
     /// <summary>The path and query of this call for the engine, in the client's version of the API or the nearest that the engine supports.</summary>
-    internal async ValueTask<string> PathForEngineAsync() => RequestTarget.Of(Http).InVersion((await Engine.GetApiVersionsAsync(Aborted)).Nearest(Version));
+    internal async ValueTask<string> PathForEngineAsync(string? path = null)
+    {
+        var version = (await Engine.GetApiVersionsAsync(Aborted)).Nearest(Version);
+        return path is null ? RequestTarget.Of(Http).InVersion(version) : $"/v{version}{path}{Http.Request.QueryString}";
+    }
 
     /// <summary>Returns the message and the place of the error, without the names of Skep's types.</summary>
     private static string WordsOf(JsonException e)

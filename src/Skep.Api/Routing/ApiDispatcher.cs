@@ -1,15 +1,18 @@
 using Microsoft.AspNetCore.Http;
+using Skep.Api.Access;
 using Skep.Api.Engine;
 using Skep.Api.Hosting;
 using Skep.Api.Middleware;
 
 namespace Skep.Api.Routing;
 
-/// <summary>Passes each call to the handler that claims it, or else to the local engine.</summary>
-internal sealed class ApiDispatcher(ApiRoutes routes, ISwarmInfo swarm, IEngineClient engine, EngineForwarder forwarder, string productVersion)
+/// <summary>Passes each call that its sender may make to the handler that claims it, or else to the local engine.</summary>
+internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo swarm, IEngineClient engine, EngineForwarder forwarder, string productVersion)
 {
     public async Task InvokeAsync(HttpContext http)
     {
+        var asker = askers.Of(http);
+        var space = asker.Permit.Namespace;
         var target = RequestTarget.Of(http);
         if (target.CleanPathAndQuery is { } clean)
         {
@@ -22,13 +25,17 @@ internal sealed class ApiDispatcher(ApiRoutes routes, ISwarmInfo swarm, IEngineC
 
         var match = routes.Find(http.Request.Method, target.Path);
         CallTrace.Of(http).Endpoint = match?.Template ?? PassedEndpoint.Of(target.Path);
+        if (match is not null) ThrowIfRefused(Rights.RefusalOf(asker, $"{http.Request.Method} {match.Template}"));
+        var engineRefusal = Rights.RefusalOfEngine(asker, space.Length > 0 && swarm.AllowsEngine(space), http.Request.Method, target.Path);
         // Whoever asks for the swarm just after the engine became its manager is not told that there is none.
         if (target.Path.StartsWith("/swarm/", StringComparison.Ordinal) || (!swarm.IsManagedByEngine && routes.Owns(target.Path))) await swarm.LookAtEngineAsync(http.RequestAborted);
         // Beside a stock manager, only what leads away from it is skepd's.
         var isEngines = swarm.IsManagedByEngine && target.Path != "/version" && !target.Path.StartsWith("/skep/", StringComparison.Ordinal);
+        if (isEngines && asker.Permit != Permit.All) throw Rights.Refusal(asker, "the stock manager of this host knows neither roles nor namespaces");
         if (match is null || isEngines)
         {
             if (!isEngines && routes.Owns(target.Path)) throw NotFound();
+            ThrowIfRefused(engineRefusal);
             await forwarder.ForwardAsync(http);
             return;
         }
@@ -37,8 +44,16 @@ internal sealed class ApiDispatcher(ApiRoutes routes, ISwarmInfo swarm, IEngineC
         http.Response.Headers["Api-Version"] = newest.ToString();
         http.Response.Headers["Ostype"] = "linux";
         http.Response.Headers.Server = $"Skep/{productVersion} (linux)";
+        if (space.Length > 0) http.Response.Headers[Permit.NamespaceHeader] = space;
         if (target.Version is { } version) ClientVersion.Check(version);
-        await match.Handler(new ApiContext(http, target.Version ?? newest, target.Path, match, engine, forwarder));
+        await match.Handler(new ApiContext(http, asker, target.Version ?? newest, target.Path, match, engine, forwarder, engineRefusal));
+
+        void ThrowIfRefused(ApiException? refusal)
+        {
+            if (refusal is null) return;
+            if (http.Request.Method is "POST" or "PUT" or "DELETE") swarm.NoteRefusal(asker, $"{http.Request.Method} {CallTrace.Of(http).Endpoint}");
+            throw refusal;
+        }
     }
 
     private static ApiException NotFound() => new(404, "page not found");

@@ -46,6 +46,9 @@ public sealed class ApiRoutes
         return this;
     }
 
+    /// <summary>All claims, like "GET /services/{id}".</summary>
+    internal IEnumerable<string> Claims => _byMethod.SelectMany(method => method.Value.Select(route => $"{method.Key} {route.Template.Text}"));
+
     internal bool Owns(string path) => _owned.Contains(path.Split('/')[1]);
 
     /// <summary>Finds the claim for a call; null when there is none.</summary>

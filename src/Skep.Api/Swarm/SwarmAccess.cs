@@ -1,6 +1,9 @@
 using Google.Protobuf;
+using Skep.Api.Swarm.Access;
 using Skep.History;
 using Skep.Leader;
+using Skep.Leader.Allocation;
+using Skep.State.Namespaces;
 
 namespace Skep.Api.Swarm;
 
@@ -20,7 +23,9 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
 
     private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(50);
 
-    private readonly RequestHistory _requests = new(history, time);
+    private NamespaceStates? _namespaces;
+
+    public RequestHistory Requests { get; } = new(history, time);
 
     public ISwarmLifecycle Lifecycle => lifecycle;
 
@@ -40,8 +45,19 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
     });
 
     /// <summary>Reads the state for whoever sent a request, under the store's lock. Return only references, and convert them afterwards.</summary>
-    /// <param name="context">Its asker may see everything today.</param>
-    public T Read<T>(ApiContext context, Func<ClusterState, T> read) => Manager.Store.Read(read);
+    /// <param name="context">If its asker lives in a namespace, the state has nothing else.</param>
+    public T Read<T>(ApiContext context, Func<ClusterState, T> read) => Read(context.Namespace, read);
+
+    /// <exception cref="ApiException">403: there is no such namespace.</exception>
+    public T Read<T>(string space, Func<ClusterState, T> read)
+    {
+        var store = Manager.Store;
+        if (space.Length == 0)
+            return store.Read(read);
+        if (_namespaces is not { } states || states.Store != store)
+            _namespaces = states = new(store, NetworkKinds.IsPredefined);
+        return read(states.Of(space) ?? throw NoNamespace(space));
+    }
 
     /// <summary>Waits until this manager has everything that was committed before the call, even during an election. Returns at once when there is no cluster.</summary>
     /// <exception cref="ApiException">503: there was no leader for some seconds. The message is stock's.</exception>
@@ -66,19 +82,38 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
 
     /// <summary>Sends a request to the manager, and waits for the commit.</summary>
     /// <exception cref="ApiException">The request was refused. Code and message are stock's.</exception>
-    public Task<TResponse> CallAsync<TResponse>(IMessage request, ApiContext context)
-        where TResponse : IMessage<TResponse> => _requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), () => CallAsync<TResponse>(request, context.Aborted));
+    public async Task<TResponse> CallAsync<TResponse>(IMessage request, ApiContext context)
+        where TResponse : IMessage<TResponse>
+    {
+        var space = context.Namespace;
+        var refusal = context.Asker.Permit == Permit.All ? null : Manager.Store.Read(state =>
+        {
+            if (space.Length > 0)
+                WriteGuard.Widen(state, request, state.Namespaces.ContainsKey(space) ? space : throw NoNamespace(space));
+            return WriteGuard.RefusalOf(state, request, context.Asker);
+        });
+        try
+        {
+            return await Requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), () => refusal is null ? CallAsync<TResponse>(request, context.Aborted) : throw refusal).ConfigureAwait(false);
+        }
+        catch (ApiException e) when (space.Length > 0)
+        {
+            throw new ApiException(e.StatusCode, InnerNames.Narrow(e.Message, space), e);
+        }
+    }
 
     /// <summary>Changes this host's membership.</summary>
     /// <param name="what">The command: init, join, leave or unlock.</param>
     /// <exception cref="ApiException">The request was refused.</exception>
-    public Task<T> ChangeHostAsync<T>(string what, Func<Task<T>> change, ApiContext context) => _requests.KeepAsync(context, new("swarm", "", what), () => LifecycleRefusal.MapAsync(change));
+    public Task<T> ChangeHostAsync<T>(string what, Func<Task<T>> change, ApiContext context) => Requests.KeepAsync(context, new("swarm", "", what), () => LifecycleRefusal.MapAsync(change));
 
     public Task ChangeHostAsync(string what, Func<Task> change, ApiContext context) => ChangeHostAsync(what, async () =>
     {
         await change().ConfigureAwait(false);
         return true;
     }, context);
+
+    private static ApiException NoNamespace(string space) => new(403, $"there is no namespace {space}. An admin makes it: skep namespace create {space}");
 
     private async Task<TResponse> CallAsync<TResponse>(IMessage request, CancellationToken cancellation)
         where TResponse : IMessage<TResponse> => (TResponse)await SubmitAsync(new ControlCall(request), cancellation).ConfigureAwait(false);

@@ -38,6 +38,7 @@ public sealed class SwarmApi : IDisposable
         foreach (var part in (string[])["swarm", "nodes", "services", "tasks", "secrets", "configs"]) routes.Own(part);
         new ClusterEndpoints(swarm).Map(routes, fresh);
         new NodeEndpoints(swarm).Map(fresh);
+        new NamespaceEndpoints(swarm).Map(fresh);
         new ServiceEndpoints(swarm).Map(fresh);
         _views.Map(routes);
         new TaskEndpoints(swarm).Map(fresh);
@@ -52,7 +53,7 @@ public sealed class SwarmApi : IDisposable
         _backups = backups is null ? null : new BackupEndpoints(swarm, backups);
         _backups?.Map(fresh);
         if (history is not null)
-            new HistoryEndpoints(history).Map(routes);
+            new HistoryEndpoints(swarm, history).Map(routes);
         if (exchange is not null)
             new ExchangeEndpoints(exchange).Map(routes);
     }

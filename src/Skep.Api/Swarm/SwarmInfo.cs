@@ -26,7 +26,11 @@ internal sealed class SwarmInfo(SwarmAccess swarm) : ISwarmInfo
 
     public Task LookAtEngineAsync(CancellationToken cancellation) => swarm.Lifecycle.LookAtEngineAsync(cancellation);
 
-    public ValueTask<JsonObject> GetInfoAsync(CancellationToken cancellationToken)
+    public bool AllowsEngine(string space) => swarm.Store?.Read(state => state.Namespaces.GetValueOrDefault(space))?.Spec.Allow.Contains(Wire.Reach.Engine) == true;
+
+    public void NoteRefusal(History.Asker asker, string request) => swarm.Requests.KeepRefusal(asker, request);
+
+    public ValueTask<JsonObject> GetInfoAsync(string space, CancellationToken cancellationToken)
     {
         var status = swarm.Lifecycle.Status;
         var info = new Types.Info
@@ -36,14 +40,14 @@ internal sealed class SwarmInfo(SwarmAccess swarm) : ISwarmInfo
             LocalNodeState = WordOf(status.State),
             Error = status.State == LocalNodeState.Locked ? SwarmAccess.Locked : status.Error,
         };
-        if (swarm.Store is { } store)
-            AddCluster(info, store);
+        if (swarm.Store is not null)
+            AddCluster(info, space);
         return ValueTask.FromResult((JsonObject)JsonSerializer.SerializeToNode(info, GoJson.TypeOf<Types.Info>())!);
     }
 
-    private static void AddCluster(Types.Info info, State.StateStore store)
+    private void AddCluster(Types.Info info, string space)
     {
-        var (cluster, nodes, managers) = store.Read(state => (state.Cluster, state.Nodes.Count, state.Managers.Values.Where(manager => manager.IsMember).ToList()));
+        var (cluster, nodes, managers) = swarm.Read(space, state => (state.Cluster, state.Nodes.Count, state.Managers.Values.Where(manager => manager.IsMember).ToList()));
         info.ControlAvailable = true;
         info.Cluster = cluster?.ToInfo();
         info.Nodes = nodes;

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Docker.Access;
 using Skep.Hosts;
 using Skep.Hosts.Access;
 
@@ -12,10 +14,11 @@ internal static class AccessCommand
 {
     public static Command Create() => new("access", """
         Let colleagues reach the cluster with their docker command, and take that back. The managers then serve their Docker API on port 2376
-        with TLS. Whoever has access is root on all hosts, since containers can mount any folder.
+        with TLS. Whoever has access without a role is an admin, and so root on all hosts.
 
         Examples:
           skep access grant alice                  writes alice.dockercontext, which alice imports
+          skep access grant bob --namespace team-a
           skep access ls                           who has access, and until when
           skep access revoke alice                 also ends connections that are open
         """) { Grant(), List(), Revoke() };
@@ -26,42 +29,55 @@ internal static class AccessCommand
         var days = new Option<int>("--days") { Description = "How long the certificate is valid", DefaultValueFactory = _ => 365 };
         var host = new Option<string?>("--address") { Description = "The name or address by which NAME reaches the managers (default: that of the first manager)", HelpName = "host" };
         var pem = new Option<string?>("--pem") { Description = "Write ca.pem, cert.pem and key.pem into this folder instead, for DOCKER_CERT_PATH", HelpName = "folder" };
+        var role = new Option<string?>("--role") { Description = "admin, operator, developer, viewer or log-viewer (default: developer in a namespace, else what NAME was before, else admin)" };
+        var space = new Option<string?>("--namespace") { Description = "The only namespace that NAME sees" };
+        var byToken = new Option<bool>("--token") { Description = "A token instead of a certificate: for the team's page, and for scripts" };
         var command = new Command("grant", """
             Give somebody access, or a new certificate before the old one ends.
 
             Examples:
               skep access grant alice
               skep access grant ci --days 30 --pem ./certs
-            """) { name, days, host, pem };
+              skep access grant bob --namespace team-a --role developer
+              skep access grant carol --role viewer --token
+            """) { name, role, space, byToken, days, host, pem };
         return Runnable(command, (arguments, options, text, cancellation) =>
         {
             if (arguments.GetValue(days) is not (> 0 and <= 3650))
                 throw new CommandException("--days is between 1 and 3650");
+            if (arguments.GetValue(byToken) && arguments.GetValue(pem) is not null)
+                throw new CommandException("--pem is for a certificate, and --token gives none: choose one");
             var file = arguments.GetValue(options.File)!;
             var spec = ClusterFile.Parse(text, file, Environment.GetEnvironmentVariable);
+            var (person, token) = (arguments.GetValue(name)!, arguments.GetValue(byToken) ? RandomNumberGenerator.GetHexString(48, lowercase: true) : null);
+            var permit = PermitOf(arguments.GetValue(role), arguments.GetValue(space), PeopleOf(spec).FirstOrDefault(known => known.Name == person).Permit);
+            if (spec.HasStockManagers && (permit != Permit.All || token is not null))
+                throw new CommandException("stock managers know no roles, namespaces or tokens. 'skep adopt' exchanges them for Skep's");
             if (spec.Tls == TlsPlaces.None)
             {
                 text = ClusterFile.Set(text, "tls", "managers");
                 TextFile.Write(file, text);
             }
             var folder = AccessFolder.Create(AccessFolder.PathOf(spec.Name), DateTimeOffset.UtcNow);
-            var person = arguments.GetValue(name)!;
-            var (certificate, key) = folder.Grant(person, arguments.GetValue(days), DateTimeOffset.UtcNow);
+            var (certificate, key) = folder.Grant(person, arguments.GetValue(days), DateTimeOffset.UtcNow, permit, token);
+            var standing = permit == Permit.All ? "" : $"{person} is {permit}. ";
             return (text, async managers =>
             {
                 var addresses = managers.Select(manager => manager.Host).ToList();
                 if (arguments.GetValue(host) is { } given)
                     addresses = [given, .. addresses.Where(address => address != given)];
+                if (token is not null)
+                    return standing + await WriteTokenAsync($"{person}.docker", token, folder.Authority, addresses[0], cancellation);
                 if (arguments.GetValue(pem) is { } pemFolder)
                 {
                     Directory.CreateDirectory(pemFolder);
                     foreach (var (part, content) in ((string, string)[])[("ca.pem", folder.Authority), ("cert.pem", certificate), ("key.pem", key)])
                         await WriteSecretAsync(Path.Combine(pemFolder, part), System.Text.Encoding.UTF8.GetBytes(content), cancellation);
-                    return $"With the files in {pemFolder}: DOCKER_HOST=tcp://{addresses[0]}:{HostAccess.Port} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH={pemFolder} docker node ls";
+                    return $"{standing}With the files in {pemFolder}: DOCKER_HOST=tcp://{addresses[0]}:{HostAccess.Port} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH={pemFolder} docker node ls";
                 }
                 var context = $"{person}.dockercontext";
                 await WriteSecretAsync(context, ContextFile.Create(spec.Name, addresses, folder.Authority, certificate, key), cancellation);
-                return $"{context} holds a private key: give it to {person} by a safe way. There: docker context import {spec.Name} {context} && docker context use {spec.Name}";
+                return $"{standing}{context} holds a private key: give it to {person} by a safe way. There: docker context import {spec.Name} {context} && docker context use {spec.Name}";
             }
             );
         });
@@ -91,15 +107,15 @@ internal static class AccessCommand
         {
             var file = arguments.GetValue(options.File)!;
             var spec = ClusterFile.Open(file);
-            var people = Directory.Exists(AccessFolder.PathOf(spec.Name)) ? AccessFolder.Open(AccessFolder.PathOf(spec.Name)).People : [];
+            var people = PeopleOf(spec);
             if (arguments.GetValue(options.Json))
-                Console.WriteLine(new JsonArray([.. people.Select(person => (JsonNode)new JsonObject { ["name"] = person.Name, ["ends"] = person.Ends.ToUniversalTime().ToString("O", CultureInfo.InvariantCulture) })]).ToJsonString());
+                Console.WriteLine(new JsonArray([.. people.Select(person => (JsonNode)new JsonObject { ["name"] = person.Name, ["role"] = Permit.NameOf(person.Permit.Role), ["namespace"] = person.Permit.Namespace, ["ends"] = person.Ends.ToUniversalTime().ToString("O", CultureInfo.InvariantCulture) })]).ToJsonString());
             else if (people.Count == 0)
                 Console.WriteLine("Nobody has access with TLS. Give it with: skep access grant NAME");
             else
             {
-                foreach (var (name, ends) in people)
-                    Console.WriteLine($"{name.PadRight(people.Max(person => person.Name.Length))}  until {ends.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}{(ends < DateTimeOffset.UtcNow ? ", which is over: skep access grant " + name : "")}");
+                foreach (var (name, ends, permit) in people)
+                    Console.WriteLine($"{name.PadRight(people.Max(person => person.Name.Length))}  until {ends.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}{(permit == Permit.All ? "" : $"  as {permit}")}{(ends < DateTimeOffset.UtcNow ? ", which is over: skep access grant " + name : "")}");
             }
         });
     }
@@ -118,6 +134,33 @@ internal static class AccessCommand
             await run.MakeAsync(all => all.Tls == TlsPlaces.All ? all.Hosts : all.Managers, cancellation);
             (arguments.GetValue(options.Json) ? Console.Error : Console.Out).WriteLine("\n" + await finish(run.Reachable));
         });
+    }
+
+    private static IReadOnlyList<(string Name, DateTimeOffset Ends, Permit Permit)> PeopleOf(ClusterSpec spec) =>
+        Directory.Exists(AccessFolder.PathOf(spec.Name)) ? AccessFolder.Open(AccessFolder.PathOf(spec.Name)).People : [];
+
+    /// <param name="former">Null for somebody new. A renewal must not make an admin of a viewer.</param>
+    private static Permit PermitOf(string? role, string? space, Permit? former)
+    {
+        try
+        {
+            var permit = role is null && space is null ? former ?? Permit.All : Permit.Of(role, space);
+            return permit is { Role: Role.Admin, Namespace.Length: > 0 } ? throw new FormatException("an admin has the whole cluster. The highest role within a namespace is operator") : permit;
+        }
+        catch (FormatException e)
+        {
+            throw new CommandException(e.Message);
+        }
+    }
+
+    /// <summary>Writes a folder of settings with which the docker command sends the token.</summary>
+    private static async Task<string> WriteTokenAsync(string folder, string token, string authority, string manager, CancellationToken cancellation)
+    {
+        Directory.CreateDirectory(folder);
+        var settings = new JsonObject { ["HttpHeaders"] = new JsonObject { ["Authorization"] = $"Bearer {token}" } };
+        foreach (var (part, content) in ((string, string)[])[("ca.pem", authority), ("config.json", settings.ToJsonString() + "\n"), ("token", token + "\n")])
+            await WriteSecretAsync(Path.Combine(folder, part), System.Text.Encoding.UTF8.GetBytes(content), cancellation);
+        return $"{Path.Combine(folder, "token")} opens the team's page. For docker: DOCKER_CONFIG={folder} DOCKER_HOST=tcp://{manager}:{HostAccess.Port} DOCKER_TLS_VERIFY=1 docker service ls";
     }
 
     private static async Task WriteSecretAsync(string file, byte[] content, CancellationToken cancellation)

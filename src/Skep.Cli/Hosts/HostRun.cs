@@ -62,6 +62,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
                 .Where(change => change.Text.Length > 0 && !(change is HostChange.Remove { Node.Machine: { } machine } && wanted.Surplus.Contains(machine))).Select(change => (change.Host.Target.ToString(), change.Text)));
         if (await SetRebalancingAsync(wanted, ssh, isDryRun: true, cancellation) is { } rebalancing)
             lines.Add((spec.Name, rebalancing));
+        lines.InsertRange(0, (await maker.PlanNamespacesAsync(cancellation)).Select(change => (spec.Name, change)));
         _output.WriteLine(lines.Count == 0 ? "Nothing would change." : $"{lines.Count} change{(lines.Count == 1 ? "" : "s")} would be made:");
         foreach (var (host, text) in lines)
             _output.WriteLine($"  {host.PadRight(Width)}  {text}");

@@ -12,6 +12,7 @@ internal sealed class TaskMessages
 
     public OutgoingTask Make(ClusterState state, TaskRecord task)
     {
+        var names = EngineNames.Of(task);
         var message = new OutgoingTask
         {
             Id = task.Id,
@@ -20,8 +21,8 @@ internal sealed class TaskMessages
             ServiceId = task.ServiceId,
             Slot = task.ShownSlot,
             NodeId = task.NodeId,
-            Annotations = new Wire.Annotations { Name = task.Name },
-            ServiceAnnotations = task.Spec.ServiceAnnotations,
+            Annotations = names.Task,
+            ServiceAnnotations = names.Service,
             Status = task.Status.ToWire(),
             DesiredState = task.DesiredState,
             LogDriver = task.Spec.Spec.LogDriver ?? state.Cluster?.Spec.TaskDefaults?.LogDriver,
@@ -40,7 +41,7 @@ internal sealed class TaskMessages
 
     private OutgoingAttachment MakeAttachment(TaskRecord task, Attachment attachment, Wire.Network network)
     {
-        var message = new OutgoingAttachment { Network = _networks.GetValue(network, static n => n.ToByteString()) };
+        var message = new OutgoingAttachment { Network = _networks.GetValue(network, static n => EngineNames.Of(n).ToByteString()) };
         message.Addresses.AddRange(attachment.Addresses);
         if (task.Spec.Spec.Networks.FirstOrDefault(n => n.Target == network.Id || n.Target == network.Spec.Annotations.Name) is { } config)
         {

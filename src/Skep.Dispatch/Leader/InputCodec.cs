@@ -7,7 +7,7 @@ namespace Skep.Dispatch.Leader;
 internal static class InputCodec
 {
     private static readonly Dictionary<string, MessageDescriptor> ControlMessages =
-        Wire.ControlReflection.Descriptor.MessageTypes.ToDictionary(message => message.Name, StringComparer.Ordinal);
+        Wire.ControlReflection.Descriptor.MessageTypes.Concat(Wire.NamespacesReflection.Descriptor.MessageTypes).ToDictionary(message => message.Name, StringComparer.Ordinal);
 
     public static ForwardedInput Encode(Input input) => input switch
     {

@@ -54,12 +54,12 @@ internal static class SessionMessages
             Spec = node.Spec.Clone(),
             Status = new NodeStatus { State = NodeStatus.Types.State.Ready },
             Role = NodeRole.Worker,
-            Attachment = node.Attachment,
+            Attachment = node.Attachment is null ? null : EngineNames.Of(node.Attachment),
             VXLANUDPPort = node.VXLANUDPPort,
             Certificate = new Certificate { Role = NodeRole.Worker, Status = node.Certificate?.Status },
         };
         copy.Spec.DesiredRole = NodeRole.Worker;
-        copy.Attachments.AddRange(node.Attachments);
+        copy.Attachments.AddRange(node.Attachments.Select(EngineNames.Of));
         return copy;
     }
 }

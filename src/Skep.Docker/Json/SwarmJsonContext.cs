@@ -9,6 +9,7 @@ namespace Skep.Docker.Json;
 [JsonSerializable(typeof(IEnumerable<Types.Node>))]
 [JsonSerializable(typeof(IEnumerable<Types.Secret>))]
 [JsonSerializable(typeof(IEnumerable<Types.Config>))]
+[JsonSerializable(typeof(IEnumerable<Types.ClusterNamespace>))]
 [JsonSerializable(typeof(Types.Swarm))]
 [JsonSerializable(typeof(Types.Info))]
 [JsonSerializable(typeof(Types.InitRequest))]

@@ -11,6 +11,9 @@ public sealed class CommandConfig
 
     public Dictionary<string, string>? CredHelpers { get; set; }
     public Dictionary<string, StoredAuth>? Auths { get; set; }
+
+    /// <summary>Sent with each request.</summary>
+    public Dictionary<string, string>? HttpHeaders { get; set; }
 }
 
 public sealed class StoredAuth

@@ -1,6 +1,6 @@
 namespace Skep.Docker.Types;
 
-public sealed class EventMessage
+public sealed record EventMessage
 {
     public string Type { get; set; } = "";
     public string Action { get; set; } = "";

@@ -1,5 +1,5 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
+using Skep.Docker.Access;
 
 namespace Skep.Hosts.Access;
 
@@ -54,20 +54,23 @@ public sealed partial class AccessFolder
     public string Authority => File.ReadAllText(Path.Combine(_path, "ca.pem"));
 
     /// <summary>The people who may come in, with the end of their certificates.</summary>
-    public IReadOnlyList<(string Name, DateTimeOffset Ends)> People =>
-        [.. Directory.EnumerateFiles(_people, "*.pem").Order(StringComparer.Ordinal).Select(file => (Path.GetFileNameWithoutExtension(file), EndOf(file)))];
+    public IReadOnlyList<(string Name, DateTimeOffset Ends, Permit Permit)> People =>
+        [.. Directory.EnumerateFiles(_people, "*.pem").Order(StringComparer.Ordinal).Select(PersonIn)];
 
     /// <summary>Gives somebody a new certificate. The one that he had before is worth nothing once the hosts have the new list.</summary>
+    /// <param name="permit">Null for an admin.</param>
+    /// <param name="token">What stands for the certificate; null for nothing. It is kept nowhere.</param>
     /// <returns>The certificate and its key, in PEM. The key is kept nowhere.</returns>
     /// <exception cref="CommandException">The name cannot be used, or there are too many people.</exception>
-    public (string Certificate, string Key) Grant(string name, int days, DateTimeOffset now)
+    public (string Certificate, string Key) Grant(string name, int days, DateTimeOffset now, Permit? permit = null, string? token = null)
     {
         if (!Name().IsMatch(name))
             throw new CommandException($"the name '{name}' may have letters, digits, dots, dashes and underscores, and begins with a letter or digit");
         if (!File.Exists(FileOf(name)) && People.Count >= MostPeople)
             throw new CommandException($"{MostPeople} people have access already, which is the most. Revoke those who need it no longer: skep access ls");
-        var (certificate, key) = Certificates.Person(name, now, days);
-        Write(FileOf(name), certificate);
+        var units = new[] { permit is null || permit == Permit.All ? null : PersonCertificate.UnitOf(permit), token is null ? null : PersonCertificate.UnitOfToken(token) }.OfType<string>().ToList();
+        var (certificate, key) = Certificates.Person(name, units, now, days);
+        Write(FileOf(name), units.Count == 0 ? certificate : certificate.Replace(" CERTIFICATE-", $" {PersonCertificate.GuardedLabel}-", StringComparison.Ordinal));
         return (certificate, key);
     }
 
@@ -90,10 +93,10 @@ public sealed partial class AccessFolder
 
     private string FileOf(string name) => Path.Combine(_people, name + ".pem");
 
-    private static DateTimeOffset EndOf(string file)
+    private static (string, DateTimeOffset, Permit) PersonIn(string file)
     {
-        using var certificate = X509CertificateLoader.LoadCertificateFromFile(file);
-        return certificate.NotAfter;
+        using var certificate = PersonCertificate.ReadAll(File.ReadAllText(file))[0];
+        return (Path.GetFileNameWithoutExtension(file), certificate.NotAfter, PersonCertificate.PermitOf(certificate));
     }
 
     private static void Write(string file, string text) => TextFile.Write(file, text, OwnerOnly);

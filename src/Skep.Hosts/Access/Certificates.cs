@@ -25,10 +25,11 @@ internal static class Certificates
         return SelfSigned(request, key, now, AuthorityDays);
     }
 
-    public static (string Certificate, string Key) Person(string name, DateTimeOffset now, int days)
+    /// <param name="units">What its subject says besides the name.</param>
+    public static (string Certificate, string Key) Person(string name, IEnumerable<string> units, DateTimeOffset now, int days)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(Named(name), key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(Named(name, units), key, HashAlgorithmName.SHA256);
         // Servers find it in their list of CAs, but it can sign nothing.
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: false, hasPathLengthConstraint: false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
@@ -67,11 +68,13 @@ internal static class Certificates
         return (certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
-    private static X500DistinguishedName Named(string name)
+    private static X500DistinguishedName Named(string name, params IEnumerable<string> units)
     {
         var builder = new X500DistinguishedNameBuilder();
         // The field takes 64 letters.
         builder.AddCommonName(name.Length <= 64 ? name : name[..64]);
+        foreach (var unit in units)
+            builder.AddOrganizationalUnitName(unit);
         return builder.Build();
     }
 }

@@ -17,7 +17,9 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
     private const int LastDynamicPort = 32_767;
 
     private readonly Dictionary<string, NetworkAddresses> _networks = [];
-    private readonly Dictionary<Wire.PortConfig.Types.Protocol, NumberPool> _ports = [];
+    private readonly Dictionary<(string Owner, Wire.PortConfig.Types.Protocol), NumberPool> _ports = [];
+    private readonly Dictionary<string, string> _ingressByOwner = [];
+    private ClusterState _state = new();
 
     /// <summary>
     /// Where a new leader goes on in each range of numbers. The state does not say which numbers were freed lately. But its version grows whenever a number is given out,
@@ -29,17 +31,21 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
 
     public NumberPool VxlanIds { get; private set; } = new(FirstVxlanId, LastVxlanId);
 
-    /// <summary>The id of the ingress network; null until that is allocated.</summary>
-    public string? IngressId { get; private set; }
+    /// <summary>The id of the ingress network of one owner's nodes; null until that is allocated.</summary>
+    public string? IngressOf(string owner) => _ingressByOwner.GetValueOrDefault(owner);
+
+    public string? IngressOf(Wire.Service service) => IngressOf(OwnerFor(service));
 
     /// <summary>The addresses of an allocated overlay network; null for every other.</summary>
     public NetworkAddresses? AddressesOf(string networkId) => _networks.GetValueOrDefault(networkId);
 
-    public NumberPool PortsOf(Wire.PortConfig.Types.Protocol protocol)
+    /// <summary>The ports of the routing mesh that a service is in.</summary>
+    public NumberPool PortsOf(Wire.Service service, Wire.PortConfig.Types.Protocol protocol)
     {
-        if (!_ports.TryGetValue(protocol, out var ports))
+        var mesh = (OwnerFor(service), protocol);
+        if (!_ports.TryGetValue(mesh, out var ports))
         {
-            _ports[protocol] = ports = new NumberPool(FirstDynamicPort, LastDynamicPort);
+            _ports[mesh] = ports = new NumberPool(FirstDynamicPort, LastDynamicPort);
             ports.GoOnFrom(_place);
         }
         return ports;
@@ -51,7 +57,8 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
         _ports.Clear();
         Subnets.Clear();
         VxlanIds = new NumberPool(FirstVxlanId, LastVxlanId);
-        IngressId = null;
+        _ingressByOwner.Clear();
+        _state = state;
         _place = state.Networks.Count > 0 ? state.Version : 0;
         VxlanIds.GoOnFrom(_place);
         foreach (var network in state.Networks.Values)
@@ -99,6 +106,8 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
         }
     }
 
+    private string OwnerFor(Wire.Service service) => _state.NodeOwnerFor(service.Spec.Annotations.Namespace);
+
     private void UpdateNetwork(Wire.Network? old, Wire.Network? network)
     {
         var was = old is not null && NetworkKinds.IsAllocatedOverlay(old);
@@ -126,13 +135,13 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
         {
             _networks[network!.Id] = new NetworkAddresses(network.Ipam.Configs);
             if (NetworkKinds.IsIngress(network))
-                IngressId = network.Id;
+                _ingressByOwner[network.Spec.Annotations.Namespace] = network.Id;
         }
         else
         {
             _networks.Remove(old!.Id);
-            if (IngressId == old.Id)
-                IngressId = null;
+            if (NetworkKinds.IsIngress(old))
+                _ingressByOwner.Remove(old.Spec.Annotations.Namespace);
         }
     }
 
@@ -145,11 +154,11 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
         var after = IngressPorts(service?.Endpoint);
         foreach (var (protocol, port) in before.Except(after))
         {
-            PortsOf(protocol).Release(port);
+            PortsOf(old!, protocol).Release(port);
             portFreed();
         }
         foreach (var (protocol, port) in after.Except(before))
-            PortsOf(protocol).TryTake(port);
+            PortsOf(service!, protocol).TryTake(port);
     }
 
     private void UpdateNode(Wire.Node? old, Wire.Node? node)

@@ -78,7 +78,7 @@ public sealed class AllocationRule : IRule
             case ClusterChange cluster: NoteCluster(cluster.Old, cluster.New); break;
             case NetworkChange network: NoteNetwork(network.Old, network.New); break;
             case ServiceChange service: NoteService(service.Old, service.New); break;
-            case NodeChange { New: { } node, Old: null }: _nodes.Add(node.Id); break;
+            case NodeChange { New: { } node, Old: var old } when old?.Move != node.Move: _nodes.Add(node.Id); break;
             case TaskChange task: NoteTask(task.Old, task.New); break;
         }
     }
@@ -86,7 +86,7 @@ public sealed class AllocationRule : IRule
     public void Run(Turn turn)
     {
         if (_isNewCluster)
-            DefaultNetworks.CreateIngress(turn);
+            DefaultNetworks.CreateIngress(turn, owner: "");
         if (_lacksPredefined)
             DefaultNetworks.CreatePredefined(turn);
         _isNewCluster = false;
@@ -229,9 +229,10 @@ public sealed class AllocationRule : IRule
         _failedNetworks.Remove(id);
         Wake(_waitingTasks, id, _tasks);
         RetryServices();
-        if (_ledger.IngressId != id)
+        var owner = network.Spec.Annotations.Namespace;
+        if (_ledger.IngressOf(owner) != id)
             return;
-        foreach (var nodeId in turn.State.Nodes.Keys.Order(StringComparer.Ordinal))
+        foreach (var nodeId in turn.State.Nodes.Values.Where(node => node.Owner == owner).Select(node => node.Id).Order(StringComparer.Ordinal))
             _nodes.Add(nodeId);
     }
 
@@ -280,8 +281,9 @@ public sealed class AllocationRule : IRule
     {
         if (!turn.State.Nodes.TryGetValue(id, out var node))
             return;
-        var wanted = _nodeNetworks.Of(id).Where(n => n != _ledger.IngressId && _ledger.AddressesOf(n) is not null).Order(StringComparer.Ordinal).ToList();
-        if (_ledger.IngressId is { } ingress)
+        var ingress = _ledger.IngressOf(node.Owner);
+        var wanted = _nodeNetworks.Of(id).Where(n => n != ingress && _ledger.AddressesOf(n) is not null).Order(StringComparer.Ordinal).ToList();
+        if (ingress is not null && node.Move != Wire.Node.Types.Move.WithoutMesh)
             wanted.Insert(0, ingress);
         var kept = node.Attachments.Where(a => a.Addresses.Count > 0 && wanted.Contains(a.Network?.Id ?? "")).ToList();
         var set = new SetNodeAttachments { NodeId = id };
@@ -371,7 +373,7 @@ public sealed class AllocationRule : IRule
     /// <summary>The networks of a task, each with the requested address; empty: any address.</summary>
     private IEnumerable<(string NetworkId, string Asked)> NetworksOf(TaskRecord task, Wire.Service? service)
     {
-        if (service is not null && NetworkKinds.NeedsIngress(service.Spec) && _ledger.IngressId is { } ingress)
+        if (service is not null && NetworkKinds.NeedsIngress(service.Spec) && _ledger.IngressOf(service) is { } ingress)
             yield return (ingress, "");
         foreach (var network in NetworkKinds.Of(task.Spec.Spec, service?.Spec))
             yield return (network.Target, network.Addresses.FirstOrDefault() ?? "");

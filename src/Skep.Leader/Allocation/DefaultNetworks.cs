@@ -4,14 +4,14 @@ namespace Skep.Leader.Allocation;
 internal static class DefaultNetworks
 {
     // The specs are SwarmKit's. Empty fields are chosen when the network is allocated.
-    public static void CreateIngress(Turn turn)
+    public static void CreateIngress(Turn turn, string owner)
     {
-        if (turn.State.Networks.Values.Any(NetworkKinds.IsIngress))
+        if (NetworkKinds.IngressOf(turn.State, owner) is not null)
             return;
         Put(turn, new Wire.NetworkSpec
         {
             Ingress = true,
-            Annotations = new Wire.Annotations { Name = "ingress" },
+            Annotations = new Wire.Annotations { Name = Wire.FullName.Of("ingress", owner) },
             DriverConfig = new Wire.Driver(),
             Ipam = new Wire.IPAMOptions { Driver = new Wire.Driver() },
         });

@@ -30,7 +30,7 @@ internal static class EndpointAllocator
     {
         var wanted = NetworkKinds.Of(service.Spec).Select(n => n.Target).Distinct().ToList();
         if (NetworkKinds.NeedsIngress(service.Spec))
-            wanted.Insert(0, ledger.IngressId ?? throw new AllocationException("ingress network is missing"));
+            wanted.Insert(0, ledger.IngressOf(service) ?? throw new AllocationException("ingress network is missing"));
         var kept = (service.Endpoint?.VirtualIps ?? []).Where(v => wanted.Contains(v.NetworkId)).ToList();
         return [.. kept.Select(v => v.Clone()), .. wanted.Where(id => !kept.Exists(v => v.NetworkId == id)).Select(id => TakeVirtualIp(id, ledger, rollback))];
     }
@@ -57,7 +57,7 @@ internal static class EndpointAllocator
             present.RemoveAll(p => SameTarget(p, port) && p.PublishedPort == port.PublishedPort);
             if (IsOwn(service, port))
                 continue;
-            if (!ledger.PortsOf(port.Protocol).TryTake(port.PublishedPort))
+            if (!ledger.PortsOf(service, port.Protocol).TryTake(port.PublishedPort))
                 throw new AllocationException($"port '{port.PublishedPort}/{port.Protocol.ToString().ToLowerInvariant()}' is already in use");
             Undoable(port);
         }
@@ -70,7 +70,7 @@ internal static class EndpointAllocator
                 port.PublishedPort = kept.PublishedPort;
                 continue;
             }
-            if (!ledger.PortsOf(port.Protocol).TryTakeNext(out var number))
+            if (!ledger.PortsOf(service, port.Protocol).TryTakeNext(out var number))
                 throw new AllocationException("no dynamic port is available: all of 30000-32767 are in use");
             port.PublishedPort = (uint)number;
             Undoable(port);
@@ -80,7 +80,7 @@ internal static class EndpointAllocator
         void Undoable(Wire.PortConfig port)
         {
             var (protocol, number) = (port.Protocol, port.PublishedPort);
-            rollback.Add(() => ledger.PortsOf(protocol).Release(number));
+            rollback.Add(() => ledger.PortsOf(service, protocol).Release(number));
         }
     }
 

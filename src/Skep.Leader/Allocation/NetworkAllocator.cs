@@ -23,7 +23,7 @@ internal static class NetworkAllocator
         }
         if (driver != NetworkKinds.Overlay)
             throw new AllocationException($"network driver {driver} not found");
-        if (NetworkKinds.IsIngress(network) && ledger.IngressId is { } ingress)
+        if (NetworkKinds.IsIngress(network) && ledger.IngressOf(network.Spec.Annotations.Namespace) is { } ingress)
             throw new AllocationException($"another ingress network is already present: {ingress}");
         allocated.Ipam = ChooseSubnets(network, cluster, ledger);
         allocated.DriverState = ChooseVxlanIds(network, allocated.Ipam, ledger);

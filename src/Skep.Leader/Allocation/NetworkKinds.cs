@@ -13,6 +13,9 @@ public static class NetworkKinds
     public static bool IsIngress(Wire.Network network) =>
         network.Spec.Ingress || (network.Spec.Annotations?.Name == "ingress" && network.Spec.Annotations.Labels.ContainsKey("com.docker.swarm.internal"));
 
+    /// <param name="owner">Whose nodes it joins; see <see cref="Wire.Node.Owner"/>.</param>
+    public static Wire.Network? IngressOf(ClusterState state, string owner) => state.Networks.Values.FirstOrDefault(network => IsIngress(network) && network.Spec.Annotations.Namespace == owner);
+
     public static bool IsPredefined(Wire.Network network) =>
         network.Spec.Annotations?.Labels.GetValueOrDefault(PredefinedLabel) == "true";
 

@@ -16,7 +16,8 @@ internal sealed class NodeNetworks
     public int Needed(ClusterState state, string networkId, TaskRecord task)
     {
         var (needed, others) = (0, 0);
-        foreach (var node in state.Nodes.Values.Where(node => !node.Attachments.Any(attachment => attachment.Network?.Id == networkId)))
+        var owner = task.IsAttachment ? null : state.NodeOwnerFor(task.Spec.ServiceAnnotations);
+        foreach (var node in state.Nodes.Values.Where(node => (owner is null || node.Owner == owner) && !node.Attachments.Any(attachment => attachment.Network?.Id == networkId)))
         {
             if (node.Id == task.NodeId || CountOf(node.Id, networkId) > 0)
                 needed++;

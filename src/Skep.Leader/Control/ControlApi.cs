@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Skep.Leader.Namespaces;
 
 namespace Skep.Leader.Control;
 
@@ -23,6 +24,8 @@ internal static class ControlApi
         Wire.UpdateConfigRequest update => ConfigControl.Update(turn, update),
         Wire.RemoveConfigRequest remove => ConfigControl.Remove(turn, remove),
         Wire.UpdateClusterRequest update => ClusterControl.Update(turn, update),
+        Wire.PutNamespaceRequest put => NamespaceControl.Put(turn, put),
+        Wire.RemoveNamespaceRequest remove => NamespaceControl.Remove(turn, remove),
         _ => throw new ControlException(ControlError.Unimplemented, $"{request.Descriptor.Name} is not implemented"),
     };
 }

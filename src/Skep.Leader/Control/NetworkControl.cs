@@ -1,4 +1,5 @@
 using Skep.Leader.Allocation;
+using Skep.Leader.Namespaces;
 
 namespace Skep.Leader.Control;
 
@@ -7,18 +8,19 @@ internal static class NetworkControl
 {
     public static Wire.CreateNetworkResponse Create(Turn turn, Wire.CreateNetworkRequest request)
     {
-        var spec = request.Spec ?? throw Refusals.InvalidArgument();
-        Validate(spec);
+        var spec = request.Spec?.Clone() ?? throw Refusals.InvalidArgument();
+        Validate(turn.State, spec);
+        Admission.Admit(turn.State, spec);
         foreach (var network in turn.State.Networks.Values)
         {
-            if (spec.Ingress && NetworkKinds.IsIngress(network))
+            if (spec.Ingress && NetworkKinds.IsIngress(network) && network.Spec.Annotations.Namespace == spec.Annotations.Namespace)
                 throw Refusals.AlreadyExists($"ingress network ({network.Id}) is already present");
             if (Names.AreSame(network.Spec.Annotations.Name, spec.Annotations.Name))
                 throw Refusals.AlreadyExists($"network with name {spec.Annotations.Name} already exists");
         }
         RequireFreeSubnets(turn.State, spec);
         var id = turn.Ids.NextId();
-        turn.Emit(new Mutation { PutNetwork = new PutNetwork { Network = new Wire.Network { Id = id, Spec = spec.Clone() } } });
+        turn.Emit(new Mutation { PutNetwork = new PutNetwork { Network = new Wire.Network { Id = id, Spec = spec } } });
         return new Wire.CreateNetworkResponse { Network = turn.State.Networks[id] };
     }
 
@@ -31,7 +33,7 @@ internal static class NetworkControl
         if (NetworkKinds.IsPredefined(network))
             throw Refusals.FailedPrecondition($"network {network.Id} ({network.Spec.Annotations.Name}) is a swarm predefined network and cannot be removed");
         if (NetworkKinds.IsIngress(network))
-            RequireIngressUnused(turn.State);
+            RequireIngressUnused(turn.State, network.Spec.Annotations.Namespace);
         else
             RequireUnused(turn.State, network.Id);
         turn.Emit(new Mutation { RemoveNetwork = new RemoveObject { Id = network.Id } });
@@ -49,7 +51,7 @@ internal static class NetworkControl
             foreach (var taken in SubnetsOf(network.Spec, network.Ipam ?? network.Spec.Ipam))
             {
                 if (asked.Exists(taken.Overlaps))
-                    throw Refusals.InvalidArgument($"invalid pool request: Pool overlaps with other one on this address space: network {network.Spec.Annotations.Name} has {taken}");
+                    throw Refusals.InvalidArgument($"invalid pool request: Pool overlaps with other one on this address space: {(Names.Sees(spec.Annotations, network.Spec.Annotations) ? $"network {network.Spec.Annotations.Name}" : "a network outside of this namespace")} has {taken}");
             }
         }
     }
@@ -80,20 +82,20 @@ internal static class NetworkControl
         }
     }
 
-    private static void RequireIngressUnused(ClusterState state)
+    private static void RequireIngressUnused(ClusterState state, string owner)
     {
         foreach (var service in state.Services.Values)
         {
-            if (NetworkKinds.NeedsIngress(service.Spec))
+            if (NetworkKinds.NeedsIngress(service.Spec) && state.NodeOwnerFor(service.Spec.Annotations) == owner)
                 throw Refusals.FailedPrecondition($"ingress network cannot be removed because service {service.Id} depends on it");
         }
     }
 
-    private static void Validate(Wire.NetworkSpec spec)
+    private static void Validate(ClusterState state, Wire.NetworkSpec spec)
     {
         if (spec.Attachable && spec.Ingress)
             throw Refusals.InvalidArgument("ingress network cannot be attachable");
-        Names.RequireDnsName(spec.Annotations);
+        Names.RequireDnsName(state, spec.Annotations);
         if (spec.Annotations!.Labels.ContainsKey(NetworkKinds.PredefinedLabel))
         {
             throw new ControlException(ControlError.PermissionDenied,

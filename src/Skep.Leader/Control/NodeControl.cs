@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using Skep.Leader.Certificates;
+using Skep.Leader.Namespaces;
 using Skep.Leader.Nodes;
 
 namespace Skep.Leader.Control;
@@ -15,6 +16,7 @@ internal static class NodeControl
         if (turn.State.Managers.ContainsKey(present.Id) && request.Spec.Availability != Wire.NodeSpec.Types.Availability.Drain)
             throw Refusals.FailedPrecondition($"node {present.Id} has no engine that could run tasks: its availability stays drain");
         Refusals.ThrowIfOutOfSequence(request.NodeVersion, present.Meta);
+        RequireNamespace(turn.State, present.Spec, request.Spec);
         ChangeRole(turn, request);
         var node = present.Clone();
         node.Spec = request.Spec.Clone();
@@ -45,6 +47,14 @@ internal static class NodeControl
         OrphanTasks(turn, node.Id);
         turn.Emit(new Mutation { RemoveNode = new RemoveObject { Id = node.Id } });
         return new Wire.RemoveNodeResponse();
+    }
+
+    /// <summary>A slip in the name would make the node a common one.</summary>
+    private static void RequireNamespace(ClusterState state, Wire.NodeSpec present, Wire.NodeSpec wanted)
+    {
+        var name = wanted.Annotations?.Labels.GetValueOrDefault(Wire.FullName.Label);
+        if (name is not null && state.Namespaces.Count > 0 && name != present.Annotations?.Labels.GetValueOrDefault(Wire.FullName.Label) && name != NodeMoveRule.GoalOf(state, wanted))
+            throw state.Namespaces.ContainsKey(name) ? Refusals.FailedPrecondition($"namespace {name} shares the common nodes. For nodes of its own: skep namespace update {name} --own-nodes") : Refusals.NotFound("namespace", name);
     }
 
     /// <summary>Changes the role of the skepd on the node's host. The engine always stays a worker.</summary>

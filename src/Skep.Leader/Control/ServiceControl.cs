@@ -1,3 +1,6 @@
+using Skep.Leader.Namespaces;
+using Skep.State.Namespaces;
+
 namespace Skep.Leader.Control;
 
 /// <summary>docker service create, update, rollback, rm. Only the service's object changes here; the rules do the rest.</summary>
@@ -5,25 +8,24 @@ internal static class ServiceControl
 {
     public static Wire.CreateServiceResponse Create(Turn turn, Wire.CreateServiceRequest request)
     {
-        ServiceSpecValidation.Validate(request.Spec);
-        ServiceReferences.RequireNetworks(turn.State, request.Spec);
-        ServiceReferences.RequirePorts(turn.State, request.Spec, serviceId: null);
-        ServiceReferences.RequireIngress(turn.State, request.Spec);
-        ServiceReferences.RequireSecretsAndConfigs(turn.State, request.Spec);
-        var name = request.Spec.Annotations.Name;
+        var spec = Checked(turn.State, request.Spec);
+        ServiceReferences.RequirePorts(turn.State, spec, serviceId: null);
+        ServiceReferences.RequireIngress(turn.State, spec);
+        ServiceReferences.RequireSecretsAndConfigs(turn.State, spec);
+        var name = spec.Annotations.Name;
         if (turn.State.ServiceByName(name) is not null)
             throw Refusals.AlreadyExists($"name conflicts with an existing object: service {name} already exists");
-        return new Wire.CreateServiceResponse { Service = Put(turn, new Wire.Service { Id = turn.Ids.NextId(), Spec = request.Spec.Clone(), JobStatus = Execution(turn, request.Spec, iteration: 0) }) };
+        Admission.Admit(turn.State, present: null, spec);
+        return new Wire.CreateServiceResponse { Service = Put(turn, new Wire.Service { Id = turn.Ids.NextId(), Spec = spec, JobStatus = Execution(turn, spec, iteration: 0) }) };
     }
 
     public static Wire.UpdateServiceResponse Update(Turn turn, Wire.UpdateServiceRequest request)
     {
         if (request.ServiceId.Length == 0 || request.ServiceVersion is null)
             throw Refusals.InvalidArgument();
-        ServiceSpecValidation.Validate(request.Spec);
-        ServiceReferences.RequireNetworks(turn.State, request.Spec);
+        var wanted = Checked(turn.State, request.Spec);
         var present = turn.State.Services.GetValueOrDefault(request.ServiceId) ?? throw Refusals.NotFound("service", request.ServiceId);
-        var spec = SpecOrder.Keep(present.Spec, request.Spec);
+        var spec = SpecOrder.Keep(present.Spec, wanted);
         if (spec.Endpoint is { } endpoint && !endpoint.Equals(present.Spec.Endpoint))
             ServiceReferences.RequirePorts(turn.State, spec, present.Id);
         ServiceReferences.RequireSecretsAndConfigs(turn.State, spec);
@@ -37,6 +39,7 @@ internal static class ServiceControl
         var service = isRollback ? RolledBack(turn, present) : Updated(present, spec);
         service.JobStatus = Execution(turn, service.Spec, iteration: (present.JobStatus?.JobIteration?.Index ?? 0) + 1);
         ServiceReferences.RequireIngress(turn.State, service.Spec);
+        Admission.Admit(turn.State, present.Spec, service.Spec);
         Refusals.ThrowIfOutOfSequence(request.ServiceVersion, present.Meta);
         return new Wire.UpdateServiceResponse { Service = Put(turn, service) };
     }
@@ -49,6 +52,17 @@ internal static class ServiceControl
             throw Refusals.NotFound("service", request.ServiceId);
         turn.Emit(new Mutation { RemoveService = new RemoveObject { Id = request.ServiceId } });
         return new Wire.RemoveServiceResponse();
+    }
+
+    /// <summary>A copy of a valid spec, with the names that the whole cluster has for what it uses.</summary>
+    private static Wire.ServiceSpec Checked(ClusterState state, Wire.ServiceSpec? given)
+    {
+        var spec = given?.Clone() ?? throw Refusals.InvalidArgument();
+        Names.RequireDnsName(state, spec.Annotations);
+        ServiceSpecValidation.Validate(spec);
+        ServiceReferences.RequireNetworks(state, spec);
+        InnerNames.Widen(spec);
+        return spec;
     }
 
     private static void RequireChangeable(Wire.ServiceSpec present, Wire.ServiceSpec wanted)

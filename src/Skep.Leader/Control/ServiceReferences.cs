@@ -1,3 +1,5 @@
+using Skep.Leader.Allocation;
+
 namespace Skep.Leader.Control;
 
 /// <summary>Checks that the objects in a service's spec exist, and that the service may use them.</summary>
@@ -17,8 +19,7 @@ internal static class ServiceReferences
     /// <summary>Ports published in ingress mode go through the ingress network, which an operator may have removed.</summary>
     public static void RequireIngress(ClusterState state, Wire.ServiceSpec spec)
     {
-        var isNeeded = spec.Endpoint?.Ports.Any(port => port.PublishMode == Wire.PortConfig.Types.PublishMode.Ingress) == true;
-        if (isNeeded && !state.Networks.Values.Any(network => network.Spec.Ingress))
+        if (NetworkKinds.NeedsIngress(spec) && NetworkKinds.IngressOf(state, state.NodeOwnerFor(spec.Annotations.Namespace)) is null)
             throw Refusals.FailedPrecondition("service needs ingress network, but no ingress network is present");
     }
 
@@ -34,7 +35,7 @@ internal static class ServiceReferences
             .Select(reference => reference.ConfigName));
     }
 
-    /// <summary>Refuses published ports that another service uses. Several services may publish a port in host mode, because the scheduler keeps them apart.</summary>
+    /// <summary>Refuses published ports that another service uses on the same nodes. Several services may publish a port in host mode, because the scheduler keeps them apart.</summary>
     /// <param name="serviceId">The service that is updated, which does not conflict with itself; null for a new service.</param>
     public static void RequirePorts(ClusterState state, Wire.ServiceSpec spec, string? serviceId)
     {
@@ -43,13 +44,16 @@ internal static class ServiceReferences
             .ToLookup(port => (port.PublishedPort, port.Protocol), port => port.PublishMode);
         if (wanted.Count == 0)
             return;
+        var owner = state.NodeOwnerFor(spec.Annotations);
         foreach (var service in state.Services.Values.Where(service => service.Id != serviceId))
         {
+            if (owner is not null && state.NodeOwnerFor(service.Spec.Annotations) is { } other && other != owner)
+                continue;
             foreach (var port in (service.Spec.Endpoint?.Ports ?? []).Concat(service.Endpoint?.Ports ?? []).Where(port => port.PublishedPort != 0))
             {
                 var isIngress = port.PublishMode == Wire.PortConfig.Types.PublishMode.Ingress;
                 if (wanted[(port.PublishedPort, port.Protocol)].Any(mode => isIngress || mode == Wire.PortConfig.Types.PublishMode.Ingress))
-                    throw Refusals.InvalidArgument($"port '{port.PublishedPort}' is already in use by service '{service.Spec.Annotations.Name}' ({service.Id}) as {(isIngress ? "an ingress port" : "a host-published port")}");
+                    throw Refusals.InvalidArgument($"port '{port.PublishedPort}' is already in use by {(Names.Sees(spec.Annotations, service.Spec.Annotations) ? $"service '{service.Spec.Annotations.Name}' ({service.Id})" : "a service outside of this namespace")} as {(isIngress ? "an ingress port" : "a host-published port")}");
             }
         }
     }

@@ -8,11 +8,8 @@ internal static class ServiceSpecValidation
     /// <summary>The longest duration that stock managers can hold: 2^63 ns.</summary>
     private const long MaxSeconds = 9_223_372_036;
 
-    public static void Validate(Wire.ServiceSpec? spec)
+    public static void Validate(Wire.ServiceSpec spec)
     {
-        if (spec is null)
-            throw Refusals.InvalidArgument();
-        Names.RequireDnsName(spec.Annotations);
         TaskSpecValidation.Validate(spec.Task ?? new Wire.TaskSpec());
         ValidateMode(spec);
         ValidateUpdate(spec.Update);

@@ -8,8 +8,9 @@ internal static class AttachmentInputs
     public static string Attach(Turn turn, AttachNetwork attach)
     {
         var network = turn.State.Networks.GetValueOrDefault(attach.Config.Target)
-            ?? turn.State.Networks.Values.FirstOrDefault(n => n.Spec.Annotations.Name == attach.Config.Target)
-            ?? throw new ControlException(ControlError.NotFound, $"network {attach.Config.Target} not found");
+            ?? turn.State.Networks.Values.FirstOrDefault(n => Wire.FullName.OnEngines(n.Spec) == attach.Config.Target);
+        if (network is null || turn.State.NodeOwnerFor(network.Spec.Annotations.Namespace) != (turn.State.Nodes.GetValueOrDefault(attach.NodeId)?.Owner ?? ""))
+            throw new ControlException(ControlError.NotFound, $"network {attach.Config.Target} not found");
         if (!network.Spec.Attachable)
             throw new ControlException(ControlError.PermissionDenied, $"network {attach.Config.Target} not manually attachable");
         RequirePossibleAddresses(attach.Config, network);

@@ -8,7 +8,7 @@ internal static class NodeStates
 
     public static bool IsDown(Wire.Node node) => node.Status?.State == Wire.NodeStatus.Types.State.Down;
 
-    public static bool IsDrained(Wire.Node node) => node.Spec.Availability == Wire.NodeSpec.Types.Availability.Drain;
+    public static bool IsDrained(Wire.Node node) => node.Spec.Availability == Wire.NodeSpec.Types.Availability.Drain || node.Move != Wire.Node.Types.Move.Settled;
 
     public static bool IsPaused(Wire.Node node) => node.Spec.Availability == Wire.NodeSpec.Types.Availability.Pause;
 }

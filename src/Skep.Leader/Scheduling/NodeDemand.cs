@@ -4,7 +4,8 @@ namespace Skep.Leader.Scheduling;
 /// The requirements of a spec for the node itself, regardless of the tasks on it. They are equal for specs that require the same. Several names are separated by
 /// commas, and missing requirements are empty, so that comparing 100,000 services with few requirements creates no garbage.
 /// </summary>
-internal readonly record struct NodeDemand(string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume)
+/// <param name="Owner">Whose node it must be; null if anybody's will do.</param>
+internal readonly record struct NodeDemand(string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume, string? Owner)
 {
     public static NodeDemand Of(ClusterState state, TaskRecord task)
     {
@@ -16,7 +17,9 @@ internal readonly record struct NodeDemand(string Constraints, string Platforms,
             mounts is null ? "" : string.Join(',', mounts.Where(m => m.Type == Wire.Mount.Types.Type.Volume).Select(m => m.VolumeOptions?.DriverConfig?.Name ?? "").Where(name => name.Length > 0 && name != "local").Distinct()),
             DriversOf(state, task.Attachments),
             spec.LogDriver?.Name is { } log && log != "none" ? log : "",
-            mounts is not null && mounts.Any(m => m.Type == Wire.Mount.Types.Type.Cluster));
+            mounts is not null && mounts.Any(m => m.Type == Wire.Mount.Types.Type.Cluster),
+            // The node itself has asked for an attachment. A service's present labels count, as a change of them makes no new tasks.
+            task.IsAttachment ? null : state.NodeOwnerFor((state.TaskSpecOf(task.ServiceId) ?? task.Spec).ServiceAnnotations));
     }
 
     private static string DriversOf(ClusterState state, IReadOnlyList<Attachment> attachments)

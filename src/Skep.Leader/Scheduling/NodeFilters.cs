@@ -16,6 +16,8 @@ internal sealed class NodeFilters
         var spec = task.Spec.Spec;
         OfNode = ofNode;
         Add(Obstacle.NotReady, node => node.IsReady, node => node.WhyNotReady());
+        if (ofNode.Owner is { } owner)
+            Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");
         if (spec.Resources?.Reservations is { } reserved && (reserved.NanoCpus != 0 || reserved.MemoryBytes != 0 || reserved.Generic.Count > 0))
             AddTaken(Obstacle.Resources, node => node.HasEnough(reserved), node => $"lacks {node.ShortfallOf(reserved)}");
         if (RequiredPlugins.Of(ofNode) is { } plugins)

@@ -36,7 +36,7 @@ internal sealed class NodeLoad(Wire.Node node)
     public uint? NumberInPlan { get; set; }
 
     public bool IsReady =>
-        Node.Status?.State == Wire.NodeStatus.Types.State.Ready && Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Active;
+        Node.Status?.State == Wire.NodeStatus.Types.State.Ready && Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Active && Node.Move == Wire.Node.Types.Move.Settled;
 
     public int TasksOf(string serviceId) => _tasksOfService.GetValueOrDefault(serviceId);
 
@@ -85,6 +85,7 @@ internal sealed class NodeLoad(Wire.Node node)
     /// <summary>Why the node takes no new tasks.</summary>
     public string WhyNotReady() => Node.Status?.State switch
     {
+        Wire.NodeStatus.Types.State.Ready when Node.Move != Wire.Node.Types.Move.Settled => "moves to another namespace",
         Wire.NodeStatus.Types.State.Ready => Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Pause ? "is paused" : "is drained",
         Wire.NodeStatus.Types.State.Down => "is down",
         _ => "is not heard of at the moment",

@@ -5,9 +5,14 @@ internal sealed class NodeLoads
 {
     private readonly Dictionary<string, NodeLoad> _byId = [];
     private readonly List<NodeLoad> _sorted = [];
+    private Dictionary<string, List<NodeLoad>>? _byOwner;
 
     /// <summary>Sorted by id, so that equal states lead to equal choices.</summary>
     public IReadOnlyList<NodeLoad> Sorted => _sorted;
+
+    /// <summary>Those of one owner, in the same order; all for null.</summary>
+    public IReadOnlyList<NodeLoad> Of(string? owner) =>
+        owner is null ? _sorted : (_byOwner ??= _sorted.GroupBy(load => load.Node.Owner).ToDictionary(nodes => nodes.Key, nodes => nodes.ToList())).GetValueOrDefault(owner) ?? [];
 
     public NodeLoad? Find(string nodeId) => _byId.GetValueOrDefault(nodeId);
 
@@ -15,6 +20,7 @@ internal sealed class NodeLoads
     {
         _byId.Clear();
         _sorted.Clear();
+        _byOwner = null;
         foreach (var node in state.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal))
             _sorted.Add(Add(state, node));
         // Only the failures that are still in the history are known, which is better than none.
@@ -39,7 +45,10 @@ internal sealed class NodeLoads
 
     public void Put(ClusterState state, Wire.Node node)
     {
-        if (Find(node.Id) is { } load)
+        var load = Find(node.Id);
+        if (load?.Node.Owner != node.Owner)
+            _byOwner = null;
+        if (load is not null)
             load.Node = node;
         else
             _sorted.Insert(~IndexOf(node.Id), Add(state, node));
@@ -47,6 +56,7 @@ internal sealed class NodeLoads
 
     public void Remove(string nodeId)
     {
+        _byOwner = null;
         if (_byId.Remove(nodeId))
             _sorted.RemoveAt(IndexOf(nodeId));
     }

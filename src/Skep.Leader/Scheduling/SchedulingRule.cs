@@ -157,7 +157,7 @@ public sealed class SchedulingRule : IRule
         }
         _nodes.Put(_state, node);
         // A node's network addresses change all the time, and do not matter to the scheduler.
-        if (old is not null && old.Role == node.Role && Equals(old.Status, node.Status) && Equals(old.Spec, node.Spec) && Equals(old.Description, node.Description))
+        if (old is not null && old.Role == node.Role && old.Move == node.Move && Equals(old.Status, node.Status) && Equals(old.Spec, node.Spec) && Equals(old.Description, node.Description))
             return;
         _nodes.UpdateRole(_state, node.Id);
         MoreMayFit(node.Id);
@@ -284,8 +284,8 @@ public sealed class SchedulingRule : IRule
         {
             if (ranking is null)
             {
-                ranking = new Ranking(new SpreadTree(group.Key.Spec, filters, _nodes.Sorted, turn.Now), filters, _loads, turn.Now);
-                looked += _nodes.Sorted.Count;
+                ranking = new Ranking(new SpreadTree(group.Key.Spec, filters, _nodes.Of(filters.OfNode.Owner), turn.Now), filters, _loads, turn.Now);
+                looked += _nodes.Of(filters.OfNode.Owner).Count;
             }
             PlaceByTree(group, ranking.Tree, limit);
         }
@@ -322,8 +322,8 @@ public sealed class SchedulingRule : IRule
             return nodes;
         if (_leastLoaded.Count >= MaxOrders)
             _leastLoaded.Clear();
-        looked += _nodes.Sorted.Count;
-        return _leastLoaded[filters.OfNode] = new LeastLoadedNodes(filters, _nodes.Sorted);
+        looked += _nodes.Of(filters.OfNode.Owner).Count;
+        return _leastLoaded[filters.OfNode] = new LeastLoadedNodes(filters, _nodes.Of(filters.OfNode.Owner));
     }
 
     private void EmitPlan(Turn turn)
@@ -346,7 +346,7 @@ public sealed class SchedulingRule : IRule
 
     private void Explain(Turn turn, PendingGroup group, NodeFilters filters)
     {
-        var reasons = filters.Explain(_nodes.Sorted);
+        var reasons = filters.Explain(_nodes.Of(filters.OfNode.Owner));
         var text = reasons.Length > 0 ? $"{Obstacle.NoNode} ({reasons})" : Obstacle.NoNode;
         var mayRepeat = group.ExplainAgainAt <= turn.Now;
         _toldTooLittle.Remove(group);

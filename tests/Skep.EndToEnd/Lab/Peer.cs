@@ -37,6 +37,9 @@ public sealed class DockerdPeer : Peer
 /// <summary>skepd from artifacts/bin, as a process on h1.</summary>
 public sealed class SkepdPeer : Peer
 {
+    /// <summary>The socket of an admin who works in the namespace team-a. Those called team-a and team-b are for their developers.</summary>
+    public const string AdminInTeamA = "admin-a";
+
     public override string Name => "skepd";
 
     /// <summary>The program that ./build made.</summary>
@@ -60,13 +63,14 @@ public sealed class SkepdPeer : Peer
         if (Directory.Exists(data)) Directory.Delete(data, recursive: true);
     }
 
-    public static string SocketOn(Hosts hosts, string host) => $"unix://{hosts.Folder}/{host}/skep.sock";
+    public static string SocketOn(Hosts hosts, string host, string name = "skep") => $"unix://{hosts.Folder}/{host}/{name}.sock";
 
     private static async Task StartOn(Hosts hosts, string host, string engine)
     {
         if (!File.Exists(Program)) throw new InvalidOperationException($"there is no {Program}; run ./build first");
         var socket = SocketOn(hosts, host);
-        await hosts.Start(host, "skepd", Program, "-H", socket, "--engine", engine, "--data-dir", $"{hosts.Folder}/{host}/skep");
+        await hosts.Start(host, "skepd", Program, "-H", socket, "--engine", engine, "--data-dir", $"{hosts.Folder}/{host}/skep",
+            "-H", $"{SocketOn(hosts, host, AdminInTeamA)}?namespace=team-a&role=admin", "-H", $"{SocketOn(hosts, host, "team-a")}?namespace=team-a", "-H", $"{SocketOn(hosts, host, "team-b")}?namespace=team-b");
         using var client = EngineHttp.Client(socket);
         var until = DateTime.UtcNow.AddSeconds(20);
         while (true)

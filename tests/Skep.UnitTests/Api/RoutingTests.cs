@@ -158,7 +158,7 @@ public sealed class RoutingTests
     {
         public string PingStatus => "active/manager";
 
-        public ValueTask<JsonObject> GetInfoAsync(CancellationToken cancellationToken) => ValueTask.FromResult(new JsonObject { ["NodeID"] = "m" });
+        public ValueTask<JsonObject> GetInfoAsync(string space, CancellationToken cancellationToken) => ValueTask.FromResult(new JsonObject { ["NodeID"] = "m" });
     }
 
     [Fact]

@@ -24,7 +24,13 @@ internal sealed class ClusterEndpoints(SwarmAccess swarm)
 
     private Wire.Cluster ClusterOf(ApiContext context) => swarm.Read(context, state => state.Cluster) ?? throw new ApiException(503, SwarmAccess.Preparing);
 
-    private Task InspectAsync(ApiContext context) => context.WriteAsync(ClusterOf(context).ToApi());
+    private Task InspectAsync(ApiContext context)
+    {
+        var cluster = ClusterOf(context).ToApi();
+        if (context.Asker.Permit.Role != Role.Admin)
+            cluster.JoinTokens = new();
+        return context.WriteAsync(cluster);
+    }
 
     private async Task InitAsync(ApiContext context)
     {

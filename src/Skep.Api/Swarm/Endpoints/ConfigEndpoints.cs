@@ -1,3 +1,4 @@
+using Skep.Api.Swarm.Access;
 using Skep.Api.Swarm.Conversion;
 
 namespace Skep.Api.Swarm.Endpoints;
@@ -21,10 +22,19 @@ internal sealed class ConfigEndpoints(SwarmAccess swarm)
                 && filters.Prefix("id", c.Id)
                 && filters.Labels("label", c.Spec.Annotations?.Labels))
             .OrderBy(c => c.Id, StringComparer.Ordinal)
-            .Select(c => c.ToApi()));
+            .Select(c => Shown(context, c)));
     }
 
-    private Task InspectAsync(ApiContext context) => context.WriteAsync(swarm.Read(context, state => Lookup.Config(state, context["id"])).ToApi());
+    private Task InspectAsync(ApiContext context) => context.WriteAsync(Shown(context, swarm.Read(context, state => Lookup.Config(state, context["id"]))));
+
+    /// <summary>Configs often hold passwords. Their content is for those who could mount them.</summary>
+    private static Types.Config Shown(ApiContext context, Wire.Config config)
+    {
+        var (shown, role) = (config.ToApi(), context.Asker.Permit.Role);
+        if (role < Role.Developer || (role < Role.Admin && context.Namespace.Length == 0 && WriteGuard.IsSkeps(config.Spec.Annotations)))
+            shown.Spec.Data = null;
+        return shown;
+    }
 
     private async Task CreateAsync(ApiContext context)
     {

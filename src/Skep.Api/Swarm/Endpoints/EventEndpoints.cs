@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Threading.Channels;
+using Skep.Api.Swarm.Access;
 using Skep.Api.Swarm.Events;
 
 namespace Skep.Api.Swarm.Endpoints;
@@ -18,7 +19,7 @@ internal sealed class EventEndpoints(SwarmAccess swarm, SwarmEventLog events, Ti
         var until = context.UnixTime("until");
         if (since > until)
             throw new ApiException(400, $"`since` time ({context.Query("since")}) cannot be after `until` time ({context.Query("until")})");
-        var filter = new EventFilter(context.Filters());
+        var filter = FilterOf(context);
         if (swarm.Store is null && swarm.Lifecycle.Status.State == LocalNodeState.Inactive && until <= time.GetUtcNow())
         {
             await context.ForwardAsync();
@@ -55,20 +56,27 @@ internal sealed class EventEndpoints(SwarmAccess swarm, SwarmEventLog events, Ti
         }
     }
 
-    private static async Task WritePastAsync(
-        IReadOnlyList<Types.EventMessage> past, DateTimeOffset? since, DateTimeOffset? until, EventFilter filter, EventWriter output, CancellationToken cancellation)
+    /// <summary>Gives the message for each event that the client may see and has asked for.</summary>
+    private Func<SwarmEvent, Types.EventMessage?> FilterOf(ApiContext context)
     {
-        foreach (var message in past)
+        var (filter, space) = (new EventFilter(context.Filters()), context.Namespace);
+        return happened => (space.Length == 0 ? happened.Message : swarm.Store?.Read(state => NamespacePast.Of(state, space, happened.Message, happened.NodeOwner))) is { } message && filter.Matches(message) ? message : null;
+    }
+
+    private static async Task WritePastAsync(
+        IReadOnlyList<SwarmEvent> past, DateTimeOffset? since, DateTimeOffset? until, Func<SwarmEvent, Types.EventMessage?> filter, EventWriter output, CancellationToken cancellation)
+    {
+        foreach (var message in past.Select(filter).OfType<Types.EventMessage>())
         {
             var at = DateTimeOffset.UnixEpoch.AddTicks(message.TimeNano / 100);
-            if ((since is null || at >= since) && (until is null || at <= until) && filter.Matches(message))
+            if ((since is null || at >= since) && (until is null || at <= until))
                 await output.WriteAsync(message, cancellation);
         }
     }
 
     /// <summary>Sends new events until the requested time is over, the client is gone, or the engine ends its stream. After the latter, the client must call again.</summary>
     private async Task FollowAsync(
-        Stream? local, Channel<Types.EventMessage> future, DateTimeOffset? until, EventFilter filter, EventWriter output, CancellationTokenSource stop)
+        Stream? local, Channel<SwarmEvent> future, DateTimeOffset? until, Func<SwarmEvent, Types.EventMessage?> filter, EventWriter output, CancellationTokenSource stop)
     {
         List<Task> parts = [WriteSwarmEventsAsync(future, filter, output, stop.Token)];
         if (local is not null)
@@ -88,11 +96,11 @@ internal sealed class EventEndpoints(SwarmAccess swarm, SwarmEventLog events, Ti
         await first;
     }
 
-    private static async Task WriteSwarmEventsAsync(Channel<Types.EventMessage> future, EventFilter filter, EventWriter output, CancellationToken cancellation)
+    private static async Task WriteSwarmEventsAsync(Channel<SwarmEvent> future, Func<SwarmEvent, Types.EventMessage?> filter, EventWriter output, CancellationToken cancellation)
     {
-        await foreach (var message in future.Reader.ReadAllAsync(cancellation))
+        await foreach (var happened in future.Reader.ReadAllAsync(cancellation))
         {
-            if (filter.Matches(message))
+            if (filter(happened) is { } message)
                 await output.WriteAsync(message, cancellation);
         }
     }

@@ -1,10 +1,11 @@
 using System.Globalization;
+using Skep.Api.Swarm.Access;
 using Skep.History;
 
 namespace Skep.Api.Swarm.Endpoints;
 
 /// <summary>/skep/history, which stock does not have: what happened in the cluster, as this manager saw it.</summary>
-internal sealed class HistoryEndpoints(ClusterHistory history)
+internal sealed class HistoryEndpoints(SwarmAccess swarm, ClusterHistory history)
 {
     public void Map(ApiRoutes routes) => routes.Map("GET", "/skep/history", ReadAsync);
 
@@ -24,7 +25,8 @@ internal sealed class HistoryEndpoints(ClusterHistory history)
         };
         if (Number(context, "limit", HistoryQuery.MostEntries) is { } limit)
             query = query with { Limit = (int)limit };
-        await context.WriteJsonAsync(await Task.Run(() => history.Read(query), context.Aborted), HistoryJson.Default.IReadOnlyListHistoryEntry);
+        var seen = context.Namespace.Length == 0 ? null : swarm.Read(context, part => NamespacePast.Of(part, context.Namespace));
+        await context.WriteJsonAsync(await Task.Run(() => history.Read(query, seen), context.Aborted), HistoryJson.Default.IReadOnlyListHistoryEntry);
     }
 
     private static long? Number(ApiContext context, string name, long most) => context.Query(name) switch

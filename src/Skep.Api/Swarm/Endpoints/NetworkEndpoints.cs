@@ -32,13 +32,13 @@ internal sealed class NetworkEndpoints(SwarmAccess swarm, TimeProvider time)
 
     private async Task ListAsync(ApiContext context)
     {
-        if (swarm.Store is not { } store)
+        if (swarm.Store is null)
         {
             await context.ForwardAsync();
             return;
         }
         var filter = new NetworkFilter(context.Filters());
-        var networks = store.Read(state => state.Networks.Values.ToList())
+        var networks = swarm.Read(context, state => state.Networks.Values.ToList())
             .Where(n => !n.IsPredefined())
             .Select(n => n.ToResource())
             .Where(filter.Matches)
@@ -54,7 +54,7 @@ internal sealed class NetworkEndpoints(SwarmAccess swarm, TimeProvider time)
         {
             foreach (var network in local.ToList())
             {
-                if (network is null || listed.Contains((string?)network["Id"] ?? ""))
+                if (network is null || listed.Contains((string?)network["Id"] ?? "") || (context.Namespace.Length > 0 && (string?)network["Scope"] == "swarm"))
                     continue;
                 local.Remove(network);
                 list.Add(network);
@@ -67,7 +67,7 @@ internal sealed class NetworkEndpoints(SwarmAccess swarm, TimeProvider time)
     {
         var term = context["id"];
         var scope = context.Query("scope") ?? "";
-        if (scope == "local" || FindInSwarm(term, scope) is not { } found)
+        if (scope == "local" || FindInSwarm(context, term, scope) is not { } found)
         {
             await ForwardOrRefuseAsync(context, term);
             return;
@@ -75,13 +75,17 @@ internal sealed class NetworkEndpoints(SwarmAccess swarm, TimeProvider time)
         _ = context.StrictFlag("verbose"); // only the engine uses it, but an invalid value is always refused
         if (found.Matches > 1)
             throw Ambiguous(term, found);
-        var local = await context.AskEngineAsync();
+        // The engine has another name for a network of a namespace.
+        var isRenamed = context.Namespace.Length > 0 || found.Network.Spec.Annotations.Namespace.Length > 0;
+        var local = await context.AskEngineAsync(path: isRenamed ? $"/networks/{found.Network.Id}" : null);
         if (local is { StatusCode: >= 500 })
             throw local.Refusal!;
         var localId = local is { IsSuccess: true } ? (string?)local.Json?["Id"] : null;
         var status = context.Version < TellsStatus ? null : StatusOf(context, found.Network);
         if (localId is not null && localId == found.Network.Id)
         {
+            if (isRenamed)
+                (local!.Json!["Name"], local.Json["Labels"]) = (found.Network.Spec.Annotations.Name, new JsonObject(found.Network.Spec.Annotations.Labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value))));
             // The engine knows its containers there, and only the managers know the addresses.
             if (status is not null)
                 local!.Json!["Status"] = JsonSerializer.SerializeToNode(status, GoJson.TypeOf<Types.NetworkStatus>());
@@ -147,7 +151,7 @@ internal sealed class NetworkEndpoints(SwarmAccess swarm, TimeProvider time)
     {
         var term = context["id"];
         var local = swarm.Store is null ? null : await LocalAsync(context, term);
-        if (FindInSwarm(term) is not { } found)
+        if (FindInSwarm(context, term) is not { } found)
         {
             // The engine still has a network that the cluster has removed. As a worker it could only refer the client to a manager.
             if ((string?)local?["Scope"] == "swarm")
@@ -177,12 +181,12 @@ internal sealed class NetworkEndpoints(SwarmAccess swarm, TimeProvider time)
 
     /// <summary>Finds a network of the cluster by its full id, else by its name, else by the beginning of its id; null when none matches.</summary>
     /// <param name="scope">If this is not "swarm", names such as host and bridge mean the engine's own networks.</param>
-    private Found? FindInSwarm(string term, string scope = "")
+    private Found? FindInSwarm(ApiContext context, string term, string scope = "")
     {
-        if (swarm.Store is not { } store)
+        if (swarm.Store is null)
             return null;
-        var networks = store.Read(state => state.Networks.Values.ToList());
-        networks.RemoveAll(n => n.IsPredefined() && scope != "swarm" && !n.Id.StartsWith(term, StringComparison.Ordinal));
+        var networks = swarm.Read(context, state => state.Networks.Values.ToList());
+        networks.RemoveAll(n => n.IsPredefined() && context.MayUseEngine && scope != "swarm" && !n.Id.StartsWith(term, StringComparison.Ordinal));
         if (networks.Find(n => n.Id == term) is { } byId)
             return new Found(byId, ByName: false, 1);
         var named = networks.FindAll(n => n.Spec.Annotations?.Name == term);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Skep.Api.Swarm.Logs;
 using Skep.Api.Swarm.View;
@@ -25,7 +26,7 @@ internal sealed class ViewEndpoints : IDisposable
     private readonly TimeProvider _time;
     private readonly LastWords _words;
     private readonly FailureStreaks _streaks;
-    private readonly PictureCache _pictures;
+    private readonly ConcurrentDictionary<(string Space, bool ReadsLogs), PictureCache> _pictures = [];
     private AddressCount? _addresses;
 
     /// <param name="logs">Null when there are none.</param>
@@ -33,36 +34,51 @@ internal sealed class ViewEndpoints : IDisposable
     public ViewEndpoints(SwarmAccess swarm, IServiceLogs? logs, ClusterHistory? history, TimeProvider time)
     {
         (_swarm, _time, _words, _streaks) = (swarm, time, TaskWords.Of(logs, time), new FailureStreaks(history));
-        _pictures = new PictureCache(async cancellation => Take(await swarm.Lifecycle.ProgressAsync(cancellation)), () => swarm.Manager.Store.Read(StatePicture.VersionOf), _words, Age, time);
     }
 
     /// <param name="routes">Not those that wait for the leader: without one, people want to see what is wrong.</param>
     public void Map(ApiRoutes routes)
     {
         routes.Map("GET", "/skep/view", async context => await context.WriteJsonAsync((await ChangedAsync(context)).Overview, ViewJson.Default.Overview));
-        routes.Map("GET", "/skep/view/nodes", async context => await context.WriteJsonAsync((await _pictures.GetAsync(context.Aborted)).NodesOf(QueryOf(context)), ViewJson.Default.RowPageNodeRow));
-        routes.Map("GET", "/skep/view/services", async context => await context.WriteJsonAsync((await _pictures.GetAsync(context.Aborted)).ServicesOf(QueryOf(context)), ViewJson.Default.RowPageServiceRow));
-        routes.Map("GET", "/skep/view/stacks", async context => await context.WriteJsonAsync((await _pictures.GetAsync(context.Aborted)).StacksOf(QueryOf(context)), ViewJson.Default.RowPageStackRow));
-        routes.Map("GET", "/skep/view/tasks", async context => await context.WriteJsonAsync((await _pictures.GetAsync(context.Aborted)).TasksOf(QueryOf(context)), ViewJson.Default.RowPageTaskRow));
-        routes.Map("GET", "/skep/view/networks", async context => await context.WriteJsonAsync((await _pictures.GetAsync(context.Aborted)).NetworksOf(QueryOf(context)), ViewJson.Default.RowPageNetworkRow));
-        routes.Map("GET", "/skep/view/map", async context => await context.WriteJsonAsync((await _pictures.GetAsync(context.Aborted)).MapBy(context.Query("label") ?? ""), ViewJson.Default.IReadOnlyListNodeGroup));
+        routes.Map("GET", "/skep/view/nodes", async context => await context.WriteJsonAsync((await PictureAsync(context)).NodesOf(QueryOf(context)), ViewJson.Default.RowPageNodeRow));
+        routes.Map("GET", "/skep/view/services", async context => await context.WriteJsonAsync((await PictureAsync(context)).ServicesOf(QueryOf(context)), ViewJson.Default.RowPageServiceRow));
+        routes.Map("GET", "/skep/view/stacks", async context => await context.WriteJsonAsync((await PictureAsync(context)).StacksOf(QueryOf(context)), ViewJson.Default.RowPageStackRow));
+        routes.Map("GET", "/skep/view/tasks", async context => await context.WriteJsonAsync((await PictureAsync(context)).TasksOf(QueryOf(context)), ViewJson.Default.RowPageTaskRow));
+        routes.Map("GET", "/skep/view/networks", async context => await context.WriteJsonAsync((await PictureAsync(context)).NetworksOf(QueryOf(context)), ViewJson.Default.RowPageNetworkRow));
+        routes.Map("GET", "/skep/view/map", async context => await context.WriteJsonAsync((await PictureAsync(context)).MapBy(context.Query("label") ?? ""), ViewJson.Default.IReadOnlyListNodeGroup));
         routes.Map("GET", "/skep/view/why/{id}", async context =>
         {
             // Who asks why has often just changed something, so this does not wait until the next picture is due.
             var id = _swarm.Read(context, state => Lookup.Service(state, context["id"]).Id);
             var decided = _swarm.Read(context, state => Automation.AutomationWords.Of(state, id, context.Query("task") ?? "", _time.GetUtcNow()));
-            await context.WriteJsonAsync(await _words.AddToAsync([.. Take().Why(id, context.Query("task") ?? ""), .. decided], Listening, context.Aborted), ViewJson.Default.IReadOnlyListTrouble);
+            IReadOnlyList<Trouble> troubles = [.. Take(context.Namespace).Why(id, context.Query("task") ?? ""), .. decided];
+            await context.WriteJsonAsync(ReadsLogs(context) ? await _words.AddToAsync(troubles, Listening, context.Aborted) : troubles, ViewJson.Default.IReadOnlyListTrouble);
         });
     }
 
     public void Dispose()
     {
         _streaks.Dispose();
-        _pictures.Dispose();
+        foreach (var pictures in _pictures.Values)
+            pictures.Dispose();
     }
 
-    private StatePicture Take(IReadOnlyDictionary<ulong, ManagerProgress>? managers = null) =>
-        new(_swarm.Manager.Store.Read(state => state.Clone()), _swarm.Lifecycle.Status, _time.GetUtcNow(), managers) { FailureStreak = _streaks.SinceOf, AddressesInUse = CountAddresses };
+    private static bool ReadsLogs(ApiContext context) => context.Asker.Permit.Role >= Role.LogViewer;
+
+    /// <summary>All who may see the same share their pictures.</summary>
+    private Task<ClusterPicture> PictureAsync(ApiContext context) => _pictures.GetOrAdd((context.Namespace, ReadsLogs(context)), sight => new PictureCache(
+        async cancellation => Take(sight.Space, await _swarm.Lifecycle.ProgressAsync(cancellation)),
+        () => _swarm.Manager.Store.Read(StatePicture.VersionOf),
+        sight.ReadsLogs ? _words : null,
+        Age,
+        _time)).GetAsync(context.Aborted);
+
+    private StatePicture Take(string space, IReadOnlyDictionary<ulong, ManagerProgress>? managers = null) =>
+        new(_swarm.Read(space, state => state.IsPart ? state : state.Clone()), _swarm.Lifecycle.Status, _time.GetUtcNow(), managers)
+        {
+            FailureStreak = service => _streaks.SinceOf(Wire.FullName.Of(service, space)),
+            AddressesInUse = space.Length == 0 ? CountAddresses : AddressUse.Count,
+        };
 
     private IReadOnlyDictionary<string, long> CountAddresses(ClusterState state)
     {
@@ -75,7 +91,7 @@ internal sealed class ViewEndpoints : IDisposable
     private async Task<ClusterPicture> ChangedAsync(ApiContext context)
     {
         if (!ulong.TryParse(context.Query("after"), NumberStyles.None, CultureInfo.InvariantCulture, out var after))
-            return await _pictures.GetAsync(context.Aborted);
+            return await PictureAsync(context);
         using var limit = new CancellationTokenSource(LongestWait, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, context.Aborted);
         try
@@ -86,7 +102,7 @@ internal sealed class ViewEndpoints : IDisposable
         {
             // Nothing has changed.
         }
-        return await _pictures.GetAsync(context.Aborted);
+        return await PictureAsync(context);
     }
 
     private static RowQuery QueryOf(ApiContext context) => new(

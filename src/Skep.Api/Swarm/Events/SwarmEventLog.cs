@@ -2,6 +2,9 @@ using System.Threading.Channels;
 
 namespace Skep.Api.Swarm.Events;
 
+/// <param name="NodeOwner">If it is about a node: whose that was then.</param>
+internal sealed record SwarmEvent(Types.EventMessage Message, string NodeOwner);
+
 /// <summary>
 /// The cluster's events. The last <see cref="Kept"/> are stored for later requests. Each listener has a queue of limited length, and a slow listener loses its oldest
 /// events, as in stock.
@@ -15,8 +18,8 @@ internal sealed class SwarmEventLog : IDisposable
     private readonly ISwarmLifecycle _lifecycle;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
-    private readonly Queue<Types.EventMessage> _last = new();
-    private readonly HashSet<Channel<Types.EventMessage>> _listeners = [];
+    private readonly Queue<SwarmEvent> _last = new();
+    private readonly HashSet<Channel<SwarmEvent>> _listeners = [];
     private StateStore? _store;
     private IDisposable? _subscription;
 
@@ -29,9 +32,9 @@ internal sealed class SwarmEventLog : IDisposable
     }
 
     /// <summary>Returns the stored events, and a queue of all later ones. The caller must end it with <see cref="Forget"/>.</summary>
-    public (IReadOnlyList<Types.EventMessage> Past, Channel<Types.EventMessage> Future) Listen()
+    public (IReadOnlyList<SwarmEvent> Past, Channel<SwarmEvent> Future) Listen()
     {
-        var queue = Channel.CreateBounded<Types.EventMessage>(new BoundedChannelOptions(QueueLength) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
+        var queue = Channel.CreateBounded<SwarmEvent>(new BoundedChannelOptions(QueueLength) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
         lock (_lock)
         {
             _listeners.Add(queue);
@@ -39,7 +42,7 @@ internal sealed class SwarmEventLog : IDisposable
         }
     }
 
-    public void Forget(Channel<Types.EventMessage> listener)
+    public void Forget(Channel<SwarmEvent> listener)
     {
         lock (_lock)
             _listeners.Remove(listener);
@@ -82,7 +85,7 @@ internal sealed class SwarmEventLog : IDisposable
                 _ => SwarmEventMaker.Make(change, now),
             };
             if (message is not null)
-                Publish(message);
+                Publish(new(message, OwnerOf(change)));
         }
     }
 
@@ -93,7 +96,14 @@ internal sealed class SwarmEventLog : IDisposable
         return node is null ? null : SwarmEventMaker.ManagerChanged(node, change.Old, change.New, now);
     }
 
-    private void Publish(Types.EventMessage message)
+    private string OwnerOf(Change change) => change switch
+    {
+        NodeChange node => node.Either.Owner,
+        ManagerChange manager => _store?.Read(state => state.Nodes.GetValueOrDefault(manager.Either.HostNodeId))?.Owner ?? "",
+        _ => "",
+    };
+
+    private void Publish(SwarmEvent message)
     {
         lock (_lock)
         {

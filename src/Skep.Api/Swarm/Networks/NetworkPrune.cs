@@ -8,7 +8,7 @@ internal sealed class NetworkPrune(SwarmAccess swarm, TimeProvider time)
 {
     public async Task RunAsync(ApiContext context)
     {
-        if (swarm.Store is not { } store)
+        if (swarm.Store is null)
         {
             await context.ForwardAsync();
             return;
@@ -21,7 +21,7 @@ internal sealed class NetworkPrune(SwarmAccess swarm, TimeProvider time)
         var local = context.Engine.IsConfigured ? (await context.CallEngineAsync()).EnsureSuccess().Json?["NetworksDeleted"] as JsonArray : null;
 
         var removed = new List<string>();
-        foreach (var network in store.Read(state => state.Networks.Values.ToList()))
+        foreach (var network in swarm.Read(context, state => state.Networks.Values.ToList()))
         {
             if (!network.IsPredefined() && !network.Spec.Ingress && network.Meta.CreatedAt.ToDateTimeOffset() <= until && IsMeant(filters, network) && await RemoveAsync(network, context))
                 removed.Add(network.Spec.Annotations.Name);

@@ -9,6 +9,8 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
 {
     private const int MaxWords = 500;
 
+    private readonly long[] _lastRefusals = new long[Enum.GetValues<Role>().Length];
+
     /// <summary>Does what a client asks for.</summary>
     public async Task<T> KeepAsync<T>(ApiContext context, Subject subject, Func<Task<T>> change)
     {
@@ -30,6 +32,14 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
         }
     }
 
+    /// <summary>Adds a request that was refused before it was read. One a second is kept of each role, so that nobody pushes the past out of the history.</summary>
+    public void KeepRefusal(Asker asker, string request)
+    {
+        var now = time.GetUtcNow();
+        if (Interlocked.Exchange(ref _lastRefusals[(int)asker.Permit.Role], now.ToUnixTimeSeconds()) != now.ToUnixTimeSeconds())
+            history?.Add(new HistoryEntry { At = now, Kind = "request", Name = request, What = "send", By = asker.By, From = asker.From, Why = $"refused: not for {asker.Permit}" });
+    }
+
     /// <param name="store">The state before the request, which has the names of what is removed.</param>
     public static Subject SubjectOf(IMessage request, StateStore? store)
     {
@@ -48,6 +58,8 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             Wire.CreateConfigRequest create => new("config", NameIn(create.Spec?.Annotations), "create"),
             Wire.UpdateConfigRequest update => new("config", NameIn(update.Spec?.Annotations), "update"),
             Wire.RemoveConfigRequest remove => new("config", NameOf(state => state.Configs.GetValueOrDefault(remove.ConfigId)?.Spec?.Annotations), "remove"),
+            Wire.PutNamespaceRequest put => new("namespace", put.Name, put.Version is null ? "create" : "update"),
+            Wire.RemoveNamespaceRequest remove => new("namespace", remove.Name, "remove"),
             Wire.UpdateNodeRequest update => new("node", HostnameOf(update.NodeId), "update"),
             Wire.RemoveNodeRequest remove => new("node", HostnameOf(remove.NodeId), "remove"),
             Wire.UpdateClusterRequest { Rotation: { } rotation } when rotation.WorkerJoinToken || rotation.ManagerJoinToken => new("swarm", "", "rotate the join token of"),
@@ -55,7 +67,7 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             _ => new("swarm", "", "update"),
         };
 
-        static string NameIn(Wire.Annotations? annotations) => annotations?.Name ?? "";
+        static string NameIn(Wire.Annotations? annotations) => annotations?.Name is not { } name ? "" : name.Length > MaxWords ? name[^MaxWords..] : name;
         string NameOf(Func<ClusterState, Wire.Annotations?> find) => NameIn(store?.Read(find));
         string HostnameOf(string nodeId) => store?.Read(state => state.Nodes.GetValueOrDefault(nodeId))?.Description?.Hostname ?? nodeId;
     }

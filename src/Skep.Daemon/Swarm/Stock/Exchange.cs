@@ -78,7 +78,7 @@ internal sealed class Exchange(string dataDirectory, SkepdHost host, HostLife li
             Configs = state.Configs.Count,
             Networks = state.Networks.Count,
             OtherManagers = [.. state.Managers.Values.Where(manager => manager.Id != file.ManagerId).Select(manager => state.Nodes.GetValueOrDefault(manager.NodeId)?.Description?.Hostname ?? manager.Addr).Order(StringComparer.Ordinal)],
-            Obstacles = [.. ObstaclesIn(state, file, part)],
+            Obstacles = [.. ObstaclesIn(state, file, part), .. ManagerContent.ObstaclesOf(state)],
             Losses = [.. ManagerContent.LossesOf(state)],
             ExpectedSeconds = 5,
         });

@@ -8,6 +8,7 @@ using Skep.Api.Hosting;
 using Skep.Api.Routing;
 using Skep.Api.Swarm;
 using Skep.Api.Swarm.Logs;
+using Skep.History;
 using Skep.Leader;
 using Skep.Leader.Orchestration;
 using Skep.State;
@@ -20,15 +21,16 @@ namespace Skep.UnitTests.Api.Swarm;
 /// The API on a socket of its own, over the real manager (all rules, a log that commits at once), without an engine. Nodes and
 /// whatever else a test starts from are put into the state before the manager leads.
 /// </summary>
-internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence, IBackups, IAsyncDisposable
+internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence, IBackups, IManagerExchange, IAsyncDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-api-").FullName;
     private readonly ManagerService _manager;
     private readonly ApiHost _host;
     private readonly SwarmApi _api;
     private readonly HttpClient _client;
+    private readonly ClusterHistory _history;
 
-    private SwarmHost(IServiceLogs? logs, params IEnumerable<Mutation> seed)
+    private SwarmHost(IServiceLogs? logs, EngineAddress engine, params IEnumerable<Mutation> seed)
     {
         var batch = new Batch { Format = ClusterState.Format, Time = SwarmTime.ToLog(DateTimeOffset.UtcNow) };
         batch.Mutations.AddRange(seed);
@@ -38,13 +40,14 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
             () => new byte[32], TimeProvider.System, NullLogger<ManagerService>.Instance);
         _manager.StartLeading();
         Manager = _manager;
-        var routes = new ApiRoutes();
-        _api = new SwarmApi(this, routes, logs, backups: this);
+        _history = new(Path.Combine(_directory, "history"), TimeProvider.System, NullLogger<ClusterHistory>.Instance);
+        _history.Follow(Store);
+        _api = new SwarmApi(this, Routes, logs, backups: this, history: _history, exchange: this);
         _host = new ApiHost(new ApiHostOptions
         {
             Listen = [new ListenAddress.Unix(SocketPath)],
-            Engine = EngineAddress.Parse("none"),
-            Routes = routes,
+            Engine = engine,
+            Routes = Routes,
             Swarm = _api.Info,
         }, NullLoggerFactory.Instance);
         _client = new HttpClient(new SocketsHttpHandler
@@ -65,6 +68,11 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
 
     public string SocketPath => Path.Combine(_directory, "api.sock");
 
+    public ApiRoutes Routes { get; } = new();
+
+    /// <summary>They go with each call.</summary>
+    public System.Net.Http.Headers.HttpRequestHeaders Headers => _client.DefaultRequestHeaders;
+
     public StateStore Store { get; } = new();
 
     public IManager? Manager { get; private set; }
@@ -77,9 +85,11 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
     /// <summary>What the lifecycle was asked for last.</summary>
     public object? Asked { get; private set; }
 
-    public static async Task<SwarmHost> StartAsync(IServiceLogs? logs = null, params Mutation[] more)
+    public static Task<SwarmHost> StartAsync(IServiceLogs? logs = null, params Mutation[] more) => StartBesideAsync(EngineAddress.None, logs, more);
+
+    public static async Task<SwarmHost> StartBesideAsync(EngineAddress engine, IServiceLogs? logs, params Mutation[] more)
     {
-        var host = new SwarmHost(logs, [.. Given.Cluster(), .. more]);
+        var host = new SwarmHost(logs, engine, [.. Given.Cluster(), .. more]);
         await host._host.StartAsync();
         // To a new leader nodes are unknown until they come.
         foreach (var node in (string[])[Given.Node1, Given.Node2, Given.Node3])
@@ -89,7 +99,7 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
 
     public static async Task<SwarmHost> StartOutsideAsync()
     {
-        var host = new SwarmHost(null);
+        var host = new SwarmHost(null, EngineAddress.None);
         host.Status = SwarmStatus.Inactive;
         host.Manager = null;
         host.Changed?.Invoke();
@@ -114,6 +124,10 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
     }
 
     public void Write(IManager manager, Stream output) => Backup(output);
+
+    public Task<Docker.Types.ExchangeReport> AdoptAsync(string unlockKey, bool isTrial, CancellationToken cancellation) => ReturnAsync(isTrial, cancellation);
+
+    public Task<Docker.Types.ExchangeReport> ReturnAsync(bool isTrial, CancellationToken cancellation) => Task.FromResult(new Docker.Types.ExchangeReport());
 
     public Task ReadBarrierAsync(CancellationToken cancellation) => Task.CompletedTask;
 
@@ -198,6 +212,7 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
         await _host.DisposeAsync();
         _api.Dispose();
         await _manager.DisposeAsync();
+        await _history.DisposeAsync();
         Store.Dispose();
         Directory.Delete(_directory, recursive: true);
     }

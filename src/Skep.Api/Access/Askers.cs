@@ -3,21 +3,55 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Skep.Api.Hosting;
 using Skep.History;
 
-namespace Skep.Api.Middleware;
+namespace Skep.Api.Access;
 
 /// <summary>Works out who sends a request.</summary>
-internal static class Askers
+/// <param name="tls">That of the TCP addresses; null if they have none.</param>
+internal sealed class Askers(ServerTls? tls)
 {
     /// <summary>What a process has that nobody's login began: (uint)-1.</summary>
     private const string NoLogin = "4294967295";
 
-    /// <summary>The subject of the client's certificate and its address; or the user at the other end of the unix socket, and no address.</summary>
-    public static Asker Of(HttpContext http)
+    /// <summary>The person of a certificate or token, with the address; or the user at the other end of a unix socket, with what that socket permits.</summary>
+    /// <exception cref="ApiException">401: nobody known. 403: the role or the namespace cannot be had.</exception>
+    public Asker Of(HttpContext http)
     {
-        if (http.Connection.RemoteIpAddress is { } address)
+        try
+        {
+            var asker = http.Features.Get<ListenAddress.Unix>() is { } socket ? OfSocket(http) with { Permit = socket.Permit } : OfNetwork(http);
+            return Narrowed(asker, http.Request.Headers[Permit.RoleHeader], http.Request.Headers[Permit.NamespaceHeader]);
+        }
+        catch (FormatException e)
+        {
+            throw new ApiException(403, e.Message);
+        }
+    }
+
+    private static Asker Narrowed(Asker asker, string? role, string? space)
+    {
+        if (role is null && (space is null || space == asker.Permit.Namespace))
+            return asker;
+        return asker.Permit == Permit.All
+            ? asker with { Permit = Permit.Of(role ?? Permit.NameOf(Role.Admin), space) }
+            : throw new ApiException(403, $"{asker.By} is {asker.Permit} here, and only admins can choose a namespace or a role");
+    }
+
+    private Asker OfNetwork(HttpContext http)
+    {
+        var address = http.Connection.RemoteIpAddress ?? throw new InvalidOperationException("the connection came by no known address");
+        if (tls is null || http.Connection.ClientCertificate is not null)
             return Asker.Of(http.Connection.ClientCertificate, address);
+        if (http.Request.Headers.Authorization.ToString().Split(' ', 2) is ["Bearer" or "bearer", var token] && tls.Admit(http, token.Trim()) is { } person)
+            return Asker.Of(person, address);
+        http.Response.Headers.Connection = "close";
+        throw new ApiException(401, "this manager needs a certificate or a valid token. An admin gives one: skep access grant NAME");
+    }
+
+    private static Asker OfSocket(HttpContext http)
+    {
         if (http.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
             return Asker.Somebody;
         // A connection may bring thousands of requests.

@@ -1,0 +1,100 @@
+using Google.Protobuf;
+using Skep.Api.Access;
+using Skep.History;
+using Skep.Leader.Namespaces;
+using Skep.Leader.Scheduling;
+using Skep.Wire;
+
+namespace Skep.Api.Swarm.Access;
+
+/// <summary>Keeps a write within what its sender may change. The rules of a namespace itself are the leader's to keep.</summary>
+internal static class WriteGuard
+{
+    /// <summary>How the names of Skep's own stacks begin. Their services hold keys of the whole cluster.</summary>
+    private const string OwnStacks = "skep-";
+
+    /// <summary>Gives the object of a request its full name, and a node the label that its namespace does not see.</summary>
+    public static void Widen(ClusterState state, IMessage request, string space)
+    {
+        if (AnnotationsOf(request) is { } annotations)
+            annotations.Name = FullName.Of(annotations.Name, space);
+        if (request is UpdateNodeRequest update && state.Nodes.GetValueOrDefault(update.NodeId)?.Spec.Annotations?.Labels.GetValueOrDefault(FullName.Label) is { } label)
+            update.Spec.Annotations.Labels.TryAdd(FullName.Label, label);
+    }
+
+    /// <param name="state">That of the whole cluster.</param>
+    /// <returns>Null if the write is allowed.</returns>
+    public static ApiException? RefusalOf(ClusterState state, IMessage request, Asker asker) => request switch
+    {
+        RemoveNetworkRequest remove when asker.Permit.Namespace is { Length: > 0 } space && state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec is { Ingress: true } network && network.Annotations.Namespace != space
+            => "the ingress network is that of the common nodes",
+        _ when asker.Permit.Role == Role.Admin => null,
+        UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
+        _ when asker.Permit.Namespace.Length > 0 => null,
+        _ => OfOperator(state, request),
+    } is { } why ? Rights.Refusal(asker, why) : null;
+
+    private static string? OfNode(ClusterState state, UpdateNodeRequest update, string space)
+    {
+        if (!state.Nodes.TryGetValue(update.NodeId, out var node))
+            return null;
+        if (space.Length > 0 && node.Owner != space)
+            return "the common nodes are not the namespace's to change";
+        if (state.Managers.Values.Any(manager => manager.IsMember && manager.HostNodeId == node.Id) != (update.Spec.DesiredRole == NodeRole.Manager))
+            return "only admins promote and demote";
+        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel], name => node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name)) is { } label
+            ? $"only admins change the label {label}"
+            : null;
+    }
+
+    /// <summary>An operator of the whole cluster gets no further secrets, and no way to the hosts, which have all of them.</summary>
+    private static string? OfOperator(ClusterState state, IMessage request) => request switch
+    {
+        CreateServiceRequest create => OfService(state, null, create.Spec),
+        // A rollback leads to what has run before.
+        UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } => null,
+        UpdateServiceRequest update => OfService(state, state.Services.GetValueOrDefault(update.ServiceId)?.Spec, update.Spec),
+        UpdateSecretRequest update when state.Secrets.TryGetValue(update.SecretId, out var secret) && StackOf(secret.Spec.Annotations) != StackOf(update.Spec.Annotations) => "only admins give a secret to another stack",
+        _ => AnnotationsOf(request) is { } annotations && IsSkeps(annotations) ? "only admins change or use what is Skep's own" : null,
+    };
+
+    private static string? OfService(ClusterState state, ServiceSpec? present, ServiceSpec spec)
+    {
+        if (Reaches.RunsTheSame(present, spec))
+            return null;
+        if (IsSkeps(spec.Annotations) || UsesSkeps(state, spec.Task?.Container))
+            return "only admins change or use what is Skep's own";
+        if (Reaches.Of(state, spec).FirstOrDefault() is { What: { } what })
+            return $"only admins create or change a service with {what}";
+        return SecretsOf(spec).Except(SecretsOf(present)).Select(state.Secrets.GetValueOrDefault).FirstOrDefault(secret => secret is not null && !IsFor(secret)) is { } foreign
+            ? $"only admins use the secret {foreign.Spec.Annotations.Name} elsewhere"
+            : null;
+
+        bool IsFor(Secret secret) => !IsSkeps(secret.Spec.Annotations) && secret.Spec.Annotations.Namespace == spec.Annotations.Namespace
+            && (StackOf(secret.Spec.Annotations) is { } stack ? stack == StackOf(spec.Annotations) : !state.Services.Values.Any(other => SecretsOf(other.Spec).Contains(secret.Id)));
+    }
+
+    /// <remarks>A template at the beginning of a volume's name could make any name of it.</remarks>
+    private static bool UsesSkeps(ClusterState state, ContainerSpec? container) => container is not null
+        && (container.Configs.Any(use => state.Configs.TryGetValue(use.ConfigId, out var config) && IsSkeps(config.Spec.Annotations))
+            || container.Mounts.Any(mount => mount.Source.StartsWith(OwnStacks, StringComparison.Ordinal) || (mount.Source.Split("{{") is [var beginning, _, ..] && OwnStacks.StartsWith(beginning.TrimEnd(), StringComparison.Ordinal))));
+
+    private static IEnumerable<string> SecretsOf(ServiceSpec? spec) => (spec?.Task?.Container?.Secrets ?? []).Select(secret => secret.SecretId);
+
+    private static string? StackOf(Annotations annotations) => annotations.Labels.GetValueOrDefault(DockerLabels.Stack);
+
+    public static bool IsSkeps(Annotations annotations) =>
+        annotations.Name.StartsWith(OwnStacks, StringComparison.OrdinalIgnoreCase) || StackOf(annotations)?.StartsWith(OwnStacks, StringComparison.Ordinal) == true;
+
+    private static Annotations? AnnotationsOf(IMessage request) => request switch
+    {
+        CreateServiceRequest create => create.Spec.Annotations,
+        UpdateServiceRequest update => update.Spec.Annotations,
+        CreateNetworkRequest create => create.Spec.Annotations,
+        CreateSecretRequest create => create.Spec.Annotations,
+        UpdateSecretRequest update => update.Spec.Annotations,
+        CreateConfigRequest create => create.Spec.Annotations,
+        UpdateConfigRequest update => update.Spec.Annotations,
+        _ => null,
+    };
+}

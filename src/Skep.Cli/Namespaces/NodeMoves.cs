@@ -1,0 +1,98 @@
+using System.Diagnostics;
+using Skep.Cli.Deploy;
+using Skep.Client;
+using Skep.Docker;
+using Skep.Hosts.Namespaces;
+
+namespace Skep.Cli.Namespaces;
+
+/// <summary>Moves nodes to a namespace: says what that stops, and waits until the managers have done it.</summary>
+/// <param name="space">Null for the common nodes.</param>
+internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, string? space)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly ClusterNamespaces _spaces = new(api);
+
+    private string Goal => space is null ? "the common nodes" : $"namespace {space}";
+
+    private IEnumerable<Types.Node> Elsewhere => nodes.Where(node => SpaceOf(node) != space);
+
+    /// <param name="label">KEY or KEY=VALUE; null for none.</param>
+    public static async Task<IReadOnlyList<Types.Node>> FindAsync(DockerApi api, IEnumerable<string> names, string? label, CancellationToken cancellation)
+    {
+        List<Types.Node> found = label is null ? [] : [.. await api.ListAsync<Types.Node>("/nodes", cancellation, ("node.label", label))];
+        if (label is not null && found.Count == 0)
+            throw new CommandException($"no node has the label {label}");
+        foreach (var name in names)
+            found.Add(await api.ReadAsync<Types.Node>($"/nodes/{Uri.EscapeDataString(name)}", cancellation));
+        return [.. found.DistinctBy(node => node.ID)];
+    }
+
+    /// <summary>What people should know before, a sentence each; none if nobody will notice the move.</summary>
+    /// <exception cref="CommandException">A node cannot be drained.</exception>
+    public async Task<IReadOnlyList<string>> LossesAsync(CancellationToken cancellation)
+    {
+        if (!Elsewhere.Any())
+            return [];
+        var tasks = await TasksOnAsync(Elsewhere, cancellation);
+        if (tasks.Find(task => task.ServiceID.Length == 0) is { } attached)
+            throw new CommandException($"a container that was started by hand on {Names(nodes.Where(node => node.ID == attached.NodeID))} is in an overlay network. Stop it, or disconnect it");
+        var running = tasks.Select(task => task.ServiceID).ToHashSet();
+        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var former = Elsewhere.Select(node => SpaceOf(node) ?? "").ToHashSet();
+        var sharing = (await _spaces.ListAsync(cancellation)).Where(other => !other.Spec.OwnNodes).Select(other => other.ID).ToHashSet();
+        return
+        [
+            .. Of(service => running.Contains(service.ID), names => $"Tasks of {names} stop on {Names(Elsewhere)}, and start again if another of their nodes can take them."),
+            .. Of(service => running.Contains(service.ID) && service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Any(mount => mount is { Type: "volume", Source.Length: > 0 }) == true,
+                names => $"The data of {names} stays behind. Move it first: skep volume empty {Elsewhere.First().Description.Hostname}"),
+            .. Of(service => Wire.FullName.NamespaceOf(service.Spec.Name) is var home && former.Contains(sharing.Contains(home) ? "" : home) && service.Spec.EndpointSpec?.Ports?.Any(port => port.PublishMode != "host") == true,
+                names => $"The published ports of {names} no longer answer on {Names(Elsewhere)}."),
+        ];
+
+        IEnumerable<string> Of(Func<Types.Service, bool> isConcerned, Func<string, string> say) =>
+            services.Where(isConcerned).Select(service => service.Spec.Name).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } names ? [say(NamespaceTable.Few(names))] : [];
+    }
+
+    /// <exception cref="CommandException">A node has not moved in time. It is back where it was.</exception>
+    public async Task RunAsync(TimeSpan limit, DeployProgress progress, CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        foreach (var node in Elsewhere)
+            await _spaces.MoveAsync(node.ID, space, cancellation);
+        while (await MovingAsync(cancellation) is { Count: > 0 } moving)
+        {
+            var tasks = await TasksOnAsync(moving, cancellation);
+            if (clock.Elapsed > limit && moving.FindAll(node => tasks.Exists(task => task.NodeID == node.ID)) is { Count: > 0 } stuck)
+                await GiveBackAsync(stuck, cancellation);
+            progress.Show($"{Names(moving)}: {(tasks.Count > 0 ? $"{Amounts.Say((tasks.Count, "task"))} still to end" : "changing the routing mesh")}");
+            await Task.Delay(Pause, cancellation);
+        }
+        progress.Tell($"{Names(nodes)} {(nodes.Count == 1 ? "belongs" : "belong")} to {Goal}, after {clock.Elapsed.TotalSeconds:0} s.");
+    }
+
+    private async Task GiveBackAsync(List<Types.Node> stuck, CancellationToken cancellation)
+    {
+        var all = await _spaces.ListAsync(cancellation);
+        foreach (var node in stuck)
+            await _spaces.MoveAsync(node.ID, all.FirstOrDefault(former => former.Nodes.Exists(other => other.ID == node.ID && other.Move == "leaving"))?.ID, cancellation);
+        throw new CommandException($"the tasks of {Names(stuck)} did not end in time, so that move is taken back. Is the node down? 'docker node ps {stuck[0].Description.Hostname}' shows them, and --timeout waits longer");
+    }
+
+    private async Task<List<Types.Node>> MovingAsync(CancellationToken cancellation)
+    {
+        var moving = (await _spaces.ListAsync(cancellation)).SelectMany(any => any.Nodes).Where(node => node.Move.Length > 0).Select(node => node.ID).ToHashSet();
+        return [.. nodes.Where(node => moving.Contains(node.ID))];
+    }
+
+    private async Task<List<Types.Task>> TasksOnAsync(IEnumerable<Types.Node> some, CancellationToken cancellation) =>
+    [
+        .. (await api.ListAsync<Types.Task>("/tasks", cancellation, [("runtime", "container"), ("runtime", "attachment"), .. some.Select(node => ("node", node.ID))]))
+            .Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned")),
+    ];
+
+    private static string? SpaceOf(Types.Node node) => node.Spec.Labels?.GetValueOrDefault(DockerLabels.Namespace);
+
+    private static string Names(IEnumerable<Types.Node> some) => NamespaceTable.Few([.. some.Select(node => node.Description.Hostname)]);
+}

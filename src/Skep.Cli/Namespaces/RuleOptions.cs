@@ -1,0 +1,44 @@
+using System.CommandLine;
+using Skep.Client;
+using Skep.Hosts.Namespaces;
+using Skep.Wire;
+
+namespace Skep.Cli.Namespaces;
+
+/// <summary>The options that set the limits of a namespace, and what it allows.</summary>
+internal sealed class RuleOptions
+{
+    private readonly Option<string?> _cpus = new("--cpus") { Description = "The most processors of all its tasks together; 0 for no limit" };
+    private readonly Option<string?> _memory = new("--memory") { Description = "The most memory, like 16g" };
+    private readonly Option<string?> _tasks = new("--tasks") { Description = "The most tasks" };
+    private readonly Option<bool?> _ownNodes = new("--own-nodes") { Description = "Its tasks run only on nodes that are moved to it; false for the common nodes" };
+    private readonly Option<string[]> _allow = new("--allow") { Description = $"What may reach beyond it: {string.Join(", ", Reach.All)}. Allow it only to people whom you trust with the hosts", HelpName = "what" };
+    private readonly Option<string[]> _refuse = new("--refuse") { Description = "Takes --allow back", HelpName = "what" };
+
+    /// <summary>The values of an option that may be repeated, and may have commas.</summary>
+    public static List<string> ListOf(IEnumerable<string>? values) => [.. (values ?? []).SelectMany(value => value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))];
+
+    public Command AddTo(Command command)
+    {
+        foreach (var option in (Option[])[_ownNodes, _cpus, _memory, _tasks, _allow, _refuse])
+            command.Add(option);
+        return command;
+    }
+
+    /// <summary>Changes what the user has named.</summary>
+    public Types.NamespaceSpec Apply(ParseResult arguments, Types.NamespaceSpec spec)
+    {
+        var (allow, refuse) = (ListOf(arguments.GetValue(_allow)), ListOf(arguments.GetValue(_refuse)));
+        if (allow.Concat(refuse).Except(Reach.All).FirstOrDefault() is { } unknown)
+            throw new CommandException($"'{unknown}' is none of {string.Join(", ", Reach.All)}");
+        spec.Allow = [.. spec.Allow.Union(allow).Except(refuse)];
+        spec.OwnNodes = arguments.GetValue(_ownNodes) ?? spec.OwnNodes;
+        spec.Limits = new()
+        {
+            NanoCPUs = arguments.GetValue(_cpus) is { } cpus ? NamespaceLimits.NanoCpus(cpus) : spec.Limits.NanoCPUs,
+            MemoryBytes = arguments.GetValue(_memory) is { } memory ? NamespaceLimits.MemoryBytes(memory) : spec.Limits.MemoryBytes,
+            Tasks = arguments.GetValue(_tasks) is { } tasks ? NamespaceLimits.Tasks(tasks) : spec.Limits.Tasks,
+        };
+        return spec;
+    }
+}

@@ -1,0 +1,55 @@
+using System.Text.RegularExpressions;
+
+namespace Skep.Docker.Access;
+
+/// <summary>Each role may do all that those before it may.</summary>
+public enum Role
+{
+    Viewer,
+
+    /// <summary>A viewer who may read logs too.</summary>
+    LogViewer,
+    Developer,
+    Operator,
+    Admin,
+}
+
+/// <summary>What somebody may do at the API, and where. As text: admin, developer@team-a.</summary>
+public sealed partial record Permit
+{
+    /// <summary>By these headers of a request an admin gives up rights. The answer repeats the namespace, which a manager without namespaces does not.</summary>
+    public const string NamespaceHeader = "Skep-Namespace", RoleHeader = "Skep-Role";
+
+    private static readonly string[] s_roles = ["viewer", "log-viewer", "developer", "operator", "admin"];
+
+    private Permit(Role role, string space) => (Role, Namespace) = (role, space);
+
+    public static Permit All { get; } = new(Role.Admin, "");
+
+    public Role Role { get; }
+
+    /// <summary>Empty for the whole cluster.</summary>
+    public string Namespace { get; }
+
+    public static string NameOf(Role role) => s_roles[(int)role];
+
+    /// <param name="role">Null for a developer of the namespace, or without one for an admin.</param>
+    /// <exception cref="FormatException">The message says what is wrong.</exception>
+    public static Permit Of(string? role, string? space)
+    {
+        var found = (Role)Array.IndexOf(s_roles, role ?? (space is null ? "admin" : "developer"));
+        if (found < 0)
+            throw new FormatException($"there is no role '{role}'. The roles are {string.Join(", ", s_roles)}");
+        if (space is not null && !Name().IsMatch(space))
+            throw new FormatException($"'{space}' is no name of a namespace");
+        return found == Role.Developer && space is null ? throw new FormatException("a developer needs a namespace") : new(found, space ?? "");
+    }
+
+    /// <inheritdoc cref="Of"/>
+    public static Permit Parse(string text) => text.Split('@', 2) is [var role, var space] ? Of(role, space) : Of(text, null);
+
+    public override string ToString() => Namespace.Length == 0 ? NameOf(Role) : $"{NameOf(Role)}@{Namespace}";
+
+    [GeneratedRegex(@"^[a-z0-9-]{1,32}\z")]
+    private static partial Regex Name();
+}

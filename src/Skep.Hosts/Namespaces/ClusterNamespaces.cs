@@ -1,0 +1,64 @@
+using Skep.Docker;
+
+namespace Skep.Hosts.Namespaces;
+
+/// <summary>Reads and changes the namespaces of a cluster.</summary>
+public sealed class ClusterNamespaces(DockerApi api)
+{
+    private const string Path = "/skep/namespaces";
+
+    /// <exception cref="CommandException">The managers know none.</exception>
+    public async Task<IReadOnlyList<Types.ClusterNamespace>> ListAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await api.ListAsync<Types.ClusterNamespace>(Path, cancellation);
+        }
+        catch (CommandException e) when (e.Message.Contains("page not found", StringComparison.Ordinal))
+        {
+            throw new CommandException("these managers have no namespaces. 'skep adopt' exchanges stock managers for Skep's, and 'skep upgrade' renews those");
+        }
+    }
+
+    /// <exception cref="CommandException">There is none of this name.</exception>
+    public async Task<Types.ClusterNamespace> FindAsync(string name, CancellationToken cancellation) =>
+        (await ListAsync(cancellation)).FirstOrDefault(space => space.ID == name) ?? throw new CommandException($"there is no namespace {name}. 'skep namespace ls' shows them");
+
+    public Task CreateAsync(Types.NamespaceSpec spec, CancellationToken cancellation) => api.CreateAsync($"{Path}/create", spec, cancellation);
+
+    public Task UpdateAsync(Types.ClusterNamespace changed, CancellationToken cancellation) => api.SendAsync($"{Path}/{changed.ID}/update?version={changed.Version.Index}", changed.Spec, cancellation);
+
+    public Task RemoveAsync(Types.ClusterNamespace space, CancellationToken cancellation) => api.DeleteAsync($"{Path}/{space.ID}", cancellation);
+
+    /// <summary>Begins the move of a node. The managers do the rest.</summary>
+    /// <param name="space">Null for the common nodes.</param>
+    public Task MoveAsync(string nodeId, string? space, CancellationToken cancellation) => api.UpdateAsync<Types.NodeSpec>($"/nodes/{nodeId}", node =>
+    {
+        node.Labels ??= [];
+        if (space is null)
+            node.Labels.Remove(DockerLabels.Namespace);
+        else
+            node.Labels[DockerLabels.Namespace] = space;
+    }, cancellation);
+
+    /// <summary>Makes the namespaces what cluster.yaml says. Others stay as they are.</summary>
+    /// <returns>The changes, for people.</returns>
+    public async Task<IReadOnlyList<string>> ApplyAsync(IReadOnlyList<Types.NamespaceSpec> wanted, bool isDryRun, CancellationToken cancellation)
+    {
+        var changes = new List<string>();
+        var all = wanted.Count == 0 ? [] : await ListAsync(cancellation);
+        foreach (var spec in wanted)
+        {
+            var present = all.FirstOrDefault(space => space.ID == spec.Name);
+            // One whose last host was taken out of the file must not spread to the common nodes.
+            spec.OwnNodes |= present?.Spec.OwnNodes == true;
+            if (present?.Spec is { } old && old.OwnNodes == spec.OwnNodes && old.Limits == spec.Limits && old.Allow.ToHashSet().SetEquals(spec.Allow))
+                continue;
+            changes.Add($"{(present is null ? "make" : "change the rules of")} namespace {spec.Name}");
+            present?.Spec = spec;
+            if (!isDryRun)
+                await (present is null ? CreateAsync(spec, cancellation) : UpdateAsync(present, cancellation));
+        }
+        return changes;
+    }
+}

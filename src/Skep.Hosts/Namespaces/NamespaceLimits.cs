@@ -1,0 +1,20 @@
+using Skep.Docker;
+
+namespace Skep.Hosts.Namespaces;
+
+/// <summary>Reads the limits of a namespace as people write them. 0 is no limit.</summary>
+public static class NamespaceLimits
+{
+    private const long LeastMemory = 4 << 20;
+
+    /// <exception cref="CommandException">The text is no such number. This is the same for all methods here.</exception>
+    public static long NanoCpus(string text) => decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var cpus) && cpus is 0 or (>= 0.001m and < 1e9m)
+        ? (long)(cpus * 1e9m)
+        : throw new CommandException($"'{text}' is no number of processors, like 8 or 0.5");
+
+    public static long MemoryBytes(string text) => DockerSize.TryParse(text.Replace(" ", "", StringComparison.Ordinal), out var bytes) && bytes is 0 or >= LeastMemory
+        ? bytes
+        : throw new CommandException($"'{text}' is no amount of memory, like 512m or 16g");
+
+    public static long Tasks(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var tasks) ? tasks : throw new CommandException($"'{text}' is no number of tasks");
+}

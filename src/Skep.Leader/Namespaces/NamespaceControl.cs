@@ -1,0 +1,82 @@
+using System.Text.RegularExpressions;
+using Skep.Leader.Allocation;
+using Skep.Leader.Control;
+
+namespace Skep.Leader.Namespaces;
+
+/// <summary>skep namespace create, update, rm.</summary>
+internal static partial class NamespaceControl
+{
+    private const int MostNamespaces = 1000;
+    private const int MostNamed = 5;
+
+    public static Wire.ClusterNamespace Put(Turn turn, Wire.PutNamespaceRequest request)
+    {
+        var (name, spec) = (request.Name, request.Spec ?? throw Refusals.InvalidArgument());
+        Validate(name, spec);
+        var present = turn.State.Namespaces.GetValueOrDefault(name);
+        if (request.Version is not null)
+            Refusals.ThrowIfOutOfSequence(request.Version, (present ?? throw Refusals.NotFound("namespace", name)).Meta);
+        else if (present is not null)
+            throw Refusals.AlreadyExists($"namespace {name} already exists");
+        else if (turn.State.Namespaces.Count >= MostNamespaces)
+            throw Refusals.FailedPrecondition($"the cluster has {MostNamespaces} namespaces, which is the most");
+        // Its services have their addresses and ports in one routing mesh.
+        if (present is not null && present.Spec.OwnNodes != spec.OwnNodes)
+            RequireNone($"namespace {name} cannot change between its own nodes and the common ones", Running(turn.State, name).Concat(Nodes(turn.State, name)));
+        turn.Emit(new Mutation { PutNamespace = new() { Id = name, Spec = spec.Clone() } });
+        if (!spec.OwnNodes)
+            RemoveIngress(turn, name);
+        else if (present is not { Spec.OwnNodes: true })
+            DefaultNetworks.CreateIngress(turn, name);
+        return turn.State.Namespaces[name];
+    }
+
+    /// <summary>Removes a namespace that holds nothing. Its nodes become common ones.</summary>
+    public static Wire.ClusterNamespace Remove(Turn turn, Wire.RemoveNamespaceRequest request)
+    {
+        var (state, name) = (turn.State, request.Name);
+        var present = state.Namespaces.GetValueOrDefault(name) ?? throw Refusals.NotFound("namespace", name);
+        RequireNone($"namespace {name} cannot be removed", Running(state, name)
+            .Concat(Named("network", state.Networks.Values.Where(network => !network.Spec.Ingress).Select(network => network.Spec.Annotations), name))
+            .Concat(Named("secret", state.Secrets.Values.Select(secret => secret.Spec.Annotations), name))
+            .Concat(Named("config", state.Configs.Values.Select(config => config.Spec.Annotations), name)));
+        turn.Emit(new Mutation { RemoveNamespace = new() { Id = name } });
+        RemoveIngress(turn, name);
+        return present;
+    }
+
+    private static void Validate(string name, Wire.NamespaceSpec spec)
+    {
+        if (!Name().IsMatch(name) || name == "common")
+            throw Refusals.InvalidArgument("a namespace's name has up to 32 small letters, digits and inner dashes, and is not 'common'");
+        if (spec.NanoCpus < 0 || spec.MemoryBytes < 0 || spec.Tasks < 0)
+            throw Refusals.InvalidArgument("a namespace's limits cannot be negative");
+        if (spec.Allow.Except(Wire.Reach.All).Any() || spec.Allow.Count > Wire.Reach.All.Count)
+            throw Refusals.InvalidArgument($"a namespace can allow only {string.Join(", ", Wire.Reach.All)}");
+    }
+
+    private static void RemoveIngress(Turn turn, string space)
+    {
+        if (NetworkKinds.IngressOf(turn.State, space) is { } ingress)
+            turn.Emit(new Mutation { RemoveNetwork = new() { Id = ingress.Id } });
+    }
+
+    private static IEnumerable<string> Running(ClusterState state, string space) => Named("service", state.Services.Values.Select(service => service.Spec.Annotations), space).Concat(
+        Named("ending tasks of", state.Tasks.ByService.Where(tasks => !state.Services.ContainsKey(tasks.First().ServiceId) && tasks.Any(task => !task.IsTerminal)).Select(tasks => tasks.First().Spec.ServiceAnnotations), space));
+
+    private static IEnumerable<string> Nodes(ClusterState state, string space) =>
+        state.Nodes.Values.Where(node => node.Owner == space).Select(node => $"node {node.Description?.Hostname ?? node.Id}");
+
+    private static IEnumerable<string> Named(string kind, IEnumerable<Wire.Annotations> all, string space) =>
+        all.Where(one => Wire.FullName.IsIn(one.Name, space)).Select(one => $"{kind} {one.Name}").Order(StringComparer.Ordinal);
+
+    private static void RequireNone(string refusal, IEnumerable<string> objects)
+    {
+        if (objects.ToList() is { Count: > 0 } left)
+            throw Refusals.FailedPrecondition($"{refusal} while it has {string.Join(", ", left.Take(MostNamed))}{(left.Count > MostNamed ? $" and {left.Count - MostNamed} more" : "")}");
+    }
+
+    [GeneratedRegex(@"^[a-z0-9](?:[a-z0-9-]{0,30}[a-z0-9])?\z", RegexOptions.CultureInvariant)]
+    private static partial Regex Name();
+}

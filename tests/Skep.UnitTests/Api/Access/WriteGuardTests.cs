@@ -1,0 +1,97 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Skep.Tests;
+using Skep.UnitTests.Api.Swarm;
+using Xunit;
+
+namespace Skep.UnitTests.Api.Access;
+
+/// <summary>What a role may write, where the route alone does not decide.</summary>
+public sealed class WriteGuardTests : IAsyncLifetime
+{
+    private TeamsHost _teams = null!;
+
+    public async ValueTask InitializeAsync() => _teams = await TeamsHost.StartAsync();
+
+    public ValueTask DisposeAsync() => _teams.DisposeAsync();
+
+    [Fact]
+    public async Task An_operator_drains_nodes_and_changes_no_membership()
+    {
+        Assert.Equal("", await UpdateAsync("operator@red", "/nodes/beta", spec => spec["Availability"] = "drain"));
+        Assert.Equal("red", (string?)(await _teams.As("admin").GetAsync("/nodes/beta"))["Spec"]!["Labels"]!["skep.namespace"]);
+        foreach (var permit in (string[])["operator", "operator@red"])
+        {
+            Assert.Contains("only admins promote", await UpdateAsync(permit, "/nodes/beta", spec => spec["Role"] = "manager"));
+            Assert.Contains("only admins change the label skep.namespace", await UpdateAsync(permit, "/nodes/beta", spec => spec["Labels"]!["skep.namespace"] = "blue"));
+        }
+    }
+
+    [Fact]
+    public async Task An_operator_uses_a_secret_only_in_its_stack()
+    {
+        await _teams.As("operator").PostAsync("/services/create", Given.Service("other"), HttpStatusCode.Created);
+        Assert.Contains("only admins use the secret of-nobody elsewhere", await UpdateAsync("operator", "/services/other", spec => Use(spec, "")));
+        Assert.Contains("only admins use the secret of-red@red elsewhere", await UpdateAsync("operator", "/services/of-nobody", spec => Use(spec, "red")));
+        Assert.Contains("another stack", await UpdateAsync("operator", "/secrets/of-nobody", spec => spec["Labels"] = null));
+        Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", spec => Use(spec, "")));
+    }
+
+    [Fact]
+    public async Task An_operator_restarts_what_reaches_the_hosts_and_does_not_change_it()
+    {
+        static void Mount(JsonNode spec) => spec["TaskTemplate"]!["ContainerSpec"]!["Mounts"] = JsonNode.Parse("""[{"Type":"bind","Source":"/","Target":"/host"}]""");
+        Assert.Contains("the mount of / from the host", await UpdateAsync("operator", "/services/of-nobody", Mount));
+        Assert.Equal("", await UpdateAsync("admin", "/services/of-nobody", Mount));
+        Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", spec => spec["TaskTemplate"]!["ForceUpdate"] = 1));
+        Assert.Contains("only admins", await UpdateAsync("operator", "/services/of-nobody", spec => spec["TaskTemplate"]!["ContainerSpec"]!["Image"] = "mine"));
+    }
+
+    [Fact]
+    public async Task The_content_of_a_config_is_for_those_who_could_mount_it()
+    {
+        var key = await _teams.As("admin").PostAsync("/configs/create", """{"Name":"skep-images_key","Data":"eA=="}""", HttpStatusCode.Created);
+        foreach (var (permit, config, content) in new[] { ("developer@red", "of-red", "eA=="), ("log-viewer@red", "of-red", null), ("operator", "of-nobody", "eA=="), ("operator", "skep-images_key", null) })
+            Assert.Equal(content, (string?)(await _teams.As(permit).GetAsync($"/configs/{config}"))["Spec"]!["Data"]);
+        Assert.Contains("only admins", await UpdateAsync("operator", "/services/of-nobody", spec => spec["TaskTemplate"]!["ContainerSpec"]!["Configs"] =
+            JsonNode.Parse($$"""[{"ConfigID":"{{key!["ID"]}}","ConfigName":"skep-images_key","File":{"Name":"key","UID":"0","GID":"0"} }]""")));
+    }
+
+    [Fact]
+    public async Task New_content_of_a_secret_stays_in_its_namespace()
+    {
+        Assert.Equal("", await UpdateAsync("developer@red", "/services/of-red", spec => Use(spec, "red")));
+        Assert.Equal("", await UpdateAsync("developer@red", "/secrets/of-red", spec => spec["Data"] = "eQ=="));
+        Assert.Equal(2, (await _teams.As("viewer@red").GetAsync("/secrets")).AsArray().Count);
+        Assert.Equal("", await UpdateAsync("developer@red", "/services/of-red", spec => spec["TaskTemplate"]!["ForceUpdate"] = 1));
+    }
+
+    [Fact]
+    public async Task The_history_has_what_was_done_and_what_was_refused()
+    {
+        await _teams.As("viewer@red").RefusedAsync(HttpStatusCode.Forbidden, "DELETE", "/services/of-red");
+        await Eventually.SeeAsync("the refusal", 10, () => _teams.As("admin").CallAsync("GET", "/skep/history"), answer => answer.Body.Contains("refused: not for viewer@red", StringComparison.Ordinal));
+        var own = (await _teams.As("viewer@red").GetAsync("/skep/history?kind=request")).AsArray();
+        Assert.Equal(["service of-red", "network of-red", "secret of-red", "config of-red"], own.Select(entry => $"{entry!["kind"]} {entry["name"]}"));
+    }
+
+    [Fact]
+    public async Task A_namespace_that_is_not_there_permits_nothing()
+    {
+        Assert.StartsWith("there is no namespace gone", await _teams.As("developer@gone").RefusedAsync(HttpStatusCode.Forbidden, "GET", "/services"));
+        await _teams.As("developer@gone").RefusedAsync(HttpStatusCode.Forbidden, "POST", "/services/create", Given.Service("web"));
+    }
+
+    private void Use(JsonNode spec, string space) => spec["TaskTemplate"]!["ContainerSpec"]!["Secrets"] =
+        JsonNode.Parse($$"""[{"SecretID":"{{_teams.IdOf("/secrets", space)}}","SecretName":"{{TeamsHost.NameIn(space)}}","File":{"Name":"pw","UID":"0","GID":"0"} }]""");
+
+    /// <returns>The refusal; empty if it was done.</returns>
+    private async Task<string> UpdateAsync(string permit, string path, Action<JsonNode> change)
+    {
+        var host = _teams.As(permit);
+        var found = await host.GetAsync(path + "?insertDefaults=true");
+        change(found["Spec"]!);
+        var (code, body) = await host.CallAsync("POST", $"{path}/update?version={found["Version"]!["Index"]}", found["Spec"]!.ToJsonString());
+        return code == HttpStatusCode.OK ? "" : body;
+    }
+}
