@@ -69,9 +69,9 @@ public sealed class ClusterState
     /// <summary>The <see cref="Wire.Node.Owner"/> of the nodes that a namespace uses: itself, or "" if it shares the common ones. Nodes of one owner have one routing mesh.</summary>
     public string NodeOwnerFor(string space) => space.Length == 0 || Namespaces.GetValueOrDefault(space) is { Spec.OwnNodes: false } ? "" : space;
 
-    /// <summary>The owner of the nodes on which a service's tasks run; null if they run on those of all.</summary>
-    public string? NodeOwnerFor(Wire.Annotations service) =>
-        service.Namespace is { Length: > 0 } space ? NodeOwnerFor(space) : service.Labels.GetValueOrDefault(Wire.FullName.EverywhereLabel) == "true" ? null : "";
+    /// <summary>The owner of the nodes on which a service's tasks run; null if they run on all that this state has.</summary>
+    public string? NodeOwnerFor(Wire.Annotations service) => IsPart ? null
+        : service.Namespace is { Length: > 0 } space ? NodeOwnerFor(space) : service.Labels.GetValueOrDefault(Wire.FullName.EverywhereLabel) == "true" ? null : "";
 
     /// <summary>Whether a node is one of those that a service's namespace uses.</summary>
     public bool IsNodeFor(Wire.Annotations service, Wire.Node node) => (NodeOwnerFor(service) ?? node.Owner) == node.Owner;

@@ -47,6 +47,8 @@ internal sealed class Run(RunOptions options)
             _clients.Add(client);
             _world.Loop.Start(client.RunAsync);
         }
+        if (options.MovingAgents > 0)
+            _world.Loop.Start(new NamespaceClient(_world).RunAsync);
         if (options.IsAutomated)
             _world.Loop.Start(new AutomationClient(_world).RunAsync);
         _stacks = new StackClient(_world);

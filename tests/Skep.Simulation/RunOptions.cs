@@ -12,6 +12,9 @@ internal sealed record RunOptions
 
     public required int Agents { get; init; }
 
+    /// <summary>Further nodes, which move between namespaces. Odd seeds have no namespaces, and neither has a hunt for mutants.</summary>
+    public int MovingAgents => Seams == Seams.None && Seed % 2 == 0 ? 3 : 0;
+
     /// <summary>API clients, and the service names that they share.</summary>
     public int Clients { get; init; } = 3;
 

@@ -17,13 +17,13 @@ internal sealed class World
         Trace = new Trace(Loop, options.TraceTo);
         Network = new Network(Loop, NewRandom("network"), Faults);
         Witness = new Witness(this);
-        Witness.Invariants.AddRange([new OneTaskPerSlot(), new AddressesGivenOnce(), new PortsPublishedOnce(), new ResourcesFit(), new SubnetsRest()]);
+        Witness.Invariants.AddRange([new OneTaskPerSlot(), new AddressesGivenOnce(), new PortsPublishedOnce(), new ResourcesFit(), new SubnetsRest(), new NoForeignNode(Faults)]);
         Witness.Invariants.AddRange([new MovesCostNothing(Faults), new RunsHappenOnce()]);
         Leaders = new OneLeaderPerTerm(this);
         Statuses = new AnsweredStatuses(this);
         Removals = new RightRemovals(this);
         Managers = [.. Enumerable.Range(0, options.Managers).Select(n => new ManagerHost(this, n))];
-        Agents = [.. Enumerable.Range(0, options.Agents).Select(n => new SimulatedAgent(this, n))];
+        Agents = [.. Enumerable.Range(0, options.Agents + options.MovingAgents).Select(n => new SimulatedAgent(this, n))];
     }
 
     public RunOptions Options { get; }

@@ -14,13 +14,13 @@ internal static partial class Rights
             "GET /_ping", "HEAD /_ping", "GET /version", "GET /info", "GET /events", "GET /swarm",
             "GET /nodes", "GET /nodes/{id}", "GET /services", "GET /services/{id}", "GET /tasks", "GET /tasks/{id}",
             "GET /networks", "GET /networks/", "GET /networks/{id}", "GET /secrets", "GET /secrets/{id}", "GET /configs", "GET /configs/{id}",
-            "GET /skep/namespaces", "GET /skep/namespaces/{id}", "GET /skep/history", "GET /skep/errands",
+            "GET /skep/namespaces", "GET /skep/namespaces/{id}", "GET /skep/history", "GET /skep/errands", "GET /skep/rebalance", "GET /skep/rebalance/plan",
             "GET /skep/view", "GET /skep/view/nodes", "GET /skep/view/services", "GET /skep/view/stacks", "GET /skep/view/tasks", "GET /skep/view/networks", "GET /skep/view/map", "GET /skep/view/why/{id}",
         ],
         [Role.LogViewer] = ["GET /services/{id}/logs", "GET /tasks/{id}/logs"],
         [Role.Developer] =
         [
-            "POST /services/create", "POST /services/{id}/update", "DELETE /services/{id}",
+            "POST /services/create", "POST /services/{id}/update", "DELETE /services/{id}", "POST /skep/rebalance",
             "POST /networks/create", "POST /networks/prune", "DELETE /networks/{id}",
             "POST /secrets/create", "POST /secrets/{id}/update", "DELETE /secrets/{id}",
             "POST /configs/create", "POST /configs/{id}/update", "DELETE /configs/{id}",

@@ -12,7 +12,13 @@ internal static class Admission
     /// Skep's own services work for the whole cluster, and do what labels tell them. In a namespace there are only those labels of Skep's that concern the object itself; a new one is
     /// refused until it stands here.
     /// </summary>
-    private static readonly string[] s_harmlessLabels = ["skep.deploy.", "skep.former-version-of", "skep.volume.pause"];
+    private static readonly string[] s_harmlessLabels =
+    [
+        "skep.deploy.version", "skep.deploy.time", "skep.former-version-of", "skep.volume.pause",
+        Wire.AutomationLabels.Rebalance, Wire.AutomationLabels.Schedule, Wire.AutomationLabels.Scale,
+        // Only the namespace's own edges read these.
+        "skep.ports", "skep.edge.",
+    ];
 
     /// <param name="present">Null for a new service.</param>
     public static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec)

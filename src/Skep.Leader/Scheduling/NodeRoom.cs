@@ -20,9 +20,7 @@ public sealed class NodeRoom
     /// <summary>All nodes that its namespace uses, each with everything that keeps the task from it. A node without obstacles will take it at the next turn.</summary>
     public IReadOnlyList<(Wire.Node Node, IReadOnlyList<string> Obstacles)> ObstaclesOf(TaskRecord task)
     {
-        // The state that a namespace sees has short names, and only its own nodes.
-        var demand = NodeDemand.Of(_state, task);
-        var filters = new NodeFilters(task, _state.IsPart ? demand with { Owner = null } : demand);
+        var filters = new NodeFilters(task, NodeDemand.Of(_state, task));
         return [.. (filters.DependOnTasks ? _used : _empty).Value.Where(node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner).Select(node => (node.Node, filters.ObstaclesOn(node)))];
     }
 }

@@ -33,6 +33,8 @@ internal sealed class Convergence(World world)
     private string? Nodes()
     {
         var state = world.Witness.State;
+        if (state.Nodes.Values.FirstOrDefault(n => n.Move != Wire.Node.Types.Move.Settled || n.Attachments.Count(mesh => mesh.Network.Spec.Ingress) != 1) is { } moving)
+            return $"node {moving.Id} is {moving.Move}, or in no routing mesh: {string.Join(", ", state.Tasks.OnNode(moving.Id).Where(task => !task.IsTerminal).Select(Describe))}";
         return state.Nodes.Values.FirstOrDefault(n => n.Status.State != Wire.NodeStatus.Types.State.Ready) is { } node ? $"node {node.Id} is {node.Status.State} ({node.Status.Message})" : null;
     }
 
@@ -41,7 +43,7 @@ internal sealed class Convergence(World world)
         var state = world.Witness.State;
         foreach (var service in state.Services.Values)
         {
-            if (service.Automation is { AwaitsRun: true })
+            if (service.Automation is { AwaitsRun: true } || !state.Nodes.Values.Any(node => state.IsNodeFor(service.Spec.Annotations, node)))
                 continue;
             if (service.JobStatus is not null)
             {
@@ -52,7 +54,7 @@ internal sealed class Convergence(World world)
             // Its tasks are not restarted.
             if (Leader.Schedules.Schedule.RunsToItsEnd(service.Spec))
                 continue;
-            var wanted = service.Spec.Replicated is { } replicated ? (int)replicated.Replicas : state.Nodes.Values.Count(n => n.Spec.Availability == Wire.NodeSpec.Types.Availability.Active);
+            var wanted = service.Spec.Replicated is { } replicated ? (int)replicated.Replicas : state.Nodes.Values.Count(n => state.IsNodeFor(service.Spec.Annotations, n) && n.Spec.Availability == Wire.NodeSpec.Types.Availability.Active);
             var live = state.Tasks.OfService(service.Id).Where(t => t.DesiredState <= Wire.TaskState.Running).ToList();
             // An update that was paused because tasks failed stays so until somebody goes on with it; a start-first one may leave both
             // tasks in a slot.
@@ -71,7 +73,7 @@ internal sealed class Convergence(World world)
     private static string? Unfinished(ClusterState state, Wire.Service job)
     {
         var wanted = job.Spec.ReplicatedJob is { } replicated ? (int)replicated.TotalCompletions
-            : state.Nodes.Values.Count(node => node.Spec.Availability == Wire.NodeSpec.Types.Availability.Active && node.Meta.CreatedAt.ToDateTimeOffset() <= job.JobStatus.LastExecution.ToDateTimeOffset());
+            : state.Nodes.Values.Count(node => state.IsNodeFor(job.Spec.Annotations, node) && node.Spec.Availability == Wire.NodeSpec.Types.Availability.Active && node.Meta.CreatedAt.ToDateTimeOffset() <= job.JobStatus.LastExecution.ToDateTimeOffset());
         var tasks = state.Tasks.OfService(job.Id).Where(task => task.Spec.JobIteration == job.JobStatus.JobIteration.Index).ToList();
         var done = tasks.Count(task => task.IsDone);
         // A global job may also have completed on nodes that take no tasks any more.

@@ -2,7 +2,7 @@ using Skep.State;
 
 namespace Skep.Simulation.Invariants;
 
-/// <summary>No port is published by two services in ingress mode, and no host port of a node is taken by two of its tasks.</summary>
+/// <summary>No port is published by two services in one routing mesh, and no host port of a node is taken by two of its tasks.</summary>
 internal sealed class PortsPublishedOnce : IStateInvariant
 {
     public string Name => "no port is given twice";
@@ -11,9 +11,11 @@ internal sealed class PortsPublishedOnce : IStateInvariant
     {
         if (changes.Any(c => c is ServiceChange))
         {
-            var owners = new Dictionary<(Wire.PortConfig.Types.Protocol, uint), string>();
+            var meshes = new Dictionary<string, Dictionary<(Wire.PortConfig.Types.Protocol, uint), string>>();
             foreach (var service in state.Services.Values)
             {
+                var mesh = state.NodeOwnerFor(service.Spec.Annotations.Namespace);
+                var owners = meshes[mesh] = meshes.GetValueOrDefault(mesh) ?? [];
                 foreach (var port in PortsOf(service.Endpoint, Wire.PortConfig.Types.PublishMode.Ingress))
                 {
                     if (!owners.TryAdd(port, service.Id))

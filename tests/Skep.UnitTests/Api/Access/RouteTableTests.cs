@@ -33,6 +33,9 @@ public sealed class RouteTableTests
         GET /skep/namespaces/{id}           A  A  A  A     N  N  N  N
         GET /networks/                      A  A  A  A     N  N  N  N
         GET /skep/history                   A  A  A  A     N  N  N  N
+        GET /skep/rebalance                 A  A  A  A     N  N  N  N
+        GET /skep/rebalance/plan            A  A  A  A     N  N  N  N
+        POST /skep/rebalance                A  A  -  -     N  N  -  -
         GET /skep/errands                   A  A  A  A     N  N  N  N
         GET /skep/view                      A  A  A  A     N  N  N  N
         GET /skep/view/nodes                A  A  A  A     N  N  N  N
