@@ -80,7 +80,9 @@ internal static class StatusCommand
 
     private static void Show(ClusterStatus status)
     {
-        AnsiConsole.MarkupLineInterpolated($"[bold]{status.Ready}[/] of {status.Nodes.Count} nodes ready, leader [bold]{status.Leader ?? "none"}[/]");
+        // The leader need not be among the nodes of a namespace.
+        var leader = status.Leader is null && status.Nodes.All(node => node.ManagerStatus?.Reachability != "unreachable") ? "" : $", leader [bold]{Markup.Escape(status.Leader ?? "none")}[/]";
+        AnsiConsole.MarkupLine($"[bold]{status.Ready}[/] of {status.Nodes.Count} nodes ready{leader}");
         foreach (var node in status.Nodes.Where(IsRemarkable).Take(MostNodes))
             AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "manager that the others do not reach" : $"{node.Status.State}, {node.Spec.Availability}")}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)

@@ -45,10 +45,13 @@ public sealed class DockerApi : IDisposable
     /// <param name="host">The address, like docker's -H; null for what the docker command would use (see <see cref="DockerEndpoint.Find(string?)"/>).</param>
     /// <param name="connections">The connections for an ssh:// address, which the caller disposes; null to open new ones.</param>
     /// <param name="permit">What an admin limits this connection to; null for what the user's settings say.</param>
+    /// <param name="leavesNamespace">Whether the namespace that an admin has chosen does not count.</param>
     /// <exception cref="CommandException">The address has an unknown form.</exception>
-    public static DockerApi Connect(string? host, Ssh? connections = null, Permit? permit = null)
+    public static DockerApi Connect(string? host, Ssh? connections = null, Permit? permit = null, bool leavesNamespace = false)
     {
         var headers = permit is null ? CallerHeaders.OfUser() : CallerHeaders.Of(permit);
+        if (leavesNamespace)
+            headers.Remove(Permit.NamespaceHeader);
         var endpoint = DockerEndpoint.Find(host);
         var managers = endpoint.Managers();
         var ssh = connections ?? (managers.Any(manager => manager.StartsWith("ssh://", StringComparison.Ordinal)) ? new Ssh() : null);
@@ -229,6 +232,9 @@ public sealed class DockerApi : IDisposable
     /// <summary>Opens an answer that may go on for ever. Only its beginning has a time limit.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<Stream> FollowAsync(string path, CancellationToken cancellation) => await (await OpenAsync(path, cancellation)).ReadAsStreamAsync(cancellation);
+
+    /// <summary>The namespace in which this connection lives; empty for the whole cluster.</summary>
+    public async Task<string> NamespaceAsync(CancellationToken cancellation) => (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Namespace") ?? "";
 
     public void Dispose()
     {

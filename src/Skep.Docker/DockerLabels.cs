@@ -8,4 +8,7 @@ public static class DockerLabels
 
     /// <summary>Skep's own, on a node: the namespace that it is to belong to.</summary>
     public const string Namespace = "skep.namespace";
+
+    /// <summary>Skep's own, on a node: where ssh reaches it.</summary>
+    public const string Host = "skep.host";
 }

@@ -19,7 +19,8 @@ public sealed record EdgeOptions(string Image, RegistryCredentials? Credentials,
 }
 
 /// <summary>The stack skep-edge: an edge on every node, and its control on one of the managers.</summary>
-public sealed class EdgeStack(DockerApi api)
+/// <param name="cluster">Where <paramref name="api"/> leads into a namespace: the whole cluster. The control of its edges stands there, since nothing that a team can change may have a manager's socket.</param>
+public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
 {
     public const string Name = EdgeNames.Stack;
 
@@ -34,6 +35,9 @@ public sealed class EdgeStack(DockerApi api)
     /// <summary>Enough for <see cref="EdgeServer.MostConnections"/>, of which an idle one takes some 50 KB.</summary>
     private const long EdgeMemory = 1L << 30;
 
+    /// <summary>A namespace may demand a limit.</summary>
+    private const long TeamEdgeCpus = 1_000_000_000;
+
     private readonly StackObjects _objects = new(api, Name);
 
     /// <summary>Where services that run in containers of this stack find the key.</summary>
@@ -42,21 +46,24 @@ public sealed class EdgeStack(DockerApi api)
     public async Task UpAsync(EdgeOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
+        var (space, outside) = await ControlHomeAsync(cancellation);
+        if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
+            throw new CommandException($"namespace {space} shares the common nodes, and edges need their ports 80 and 443. Give it a node: skep namespace move NODE {space}");
         var services = await _objects.NeedNetworkAsync("services", new() { Attachable = true }, cancellation);
         var inner = await _objects.NeedNetworkAsync("control", new(), cancellation);
         var key = StackObjects.Secret(await NeedKeyAsync(cancellation), KeyName, KeyPath);
-        var control = Program(options.Image, key, ["edge", "control", "--authority", options.Authority.Directory == Authority.Inside ? KeptCertificate.Internal : options.Authority.Directory.AbsoluteUri, .. options.Authority.Email is { } email ? (string[])["--email", email] : []]);
+        var control = Program(options.Image, StackObjects.Secret(key.SecretID, Wire.FullName.Of(KeyName, space), KeyPath), ["edge", "control", "--authority", options.Authority.Directory == Authority.Inside ? KeptCertificate.Internal : options.Authority.Directory.AbsoluteUri, .. options.Authority.Email is { } email ? (string[])["--email", email] : []]);
         control.Mounts = [new() { Type = "bind", Source = options.Socket, Target = "/var/run/docker.sock" }];
-        control.Configs = [await _objects.NeedConfigAsync(RootsPath, options.Roots, cancellation)];
-        control.Env = [$"SSL_CERT_FILE={RootsPath}"];
-        await _objects.PutServiceAsync(Control, new()
+        control.Configs = [await outside.NeedConfigAsync(RootsPath, options.Roots, cancellation)];
+        control.Env = [$"SSL_CERT_FILE={RootsPath}", .. space.Length > 0 ? (string[])[$"SKEP_NAMESPACE={space}"] : []];
+        await outside.PutServiceAsync(Control, new()
         {
             TaskTemplate = new()
             {
                 ContainerSpec = control,
                 Resources = new() { Limits = new() { MemoryBytes = ControlMemory } },
                 Placement = new() { Constraints = ["node.role==manager"] },
-                Networks = [new() { Target = inner }],
+                Networks = [new() { Target = inner, Aliases = space.Length > 0 ? [EdgeNames.Control] : null }],
             },
             Mode = new() { Replicated = new() { Replicas = 1 } },
             EndpointSpec = new() { Mode = "dnsrr" },
@@ -66,7 +73,7 @@ public sealed class EdgeStack(DockerApi api)
             TaskTemplate = new()
             {
                 ContainerSpec = Program(options.Image, key, ["edge", "serve", "--control", $"http://tasks.{_objects.FullName(Control)}:{EdgeControl.Port}", .. options.HasAccessLog ? (string[])["--access-log"] : []]),
-                Resources = new() { Limits = new() { MemoryBytes = EdgeMemory } },
+                Resources = new() { Limits = new() { MemoryBytes = EdgeMemory, NanoCPUs = space.Length > 0 ? TeamEdgeCpus : 0 } },
                 Placement = new() { Constraints = [.. options.Constraints] },
                 Networks = [new() { Target = services }, new() { Target = inner }],
             },
@@ -77,14 +84,25 @@ public sealed class EdgeStack(DockerApi api)
                 // On the host itself, applications see who really asks.
                 Ports = [new() { TargetPort = HttpPort, PublishedPort = 80, PublishMode = "host" }, new() { TargetPort = HttpsPort, PublishedPort = 443, PublishMode = "host" }],
             },
-        }, cancellation, options.Credentials);
+        }, cancellation, space.Length > 0 ? null : options.Credentials);
     }
 
     /// <summary>Removes both services. The certificates stay, since authorities give only so many.</summary>
     public async Task DownAsync(CancellationToken cancellation)
     {
+        var (_, outside) = await ControlHomeAsync(cancellation);
         await _objects.RemoveServiceAsync(Edge, cancellation);
-        await _objects.RemoveServiceAsync(Control, cancellation);
+        await (outside == _objects ? outside.RemoveServiceAsync(Control, cancellation) : outside.RemoveAllAsync(cancellation));
+    }
+
+    /// <summary>The namespace that these edges serve, and the stack that has their control.</summary>
+    /// <exception cref="CommandException">The user lives in that namespace, and cannot reach beyond it.</exception>
+    public async Task<(string Space, StackObjects Stack)> ControlHomeAsync(CancellationToken cancellation)
+    {
+        if (await api.NamespaceAsync(cancellation) is not { Length: > 0 } space)
+            return ("", _objects);
+        return cluster is not null && (await cluster.NamespaceAsync(cancellation)).Length == 0 ? (space, new(cluster, EdgeNames.ControlStackOf(space)))
+            : throw new CommandException($"only an admin starts and stops the edges of a namespace: SKEP_NAMESPACE={space} skep edge up");
     }
 
     private static Types.ContainerSpec Program(string image, Types.SecretReference key, params string[] arguments) =>

@@ -70,6 +70,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     public async Task<StoreClient> UpAsync(StoreOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
+        if (await api.NamespaceAsync(cancellation) is { Length: > 0 } space)
+            throw new CommandException($"namespace {space} has no image store. Push what you build to a registry, and name it with image: in the Compose file");
         var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
         var node = info.Swarm.NodeID is { Length: > 0 } id ? id : throw new CommandException("this manager has no engine, which the image store needs: use another manager");
         var present = await ServiceAsync(cancellation);
@@ -111,7 +113,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     private async Task<ulong> StoresAsync(Types.ServiceSpec spec, CancellationToken cancellation)
     {
         var processor = spec.TaskTemplate.Placement?.Platforms?.FirstOrDefault()?.Architecture;
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => node.Status.State == "ready" && node.Spec.Availability == "active" && (processor is null || node.Description.Platform.Architecture == processor));
+        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => !ProgramCopies.IsInNamespace(node) && node.Status.State == "ready" && node.Spec.Availability == "active" && (processor is null || node.Description.Platform.Architecture == processor));
         return (ulong)(spec.Mode.Replicated is null ? nodes : Math.Clamp(nodes, 1, MostStores));
     }
 
@@ -166,6 +168,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     {
         var name = $"{Registry}/{called}:{program.Tag}";
         await program.LoadAsync(api, name, cancellation);
+        await ProgramCopies.BringAsync(api, program, name, say, cancellation);
         return name;
     }
 

@@ -97,6 +97,7 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         var name = ImageServer.NameOf(image);
         say($"the agent's image goes to the manager: {name}");
         await image.LoadAsync(api, name, cancellation);
+        await ProgramCopies.BringAsync(api, image, name, say, cancellation);
         await _objects.PutServiceAsync(ImageService, new()
         {
             TaskTemplate = new() { ContainerSpec = Confined(image: name, "monitor", "serve-image"), Resources = Limits(AgentMemory * 2), Placement = new() { Constraints = [$"node.id=={node}"] } },
@@ -131,6 +132,7 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
                 // What it writes down is kept for some hours, whatever the engine does with other logs.
                 LogDriver = new() { Name = "local", Options = new() { ["max-size"] = "2m", ["max-file"] = "2", ["compress"] = "false" } },
             },
+            Labels = new() { [Wire.FullName.EverywhereLabel] = "true" },
             Mode = new() { Global = new() },
             UpdateConfig = new() { Parallelism = 0 },
             EndpointSpec = new() { Mode = "dnsrr" },

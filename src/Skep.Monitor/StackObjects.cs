@@ -40,7 +40,8 @@ public sealed class StackObjects(DockerApi api, string stack)
     /// <param name="credentials">With which nodes pull its image; null if they need none.</param>
     public async Task PutServiceAsync(string name, Types.ServiceSpec spec, CancellationToken cancellation, RegistryCredentials? credentials = null)
     {
-        (spec.Name, spec.Labels) = (FullName(name), Labels);
+        spec.Name = FullName(name);
+        (spec.Labels ??= [])[DockerLabels.Stack] = stack;
         // A stock manager crashes (seen with 20.10.24) when a service loses its placement and nothing else changes.
         spec.TaskTemplate.Placement ??= new();
         (string, string)? header = credentials is null ? null : ("X-Registry-Auth", credentials.Header);

@@ -5,9 +5,15 @@ public static class EdgeNames
 {
     public const string Stack = "skep-edge";
 
-    /// <summary>The service that reads labels and gets certificates, and the network on which it talks with the edges. Without it, labels of routes are for somebody else.</summary>
+    /// <summary>The service that reads labels and gets certificates, and the network on which it talks with the edges.</summary>
     public const string Control = $"{Stack}_control";
 
     /// <summary>The network on which the edges reach services.</summary>
     public const string Network = $"{Stack}_services";
+
+    /// <summary>Whether a service shows that there are edges. Without them, labels of routes are for somebody else.</summary>
+    public static bool IsEdges(string service) => service is Control or $"{Stack}_edge";
+
+    /// <summary>The stack with the control of a namespace's edges. It stands outside of the namespace.</summary>
+    public static string ControlStackOf(string space) => $"{Stack}-{space}";
 }

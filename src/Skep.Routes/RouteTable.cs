@@ -53,10 +53,10 @@ public sealed class RouteTable
 /// <summary>A service with those of its labels that are about routes.</summary>
 public sealed record RoutedService(string Name, Dictionary<string, string> Labels)
 {
-    /// <returns>Null if it has no such labels.</returns>
+    /// <returns>Null if it has no such labels, or has the full name of a service in a namespace, which has its own edges.</returns>
     public static RoutedService? Of(string name, IReadOnlyDictionary<string, string>? labels)
     {
         var own = (labels ?? new Dictionary<string, string>()).Where(label => RouteLabels.Matter(label.Key)).ToDictionary(StringComparer.Ordinal);
-        return own.Count > 0 ? new(name, own) : null;
+        return own.Count > 0 && !name.Contains('@', StringComparison.Ordinal) ? new(name, own) : null;
     }
 }

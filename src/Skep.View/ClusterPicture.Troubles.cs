@@ -16,7 +16,7 @@ public abstract partial class ClusterPicture
 
     private readonly Lazy<Addresses> _addresses;
 
-    protected ClusterPicture() => (_overview, _addresses) = (new(MakeOverview), new(() => Services.Any(service => service.Name == EdgeNames.Control) ? ReadAddresses() : Addresses.None));
+    protected ClusterPicture() => (_overview, _addresses) = (new(MakeOverview), new(() => Services.Any(service => EdgeNames.IsEdges(service.Name)) ? ReadAddresses() : Addresses.None));
 
     public Overview Overview => _overview.Value;
 

@@ -62,6 +62,7 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
         // With "engine", clients treat this host as a stock manager. A skepd without a part in a cluster names none.
         if (swarm.IsManagedByEngine) details["SwarmManager"] = "engine";
         else if (swarm.IsManagedBySkepd) details["SwarmManager"] = "skepd";
+        if (context.Namespace.Length > 0) details["Namespace"] = context.Namespace;
         components.Add((JsonNode)new JsonObject { ["Name"] = "Skep", ["Version"] = productVersion, ["Details"] = details });
         await context.WriteJsonAsync(version);
     }

@@ -39,8 +39,11 @@ internal static class EdgeCommand
         {
             var chosen = authority.Of(arguments);
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var (program, credentials) = arguments.GetValue(image) is { } given ? (given, null) : await new StoreService(api, arguments.GetValue(host), Console.WriteLine).NeedProgramAsync(cancellation);
-            await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, chosen, ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, cancellation);
+            using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
+            var edges = new EdgeStack(api, cluster);
+            await edges.ControlHomeAsync(cancellation);
+            var (program, credentials) = arguments.GetValue(image) is { } given ? (given, null) : await new StoreService(cluster, arguments.GetValue(host), Console.WriteLine).NeedProgramAsync(cancellation);
+            await edges.UpAsync(new EdgeOptions(program, credentials, chosen, ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, cancellation);
             Console.WriteLine($"An edge starts on {(arguments.GetValue(constraints) is { Length: > 0 } ? "these nodes" : "every node")}. Let the names of your services lead to the nodes' addresses. See: skep routes");
         }));
         return command;
@@ -70,7 +73,8 @@ internal static class EdgeCommand
             Console.WriteLine("No service will be reached by its name any more.");
             if (!arguments.GetValue(yes))
                 Deploy.DeployCommand.Confirm();
-            await new EdgeStack(api).DownAsync(cancellation);
+            using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
+            await new EdgeStack(api, cluster).DownAsync(cancellation);
         }));
         return command;
     }

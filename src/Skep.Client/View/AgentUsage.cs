@@ -73,7 +73,7 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
         try
         {
             if ((await api.ListAsync<Types.Service>("/services", CancellationToken.None, ("name", UsageNotes.Service))).Count == 0)
-                return new ClusterUsage("What is used is known where an agent runs on every node: `skep monitor up`", []);
+                return new ClusterUsage((await api.NamespaceAsync(CancellationToken.None)).Length > 0 ? "What is used is not shown in a namespace" : "What is used is known where an agent runs on every node: `skep monitor up`", []);
             var present = (await api.ReadAsync<Types.SystemInfo>("/info", CancellationToken.None)).SystemTime?.ToDateTimeOffset() ?? time.GetUtcNow();
             var minutes = (await ReadAsync($"services/{UsageNotes.Service}", LinesPerMinute + 1, CancellationToken.None)).Where(minute => present - minute.At < Old).ToList();
             return new ClusterUsage(minutes.Count > 0 ? "" : "The agents of skep monitor have told nothing yet. If they are older than this page: `skep monitor up`", minutes);

@@ -15,7 +15,7 @@ public static class StockAddresses
     }
 
     /// <summary>Whether there are edges. Without them, labels of routes are for somebody else.</summary>
-    public static bool HasEdges(IReadOnlyList<Types.Service> services) => services.Any(service => service.Spec.Name == EdgeNames.Control);
+    public static bool HasEdges(IReadOnlyList<Types.Service> services) => services.Any(service => EdgeNames.IsEdges(service.Spec.Name));
 
     /// <summary>The configs in which the edges' control keeps what it knows.</summary>
     internal static Task<IReadOnlyList<Types.Config>> ConfigsAsync(DockerApi api, CancellationToken cancellation) => api.ListAsync<Types.Config>("/configs", cancellation, ("label", $"{DockerLabels.Stack}={EdgeNames.Stack}"));

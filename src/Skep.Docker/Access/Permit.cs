@@ -50,6 +50,6 @@ public sealed partial record Permit
 
     public override string ToString() => Namespace.Length == 0 ? NameOf(Role) : $"{NameOf(Role)}@{Namespace}";
 
-    [GeneratedRegex(@"^[a-z0-9-]{1,32}\z")]
+    [GeneratedRegex(@"^[a-z0-9-]{1,24}\z")]
     private static partial Regex Name();
 }

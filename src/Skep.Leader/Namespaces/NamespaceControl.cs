@@ -49,7 +49,7 @@ internal static partial class NamespaceControl
     private static void Validate(string name, Wire.NamespaceSpec spec)
     {
         if (!Name().IsMatch(name) || name == "common")
-            throw Refusals.InvalidArgument("a namespace's name has up to 32 small letters, digits and inner dashes, and is not 'common'");
+            throw Refusals.InvalidArgument("a namespace's name has up to 24 small letters, digits and inner dashes, and is not 'common'");
         if (spec.NanoCpus < 0 || spec.MemoryBytes < 0 || spec.Tasks < 0)
             throw Refusals.InvalidArgument("a namespace's limits cannot be negative");
         if (spec.Allow.Except(Wire.Reach.All).Any() || spec.Allow.Count > Wire.Reach.All.Count)
@@ -77,6 +77,6 @@ internal static partial class NamespaceControl
             throw Refusals.FailedPrecondition($"{refusal} while it has {string.Join(", ", left.Take(MostNamed))}{(left.Count > MostNamed ? $" and {left.Count - MostNamed} more" : "")}");
     }
 
-    [GeneratedRegex(@"^[a-z0-9](?:[a-z0-9-]{0,30}[a-z0-9])?\z", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^[a-z0-9](?:[a-z0-9-]{0,22}[a-z0-9])?\z", RegexOptions.CultureInvariant)]
     private static partial Regex Name();
 }

@@ -38,7 +38,7 @@ internal sealed class TaskContainers(string folder)
             found.Add(new TaskContainer(
                 container.ContainerId,
                 id,
-                task.ServiceAnnotations?.Name ?? "",
+                Wire.FullName.Of(task.ServiceAnnotations?.Name ?? "", task.Annotations?.Labels.GetValueOrDefault(Wire.FullName.Label) ?? ""),
                 task.Slot == 0 ? "" : task.Slot.ToString(CultureInfo.InvariantCulture),
                 status.State == Wire.TaskState.Running ? container.Pid : 0,
                 task.Meta.CreatedAt.ToDateTimeOffset()));

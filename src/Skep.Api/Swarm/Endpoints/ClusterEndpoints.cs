@@ -28,7 +28,7 @@ internal sealed class ClusterEndpoints(SwarmAccess swarm)
     {
         var cluster = ClusterOf(context).ToApi();
         if (context.Asker.Permit.Role != Role.Admin)
-            cluster.JoinTokens = new();
+            cluster.JoinTokens = new() { Worker = "ONLY-FOR-ADMINS", Manager = "ONLY-FOR-ADMINS" };
         return context.WriteAsync(cluster);
     }
 

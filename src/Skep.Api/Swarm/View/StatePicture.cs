@@ -103,7 +103,7 @@ internal sealed class StatePicture : ClusterPicture
             where Addresses.AreIn(labels)
             let row = Row(service)
             select new EdgeService(service.Id, row.Name, labels, service.Spec.Task?.Networks.Any(other => other.Target == network) == true, row.Running, row.Wanted),
-            _state.Configs.Values.Select(config => config.Spec?.Annotations?.Labels), Time);
+            _state.Configs.Values.Select(config => config.Spec.Annotations).Where(config => config.Namespace.Length == 0).Select(config => config.Labels), Time);
     }
 
     protected override IReadOnlyList<string> UsersOf(string networkId) =>
