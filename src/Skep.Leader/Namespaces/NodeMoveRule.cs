@@ -2,21 +2,24 @@ using Move = Skep.Wire.Node.Types.Move;
 
 namespace Skep.Leader.Namespaces;
 
-/// <summary>Brings each node into the namespace that its label names: its tasks leave it, its engine gives up the former routing mesh, and then it has the new owner.</summary>
+/// <summary>Brings each node into the namespace that its label names: its tasks leave it, its engine gives up the former routing mesh, and it gets the new owner with the other one.</summary>
 /// <remarks>A node that is down moves when its tasks are known to have ended. An engine cannot give up a mesh that a container still uses.</remarks>
 public sealed class NodeMoveRule : IRule
 {
-    /// <summary>An engine that is told of both meshes at once may set up the new one before it knows its address there. It does not report when the former one is gone.</summary>
-    public static readonly TimeSpan BetweenMeshes = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// What an engine gets to take a mesh down, and again to set one up; it reports neither. Told of both at once, it may set up the new one before it knows its address there. And the host's
+    /// rules for the former ports stay, so the new mesh must get the former one's address on docker_gwbridge before a container does.
+    /// </summary>
+    private static readonly TimeSpan MeshTime = TimeSpan.FromSeconds(5);
 
     private readonly WorkSet<string> _nodes = new();
     private readonly HashSet<string> _draining = [];
-    private readonly Dictionary<string, DateTimeOffset> _arrivals = [];
+    private readonly Dictionary<string, DateTimeOffset> _waits = [];
     private ClusterState _state = new();
 
     public bool HasWork => _nodes.Count > 0;
 
-    public DateTimeOffset? NextDue => _arrivals.Count == 0 ? null : _arrivals.Values.Min();
+    public DateTimeOffset? NextDue => _waits.Count == 0 ? null : _waits.Values.Min();
 
     /// <summary>The namespace that a node is to belong to. A label that names none with nodes of its own means nothing.</summary>
     public static string GoalOf(ClusterState state, Wire.NodeSpec? node) =>
@@ -27,7 +30,7 @@ public sealed class NodeMoveRule : IRule
         _state = state;
         _nodes.Clear();
         _draining.Clear();
-        _arrivals.Clear();
+        _waits.Clear();
         NoteAll();
     }
 
@@ -43,7 +46,7 @@ public sealed class NodeMoveRule : IRule
 
     public void Run(Turn turn)
     {
-        foreach (var (id, due) in _arrivals)
+        foreach (var (id, due) in _waits)
         {
             if (due <= turn.Now)
                 _nodes.Add(id);
@@ -54,7 +57,7 @@ public sealed class NodeMoveRule : IRule
             if (_state.Nodes.TryGetValue(id, out var node))
                 GoOn(turn, node);
             else
-                _arrivals.Remove(id);
+                _waits.Remove(id);
         }
     }
 
@@ -83,9 +86,12 @@ public sealed class NodeMoveRule : IRule
             case Move.Draining:
                 _draining.Add(node.Id);
                 break;
-            case Move.WithoutMesh when !_arrivals.TryAdd(node.Id, turn.Now + BetweenMeshes) && _arrivals[node.Id] <= turn.Now:
-                _arrivals.Remove(node.Id);
-                Put(turn, node, Move.Settled, goal);
+            case Move.WithoutMesh or Move.Joining when !_waits.TryAdd(node.Id, turn.Now + MeshTime) && _waits[node.Id] <= turn.Now:
+                _waits.Remove(node.Id);
+                if (node.Move == Move.WithoutMesh)
+                    Put(turn, node, Move.Joining, goal);
+                else
+                    Put(turn, node, goal == node.Owner ? Move.Settled : Move.Draining, node.Owner);
                 break;
         }
     }

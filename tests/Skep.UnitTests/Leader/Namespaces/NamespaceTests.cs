@@ -65,6 +65,8 @@ public sealed class NamespaceTests
         _cluster.Settle();
         Assert.Equal("", _cluster.MeshOf("a2"));
         _cluster.ChangeLeader();
+        _cluster.Advance(TimeSpan.FromSeconds(6));
+        Assert.Equal(("ingress@b", "b1"), (_cluster.MeshOf("a2"), _cluster.NodesOf(all)));
         _cluster.Advance(Long);
         Assert.Equal(("ingress@b", "a1 a1", "a2 b1"), (_cluster.MeshOf("a2"), _cluster.NodesOf(web), _cluster.NodesOf(all)));
     }
