@@ -59,7 +59,7 @@ public sealed class ClusterState
 
     /// <summary>By name.</summary>
     public ObjectTable<Wire.ClusterNamespace> Namespaces { get; } = new(space => space.Id, (old, now) => new NamespaceChange(old, now),
-        m => m.PutNamespace, m => m.RemoveNamespace?.Id, r => r.Namespace, space => new() { Namespace = space });
+        m => m.PutNamespace?.Namespace, m => m.RemoveNamespace?.Id, r => r.Namespace, space => new() { Namespace = space });
 
     public TaskTable Tasks { get; private init; } = new();
 

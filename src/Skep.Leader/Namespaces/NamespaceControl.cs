@@ -24,7 +24,7 @@ internal static partial class NamespaceControl
         // Its services have their addresses and ports in one routing mesh.
         if (present is not null && present.Spec.OwnNodes != spec.OwnNodes)
             RequireNone($"namespace {name} cannot change between its own nodes and the common ones", Running(turn.State, name).Concat(Nodes(turn.State, name)));
-        turn.Emit(new Mutation { PutNamespace = new() { Id = name, Spec = spec.Clone() } });
+        turn.Emit(new Mutation { PutNamespace = new() { Namespace = new() { Id = name, Spec = spec.Clone() } } });
         if (!spec.OwnNodes)
             RemoveIngress(turn, name);
         else if (present is not { Spec.OwnNodes: true })

@@ -77,7 +77,7 @@ internal sealed class TeamsHost : IAsyncDisposable
 
     private static IEnumerable<Mutation> Seed(string space)
     {
-        yield return new() { PutNamespace = new() { Id = space, Spec = new() { OwnNodes = space != "green" } } };
+        yield return new() { PutNamespace = new() { Namespace = new() { Id = space, Spec = new() { OwnNodes = space != "green" } } } };
         if (space == "green")
             yield break;
         var put = Given.Cluster().Single(mutation => mutation.PutNode?.Node.Id == NodeOf(space).Id);
