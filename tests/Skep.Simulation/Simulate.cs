@@ -16,7 +16,7 @@ internal static class Simulate
           --seeds N      so many seeds at most (default 100)
           --minutes M    so many minutes of real time at most (default 10)
           --seed S       the first seed (default: by chance); with --seeds 1 a run is replayed
-          --managers K   3 to 7 (default: the seed decides)
+          --managers K   3 to 7 (default: the seed decides); 1: the leader alone, without Raft, for 20,000 s a seed
           --calm S       seconds without faults before each of the four rounds, with loads, schedules, updates and drains (default 0)
           --trace FILE   write what happens, event by event (with --seeds 1)
           --json         the figures as JSON
@@ -41,7 +41,7 @@ internal static class Simulate
                 "--calm" => int.TryParse(value, out calm) && calm >= 0 && ++i > 0,
                 "--seed" => int.TryParse(value, out seed) && ++i > 0,
                 "--minutes" => double.TryParse(value, CultureInfo.InvariantCulture, out minutes) && ++i > 0,
-                "--managers" => int.TryParse(value, out var k) && k is >= 3 and <= 7 && (managers = k) > 0 && ++i > 0,
+                "--managers" => int.TryParse(value, out var k) && k is 1 or (>= 3 and <= 7) && (managers = k) > 0 && ++i > 0,
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutants.Hunt.Mutants.ContainsKey(mutant = value) && ++i > 0,
                 "--json" => json = true,
@@ -63,7 +63,8 @@ internal static class Simulate
         using var text = trace is null ? null : new StreamWriter(trace);
         for (var i = 0; i < seeds && watch.Elapsed < limit && total.Failure is null; i++)
         {
-            total.Add(new Run(RunOptions.For(seed + i, managers) with { Calm = calm, TraceTo = text, Seams = mutant is null ? Seams.None : Mutants.Hunt.Mutants[mutant]() }).Go());
+            var options = RunOptions.For(seed + i, managers) with { Calm = calm, TraceTo = text, Seams = mutant is null ? Seams.None : Mutants.Hunt.Mutants[mutant]() };
+            total.Add(managers == 1 ? new LoneLeader(options).Go() : new Run(options).Go());
             if (!json && i % 50 == 49)
                 Console.WriteLine($"{total.Seeds} seeds, {total.Simulated.TotalSeconds:0} simulated seconds in {watch.Elapsed.TotalSeconds:0} s");
         }

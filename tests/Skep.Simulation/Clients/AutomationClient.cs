@@ -36,7 +36,7 @@ internal sealed class AutomationClient(World world)
         }
     }
 
-    private IMessage? Next(ClusterState state)
+    public IMessage? Next(ClusterState state)
     {
         if (state.Cluster is not { } cluster || !state.Nodes.TryGetValue(world.Agents[0].NodeId, out var node))
             return null;

@@ -54,7 +54,7 @@ internal sealed class Witness(World world)
             world.Loop.Fail("every change is told", $"{host.Name}: the state is not what its changes add up to");
     }
 
-    private void Advance(ulong index, ReadOnlyMemory<byte> entry, ulong entryHash)
+    public void Advance(ulong index, ReadOnlyMemory<byte> entry, ulong entryHash)
     {
         var changes = State.Apply(Batch.Parser.ParseFrom(entry.Span));
         _hash.Update(changes);

@@ -27,6 +27,14 @@ public sealed class SeedTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void The_leader_alone_moves_scales_and_schedules_for_hours()
+    {
+        var result = new LoneLeader(RunOptions.For(1)).Go();
+        Assert.Null(result.Failure);
+        Assert.Empty(((string[])["decision: moved", "decision: scaled", "decision: runs"]).Except(result.Faults.Counts.Select(count => count.Key)));
+    }
+
+    [Fact]
     public void A_seed_replays_exactly()
     {
         var options = RunOptions.For(3) with { Rounds = 2 };
