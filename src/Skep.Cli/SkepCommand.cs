@@ -42,7 +42,7 @@ internal static class SkepCommand
             ("Machines of a provider:", [ClusterCommand.Create(), ClusterCommand.Use(), MachineCommands.CreateMachines(), MachineCommands.List(), MachineCommands.Address(), JoinCommands.Init(), JoinCommands.Join(), ClusterCommand.Active(), DockerCommand.Create(), DockerCommand.Env(), PowerCommands.Start(), PowerCommands.Stop(), PowerCommands.Resize(), MachineCommands.Remove()]),
             ("See how it is:", [StatusCommand.Create(host), TopCommand.Create(host), DashboardCommand.Create(host), WhyCommand.Create(host), RoutesCommand.Create(host), NetworksCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host), MonitorCommand.Create(host)]),
             ("Reach its containers:", [ExecCommand.Create(host), CopyCommand.Create(host), LogsCommand.Create(host), StatsCommand.Create(host), PortForwardCommand.Create(host)]),
-            ("Keep it safe:", [BackupCommand.Create(host), RestoreCommand.Create(), AccessCommand.Create(), ExpelCommand.Create(host)]),
+            ("Keep it safe:", [BackupCommand.Create(host), RestoreCommand.Create(), NodeCommand.Create(host), AccessCommand.Create(), ExpelCommand.Create(host)]),
             ("Plan and try:", [PlanCommand.Create(), LabCommand.Create()]),
         ];
         foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()))

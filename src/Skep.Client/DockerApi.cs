@@ -227,6 +227,10 @@ public sealed class DockerApi : IDisposable
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<Stream> FollowAsync(string path, CancellationToken cancellation) => await (await OpenAsync(path, cancellation)).ReadAsStreamAsync(cancellation);
 
+    /// <summary>The same for the answer to what is posted.</summary>
+    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
+    public async Task<Stream> FollowAsync(string path, JsonNode body, CancellationToken cancellation) => await (await OpenAsync(path, cancellation, body)).ReadAsStreamAsync(cancellation);
+
     public void Dispose()
     {
         _uploads.Dispose();
@@ -250,11 +254,12 @@ public sealed class DockerApi : IDisposable
     }
 
     /// <summary>Returns the answer when its head is there.</summary>
-    private async Task<HttpContent> OpenAsync(string path, CancellationToken cancellation)
+    private async Task<HttpContent> OpenAsync(string path, CancellationToken cancellation, JsonNode? body = null)
     {
         try
         {
-            var answer = await _client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            using var request = body is null ? new HttpRequestMessage(HttpMethod.Get, path) : new(HttpMethod.Post, path) { Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json") };
+            var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
             if (answer.IsSuccessStatusCode)
                 return answer.Content;
             using (answer)

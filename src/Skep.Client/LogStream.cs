@@ -20,6 +20,13 @@ public static class LogStream
     /// <exception cref="CommandException">The managers could not get all the logs. The message says why.</exception>
     public static async IAsyncEnumerable<LogLine> ReadAsync(Stream stream, bool hasTimes, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
     {
+        await foreach (var (kind, line) in ReadFramesAsync(stream, cancellation))
+            yield return kind == Error ? throw new CommandException(Encoding.UTF8.GetString(line).Trim()) : Parse(line, kind == 2, hasTimes);
+    }
+
+    /// <summary>The parts behind the headers, each with the number of its stream. Commands in containers answer so too.</summary>
+    public static async IAsyncEnumerable<(byte Kind, byte[] Content)> ReadFramesAsync(Stream stream, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
+    {
         var header = new byte[HeaderLength];
         while (await stream.ReadAtLeastAsync(header, HeaderLength, throwOnEndOfStream: false, cancellation) == HeaderLength)
         {
@@ -28,7 +35,7 @@ public static class LogStream
                 throw new CommandException($"the managers' answer is no log: it has a line of {length} bytes. Is -H the Docker API of a manager?");
             var line = new byte[length];
             await stream.ReadExactlyAsync(line, cancellation);
-            yield return header[0] == Error ? throw new CommandException(Encoding.UTF8.GetString(line).Trim()) : Parse(line, header[0] == 2, hasTimes);
+            yield return (header[0], line);
         }
     }
 

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.Compose;
@@ -35,10 +36,13 @@ public sealed record DeployPlan
     /// <summary>Services that the project no longer has.</summary>
     public required IReadOnlyList<Docker.Types.Service> Removed { get; init; }
 
-    /// <summary>What of the labels about addresses is not understood, if the cluster has edges.</summary>
+    /// <summary>What the project asks of edges and backups, and does not get.</summary>
     public IReadOnlyList<Finding> Findings { get; init; } = [];
 
-    public bool IsEmpty => Networks.Count + Removed.Count == 0 && !Services.Any(step => step.IsChange || step.IsUnfinished);
+    /// <summary>The project has the cluster's first address.</summary>
+    public bool StartsEdges { get; init; }
+
+    public bool IsEmpty => !StartsEdges && Networks.Count + Removed.Count == 0 && !Services.Any(step => step.IsChange || step.IsUnfinished);
 
     /// <exception cref="InvalidDataException">The cluster lacks something that the project calls external.</exception>
     public static DeployPlan Of(Deployment deployment, PresentProject present)
@@ -46,6 +50,10 @@ public sealed record DeployPlan
         ArgumentNullException.ThrowIfNull(deployment);
         ArgumentNullException.ThrowIfNull(present);
         var networks = present.Networks.Values.ToHashSet(StringComparer.Ordinal);
+        // Edges that somebody has stopped leave their network, and stay stopped.
+        var startsEdges = deployment.HasAddresses && networks.Add(EdgeNames.Network);
+        if (startsEdges && present.Others.Concat(deployment.Services.Select(service => service.Spec)).FirstOrDefault(service => service.EndpointSpec?.Ports?.Exists(port => port is { PublishedPort: 80 or 443, Protocol: not "udp" }) == true) is { } holder)
+            throw new InvalidDataException($"addresses need the edges at the ports 80 and 443, and {holder.Name} publishes one of them. Give it an address instead, or give the edges other nodes: skep edge up --constraint ...");
         if (deployment.External.FirstOrDefault(thing => !(thing.Kind switch { "network" => networks, "config" => present.Configs, _ => present.Secrets }).Contains(thing.Name)) is { } missing)
             throw new InvalidDataException($"the cluster has no {missing.Kind} {missing.Name}, which the project calls external. Make it first: {missing.Command}");
         var hasEdges = networks.Contains(EdgeNames.Network);
@@ -64,7 +72,8 @@ public sealed record DeployPlan
             Configs = [.. deployment.Configs.Where(config => used.Contains(config.Name) && !present.Configs.Contains(config.Name))],
             Secrets = [.. deployment.Secrets.Where(secret => used.Contains(secret.Name) && !present.Secrets.Contains(secret.Name))],
             Services = steps,
-            Findings = hasEdges ? [.. RouteFaults(deployment, present)] : [],
+            StartsEdges = startsEdges,
+            Findings = [.. hasEdges ? RouteFaults(deployment, present) : [], .. Unserved(deployment, present, startsEdges)],
             Removed = [.. present.Services.Where(service => deployment.Services.All(wanted => wanted.Spec.Name != service.Spec.Name))],
         };
     }
@@ -84,6 +93,19 @@ public sealed record DeployPlan
         var own = deployment.Services.Select(service => new RoutedService(service.Spec.Name, service.Spec.Labels!)).ToList();
         var routes = new RouteTable(own.Concat(present.Routed.ExceptBy(own.Select(service => service.Name), other => other.Name)));
         return own.SelectMany(service => routes.Faults.Where(fault => fault.StartsWith($"{service.Name}: ", StringComparison.Ordinal)).Select(fault => new Finding(service.Name, fault[(service.Name.Length + 2)..], IsRefusal: false)));
+    }
+
+    private static IEnumerable<Finding> Unserved(Deployment deployment, PresentProject present, bool startsEdges)
+    {
+        if (deployment.HasAddresses && !startsEdges && !present.Others.Any(service => service.Name == EdgeNames.Control))
+            yield return new("x-ports", "the cluster's edges are stopped, so no address is served until: skep edge up", IsRefusal: false);
+        foreach (var service in deployment.Services.Where(service => VolumeLabels.HasSchedule(service.Spec.Labels)))
+        {
+            if (service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Exists(mount => mount is { Type: "volume", Source.Length: > 0 }) != true)
+                yield return new($"services.{service.Key}.x-backup", "it has no volume with a name, so nothing is saved", IsRefusal: false);
+            else if (!present.Others.Any(other => other.Name == VolumeLabels.Scheduler))
+                yield return new($"services.{service.Key}.x-backup", $"nothing is saved until the cluster has a storage: {VolumeLabels.UpCommand}", IsRefusal: false);
+        }
     }
 
     private static ServiceStep StepOf(WantedService wanted, Docker.Types.Service? present, Dictionary<string, PresentNode?> nodes, PresentProject cluster)

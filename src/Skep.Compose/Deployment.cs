@@ -15,6 +15,9 @@ public sealed record Deployment
     /// <summary>What must be there already.</summary>
     public IReadOnlyList<ExternalThing> External { get; init; } = [];
 
+    /// <summary>Whether services are to be reached by their names, for which they need the edges.</summary>
+    public bool HasAddresses { get; init; }
+
     /// <summary>In the order in which they start.</summary>
     public required IReadOnlyList<WantedService> Services { get; init; }
 
@@ -41,7 +44,7 @@ public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictio
     public bool IsJob => Spec.Mode.ReplicatedJob is not null || Spec.Mode.GlobalJob is not null;
 
     /// <summary>It runs when its time comes, so no deployment waits for it.</summary>
-    public bool IsScheduled => Labels.IsScheduled(Spec.Labels);
+    public bool IsScheduled => Labels.IsScheduled(Spec.Labels) || Spec.Labels?.GetValueOrDefault("swarm.cronjob.enable") == "true";
 }
 
 /// <summary>When others may start that depend on a service.</summary>

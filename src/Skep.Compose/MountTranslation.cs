@@ -48,7 +48,7 @@ internal sealed class MountTranslation(Project project, IProjectFiles files, Fin
             case "volume": AddVolume(place, mounted); break;
             case "bind": AddPath(place, mounted); break;
             case "tmpfs": _mounts.Add(new() { Type = "tmpfs", Target = mounted.Target, TmpfsOptions = new() { SizeBytes = ComposeValue.Size(mounted.Tmpfs?.Size) ?? 0, Mode = mounted.Tmpfs?.Mode ?? 0 } }); break;
-            default: findings.Refuse(place, $"{mounted.Target} is of type {mounted.Type}, which a service cannot have: write a volume instead"); break;
+            default: findings.Refuse(place, $"{mounted.Target} is of type {mounted.Type}, which a service cannot have: write a volume instead{(mounted.Type == "cluster" ? ", which x-backup saves and 'skep volume move' takes to other nodes" : "")}"); break;
         }
     }
 

@@ -20,6 +20,9 @@ public sealed record PresentProject
     /// <summary>All services of the cluster with labels about routes.</summary>
     public IReadOnlyList<RoutedService> Routed { get; init; } = [];
 
+    /// <summary>The services of the cluster that are not the project's.</summary>
+    public IReadOnlyList<ServiceSpec> Others { get; init; } = [];
+
     /// <summary>Those that take tasks, the emptiest first.</summary>
     public required IReadOnlyList<PresentNode> Nodes { get; init; }
 

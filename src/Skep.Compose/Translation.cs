@@ -1,6 +1,5 @@
 using System.Text;
 using Skep.Compose.Model;
-using Skep.Routes;
 
 namespace Skep.Compose;
 
@@ -25,6 +24,7 @@ public static class Translation
             Configs = [.. configs.Values],
             Secrets = [.. secrets.Values],
             External = [.. ExternalOf(project)],
+            HasAddresses = project.Services.Values.Any(NetworkTranslation.HasAddress),
             Services = services,
             Findings = findings.All,
         };
@@ -34,8 +34,6 @@ public static class Translation
     {
         foreach (var network in (project.Networks ?? new Dictionary<string, Model.Network?>()).Values.OfType<Model.Network>().Where(network => network.External && network.Name is not ("host" or "none" or "bridge")))
             yield return new("network", network.Name, $"docker network create --driver overlay --attachable {network.Name}");
-        if (project.Services.Values.Any(NetworkTranslation.HasAddress))
-            yield return new("network", EdgeNames.Network, "skep edge up");
         foreach (var config in (project.Configs ?? new Dictionary<string, FileObject>()).Values.Where(config => config.External))
             yield return new("config", config.Name, $"docker config create {config.Name} FILE");
         foreach (var secret in (project.Secrets ?? new Dictionary<string, FileObject>()).Values.Where(secret => secret.External))

@@ -6,14 +6,52 @@ public static class VolumeLabels
     /// <summary>Of a service that is stopped for its data: how it goes on.</summary>
     public const string Pause = "skep.volume.pause";
 
+    /// <summary>Of such a service, while its data may be half restored: the volume. Only a complete restore starts it.</summary>
+    public const string Restoring = "skep.volume.restoring";
+
+    /// <summary>Of a service: when it is saved. Labels with further words behind say how.</summary>
+    public const string Policy = "skep.backup";
+
     /// <summary>Of a secret that opens backups: the volume.</summary>
     public const string Backup = "skep.backup.volume";
 
     public const string Repository = "skep.backup.repository";
 
-    /// <summary>When the volume was saved last.</summary>
+    /// <summary>Of such a secret: what was done last and is due next, as BackupState explains it.</summary>
     public const string Saved = "skep.backup.saved";
+    public const string Size = "skep.backup.size";
+    public const string Away = "skep.backup.away";
+    public const string Disk = "skep.backup.disk";
+    public const string Due = "skep.backup.due";
+    public const string Verified = "skep.backup.verified";
+    public const string Failure = "skep.backup.failure";
+    public const string VerifyFailure = "skep.backup.verify-failure";
+
+    /// <summary>Of such a secret: which of the cluster's storages the scheduler made it for. One that was made by hand has none.</summary>
+    public const string Origin = "skep.backup.origin";
+
+    /// <summary>Of such a secret: the repository has been made, with its password.</summary>
+    public const string Opened = "skep.backup.opened";
 
     /// <summary>The stack of helpers beside volumes.</summary>
     public const string Stack = "skep-volumes";
+
+    /// <summary>The service that makes backups, and what starts it.</summary>
+    public const string Scheduler = $"{Stack}_scheduler";
+    public const string UpCommand = "skep volume up --to STORAGE --key-file FILE";
+
+    /// <summary>Whether a label of a service says how it is saved.</summary>
+    public static bool IsPolicy(string label) => label is Policy || label?.StartsWith($"{Policy}.", StringComparison.Ordinal) == true;
+
+    /// <summary>Whether a service wants the cluster to save it.</summary>
+    public static bool HasSchedule(IReadOnlyDictionary<string, string>? labels) => labels?.Keys.Any(IsPolicy) == true && !IsNo(labels.GetValueOrDefault($"{Policy}.schedule") ?? labels.GetValueOrDefault(Policy));
+
+    public static bool IsNo(string? value) => value?.Trim().ToUpperInvariant() is "FALSE" or "NO" or "OFF" or "NEVER";
+
+    /// <summary>Whether a service is one of Skep's own, which look after their data themselves.</summary>
+    public static bool IsSkeps(IReadOnlyDictionary<string, string>? labels) => labels?.GetValueOrDefault(DockerLabels.Stack)?.StartsWith("skep-", StringComparison.Ordinal) == true;
+
+    /// <returns>The id or the name of the one node that these constraints allow; null if they name none.</returns>
+    public static string? NodeIn(IEnumerable<string>? constraints) => constraints?.Select(constraint => constraint.Split("==", StringSplitOptions.TrimEntries))
+        .FirstOrDefault(sides => sides.Length == 2 && sides[0].ToUpperInvariant() is "NODE.ID" or "NODE.HOSTNAME")?[1];
 }

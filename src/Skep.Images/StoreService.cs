@@ -40,6 +40,9 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <returns>The program's image, and what lets nodes pull it.</returns>
     public async Task<(string Image, RegistryCredentials Credentials)> NeedProgramAsync(CancellationToken cancellation)
     {
+        // Stores on every node have a program that was put there by hand, and keep it.
+        if ((await ServiceAsync(cancellation))?.Spec.Mode.Global is not null)
+            return await NeedImageAsync(ProgramImage.OfThisProgram(), ProgramName, cancellation);
         using var store = await UpAsync(new StoreOptions(), cancellation);
         return (ImageOf((await ServiceAsync(cancellation))!), (await CredentialsAsync(cancellation))!);
     }

@@ -49,7 +49,7 @@ public sealed class ProgramImage
     public string Tag => Digest(_config)["sha256:".Length..][..12];
 
     /// <summary>Makes the image of the running program.</summary>
-    /// <param name="others">Further files, each with its place in the image. Programs among them must need no other libraries.</param>
+    /// <param name="others">Further files, each with its place in the image. Libraries belong in lib.</param>
     /// <exception cref="CommandException">The program does not run alone.</exception>
     public static ProgramImage OfThisProgram(params IReadOnlyList<(string Place, string File)> others)
     {
@@ -74,7 +74,7 @@ public sealed class ProgramImage
             foreach (var library in libraries)
             {
                 // Programs ask for a library by a name that is often a link to the file: libz.so.1 for libz.so.1.2.13.
-                foreach (var name in NamesOf(library))
+                foreach (var name in NamesOf(library).Where(name => !others.Any(other => other.Place == "lib/" + name)))
                     Add(writer, "lib/" + name, library);
                 if (Path.GetFileName(library).StartsWith("ld-linux-x86-64", StringComparison.Ordinal))
                     Add(writer, "lib64/" + Path.GetFileName(library), library);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.View;
@@ -15,10 +16,13 @@ public abstract partial class ClusterPicture
     private Lazy<Overview> _overview;
 
     private readonly Lazy<Addresses> _addresses;
+    private DataTroubles? _data;
 
     protected ClusterPicture() => (_overview, _addresses) = (new(MakeOverview), new(() => Services.Any(service => service.Name == EdgeNames.Control) ? ReadAddresses() : Addresses.None));
 
     public Overview Overview => _overview.Value;
+
+    private DataTroubles Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, Services.Any(service => service.Name == VolumeLabels.Scheduler), Time);
 
     /// <summary>Completes the overview, before anybody sees the picture.</summary>
     internal async Task AddLastWordsAsync(LastWords words, TimeSpan patience, CancellationToken cancellation)
@@ -43,6 +47,7 @@ public abstract partial class ClusterPicture
             .. ServiceTroubles.Of(about),
             .. task.Length > 0 ? [] : _addresses.Value.Troubles.Where(trouble => trouble.Id == serviceId),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf).Where(trouble => about.Groups.Any(group => group.Error.StartsWith(FullNetworks.ReasonOf(trouble.Name), StringComparison.Ordinal))),
+            .. task.Length > 0 ? [] : Data.Of(serviceId),
         ];
     }
 
@@ -80,6 +85,7 @@ public abstract partial class ClusterPicture
     {
         Obstacles = () => ObstaclesOf(service.Id),
         Needs = () => NeedsOf(service.Id),
+        LostData = () => Data.LostNode(service.Id),
         Nodes = Nodes,
         Services = Services,
         Tasks = () => TasksOfService(service.Id, faults: false).Rows,
@@ -104,6 +110,7 @@ public abstract partial class ClusterPicture
                 Tasks = () => searched++ < MaxTroubles ? about.Tasks() : [],
             })),
             .. _addresses.Value.Troubles,
+            .. Data.Troubles,
         ];
         long Tasks(Func<string, bool> state) => odd.Values.Sum(groups => groups.Where(group => state(group.State)).Sum(group => (long)group.Count));
         var worst = troubles.OrderByDescending(trouble => trouble.Severity == "critical").ToList();

@@ -84,6 +84,12 @@ public abstract partial class ClusterPicture
     /// <summary>What the cluster says of the addresses of its services. It is asked only if there are edges.</summary>
     protected virtual Addresses ReadAddresses() => Addresses.None;
 
+    /// <summary>The services with mounts.</summary>
+    protected virtual IEnumerable<DataService> DataServices => [];
+
+    /// <summary>The labels of secrets, at least of those that open backups.</summary>
+    protected virtual IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => [];
+
     /// <summary>The tasks of the service or node, or all, in the order that the query wants.</summary>
     protected virtual TaskSet SortedTasks(RowQuery query)
     {

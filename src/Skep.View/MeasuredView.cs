@@ -9,7 +9,19 @@ public sealed class MeasuredView(IClusterView view, IUsageView usage) : ICluster
     /// <summary>Longer lists are not sorted by what is used.</summary>
     private const int MostSorted = 10 * RowQuery.MaxTake;
 
-    public Task<Overview> OverviewAsync(string? after, CancellationToken cancellation) => view.OverviewAsync(after, cancellation);
+    private const int MostFullDisks = 5;
+
+    public async Task<Overview> OverviewAsync(string? after, CancellationToken cancellation)
+    {
+        var overview = await view.OverviewAsync(after, cancellation);
+        // The first screen waits for no figures.
+        if (usage.NowAsync(cancellation) is not { IsCompletedSuccessfully: true } figures)
+            return overview;
+        var full = new List<Trouble>();
+        foreach (var (id, used) in (await figures).Nodes.Where(node => node.Value.Disk / node.Value.DiskLimit >= DataTroubles.FullDisk).OrderBy(node => node.Value.DiskLimit - node.Value.Disk).Take(MostFullDisks))
+            full.AddRange((await view.NodesAsync(new RowQuery { Node = id }, cancellation)).Rows.Select(node => DataTroubles.FullDiskOf(node, used)));
+        return full.Count == 0 ? overview : overview with { Health = overview.Troubles.Count == 0 ? "warning" : overview.Health, Troubles = [.. overview.Troubles, .. full], TroublesTotal = overview.TroublesTotal + full.Count };
+    }
 
     /// <summary>A node is the fuller the less it has left.</summary>
     public Task<RowPage<NodeRow>> NodesAsync(RowQuery query, CancellationToken cancellation) =>

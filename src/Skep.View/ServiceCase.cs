@@ -12,6 +12,9 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     /// <summary>What it asks for. It is called only when there is something to explain.</summary>
     public Func<ServiceNeeds> Needs { get; init; } = () => ServiceNeeds.None;
 
+    /// <summary>Tells if the node with its data is lost. Then no other node helps: the service would start there without.</summary>
+    public Func<Trouble?> LostData { get; init; } = () => null;
+
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
     /// <summary>All services.</summary>

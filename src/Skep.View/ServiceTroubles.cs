@@ -20,7 +20,7 @@ public static class ServiceTroubles
         var troubles = new List<Trouble>(service.IsStandingStill ? [StandingStill(about, failures), .. failures.Skip(1)] : failures);
         troubles.AddRange(service.Impossible.Select(constraint => about.Trouble($"No node can ever meet the constraint {constraint} of {service.Name}: nodes have no such key.", $"`docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}`")));
         if (service.Impossible.Count == 0 && WaitingTasks.Of(about) is { } waiting)
-            troubles.Add(waiting);
+            troubles.Add(about.LostData() is { } lost ? lost with { Since = waiting.Since } : waiting);
         if (troubles.Count == 0)
             troubles.AddRange(groups.Where(group => TaskStates.IsStarting(group.State) && (about.TellsAll || about.Now - group.Began >= Patience)).Select(group => Starting(about, group)));
         return troubles;

@@ -4,7 +4,11 @@ namespace Skep.View;
 /// <param name="Kind">secret, config or volume.</param>
 /// <param name="Created">Null where the managers do not know it: volumes are made by nodes.</param>
 /// <param name="IsMissing">Whether services want it though it was removed. Their tasks cannot start.</param>
-public sealed record DataRow(string Kind, string Name, DateTimeOffset? Created, bool IsMissing, IReadOnlyList<ServiceName> UsedBy);
+public sealed record DataRow(string Kind, string Name, DateTimeOffset? Created, bool IsMissing, IReadOnlyList<ServiceName> UsedBy)
+{
+    /// <summary>Of a volume; null if it has no place for backups.</summary>
+    public BackupState? Backup { get; init; }
+}
 
 public sealed record ServiceName(string Id, string Name);
 
@@ -15,12 +19,13 @@ public static class StoredData
     {
         ArgumentNullException.ThrowIfNull(query);
         var uses = services.Select(service => (Name: new ServiceName(service.ID, service.Spec.Name), Container: service.Spec.TaskTemplate.ContainerSpec ?? new())).ToList();
+        var backups = BackupState.ByVolume(secrets.Select(secret => secret.Spec.Labels));
         var filter = new RowFilter(query.Filter);
         var rows = Kept("secret", secrets.Select(secret => ((Types.StoredObject)secret, secret.Spec.Name)), container => container.Secrets?.Select(secret => (secret.SecretID, secret.SecretName)))
             .Concat(Kept("config", configs.Select(config => ((Types.StoredObject)config, config.Spec.Name)), container => container.Configs?.Select(config => (config.ConfigID, config.ConfigName))))
             .Concat(Users(container => container.Mounts?.Where(mount => mount.Type is "volume" or "cluster" && mount.Source.Length > 0).Select(mount => (mount.Source, mount.Source)))
-                .OrderBy(volume => volume.Key, StringComparer.Ordinal).Select(volume => new DataRow("volume", volume.Key, null, IsMissing: false, volume.Value.Users)))
-            .Where(row => (!query.Faults || row.IsMissing) && (filter.IsEmpty || filter.Passes([row.Kind, row.Name, .. row.UsedBy.Select(service => service.Name)]))).ToList();
+                .OrderBy(volume => volume.Key, StringComparer.Ordinal).Select(volume => new DataRow("volume", volume.Key, null, IsMissing: false, volume.Value.Users) { Backup = backups.GetValueOrDefault(volume.Key) }))
+            .Where(row => (!query.Faults || row.IsMissing || (row.Backup?.Failure ?? row.Backup?.VerifyFailure) is not null) && (filter.IsEmpty || filter.Passes([row.Kind, row.Name, .. row.UsedBy.Select(service => service.Name)]))).ToList();
         return new(rows.Count, [.. rows.Skip(Math.Max(0, query.Skip)).Take(Math.Clamp(query.Take, 0, RowQuery.MaxTake))]);
 
         // Services name what they use by its id. If it is removed and made again, that is another one.

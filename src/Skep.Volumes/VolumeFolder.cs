@@ -46,10 +46,11 @@ public static class VolumeFolder
 
     public static NodeVolumes Read(string folder) => new(new DriveInfo(folder).AvailableFreeSpace, [.. Disk.Names(folder).Order(StringComparer.Ordinal)
         .Select(name => (Name: name, Data: $"{folder}/{name}/{Data}")).Where(volume => Disk.Look(volume.Data) is not null)
+        .Where(volume => !volume.Name.StartsWith(Saving.RestoreTrial.Prefix, StringComparison.Ordinal) || Disk.Names(volume.Data).Count > 0)
         .Select(volume => new VolumeFacts(volume.Name, SizeOf(volume.Data, []), CopyMark.Has(volume.Data)))]);
 
     /// <param name="seen">Files with several names count once.</param>
-    private static long SizeOf(string path, HashSet<(ulong, ulong)> seen)
+    internal static long SizeOf(string path, HashSet<(ulong, ulong)> seen)
     {
         if (Disk.Look(path) is not { } facts || (facts.Kind != FileKind.Folder && facts.Links > 1 && !seen.Add((facts.FileSystem, facts.Inode))))
             return 0;

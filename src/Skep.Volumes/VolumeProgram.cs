@@ -6,7 +6,7 @@ namespace Skep.Volumes;
 /// <param name="Credentials">With which nodes pull it; null if they need none.</param>
 public sealed record VolumeProgram(string Image, RegistryCredentials? Credentials)
 {
-    /// <summary>The stack of all services that run it. They live as long as the command that made them.</summary>
+    /// <summary>The stack of all services that run it. Helpers live as long as the command that made them.</summary>
     internal const string Stack = VolumeLabels.Stack;
 
     /// <summary>Where its containers have the volumes.</summary>
@@ -15,15 +15,34 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>Where they have copies of them.</summary>
     public const string Copies = "/copies";
 
+    /// <summary>Where they may write, in memory.</summary>
+    public const string Home = "/tmp";
+
+    public const string UsualSocket = "/var/run/docker.sock";
+
+    /// <summary>A node may have to get the image first.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan PatienceForNode = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
     /// <summary>What it may do beside reading and writing as the user root does.</summary>
     private static readonly string[] s_rights = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD", "SETFCAP", "SYS_CHROOT"];
+
+    /// <summary>Where nodes have their Docker API.</summary>
+    public string Socket { get; init; } = UsualSocket;
+
+    /// <summary>Whether this process is on the helpers' network itself.</summary>
+    public bool IsInside { get; init; }
+
+    internal Types.Mount SocketMount => new() { Type = "bind", Source = Socket, Target = UsualSocket };
 
     /// <summary>A service that runs it once.</summary>
     internal Types.ServiceSpec Once(IEnumerable<string> arguments, List<Types.Mount> mounts, Types.ServiceMode mode, List<string>? constraints = null) => new()
     {
         TaskTemplate = new()
         {
-            ContainerSpec = new() { Image = Image, Args = [.. arguments], ReadOnly = true, CapabilityDrop = ["ALL"], CapabilityAdd = [.. s_rights], Mounts = mounts },
+            ContainerSpec = new() { Image = Image, Hostname = Stack, Args = [.. arguments], ReadOnly = true, CapabilityDrop = ["ALL"], CapabilityAdd = [.. s_rights], Mounts = mounts },
             RestartPolicy = new() { Condition = "none" },
             Placement = new() { Constraints = constraints },
             // Logs of other drivers could not be read.
@@ -32,6 +51,38 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
         Mode = mode,
         EndpointSpec = new() { Mode = "dnsrr" },
     };
+
+    /// <summary>A service that keeps one task of it running.</summary>
+    internal Types.ServiceSpec Lasting(IEnumerable<string> arguments, Types.Mount mount, string constraint, string network, long memory)
+    {
+        var spec = Once(arguments, [mount], new() { Replicated = new() { Replicas = 1 } }, [constraint]);
+        var task = spec.TaskTemplate;
+        (task.RestartPolicy, task.ContainerSpec!.CapabilityAdd, task.Networks, task.Resources) = (null, null, [new() { Target = network }], new() { Limits = new() { MemoryBytes = memory } });
+        task.LogDriver!.Options = new() { ["max-size"] = "5m" };
+        return spec;
+    }
+
+    /// <summary>Makes or changes a service of the stack, and waits until it runs so.</summary>
+    /// <exception cref="CommandException">It does not start.</exception>
+    internal async Task StartAsync(DockerApi api, string name, Types.ServiceSpec spec, CancellationToken cancellation)
+    {
+        var objects = Objects(api);
+        // Tells the new task from earlier ones.
+        spec.TaskTemplate.ForceUpdate = (ulong)Random.Shared.Next();
+        await objects.PutServiceAsync(name, spec, cancellation, Credentials);
+        var id = (await api.ReadAsync<Types.Service>($"/services/{spec.Name}", cancellation)).ID;
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
+        {
+            var tasks = (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id))).Where(task => task.Spec.ForceUpdate == spec.TaskTemplate.ForceUpdate);
+            var (first, waited) = (tasks.MinBy(task => task.CreatedAt), TimeProvider.System.GetElapsedTime(began));
+            if (first?.Status.State == "running")
+                return;
+            if (first?.Status.State is not ("failed" or "rejected" or "complete") && waited < (first?.Status.State == "pending" ? PatienceForNode : Patience))
+                continue;
+            var place = first is { NodeID.Length: > 0 } ? $" on {(await api.ReadAsync<Types.Node>($"/nodes/{first.NodeID}", cancellation)).Description.Hostname}" : "";
+            throw new CommandException($"{spec.Name} does not start{place}: {(first?.Status.Err is { Length: > 0 } error ? error : $"its task is {first?.Status.State ?? "missing"}")}");
+        }
+    }
 
     internal static StackObjects Objects(DockerApi api) => new(api, Stack);
 }

@@ -58,11 +58,11 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
         }
     }
 
-    private static async Task<HttpStatusCode?> AskAsync(HttpClient client)
+    internal static async Task<HttpStatusCode?> AskAsync(HttpClient client, string path = "/cgi-bin/who")
     {
         try
         {
-            return (await client.GetAsync($"https://{Name}/cgi-bin/who")).StatusCode;
+            return (await client.GetAsync($"https://{Name}{path}")).StatusCode;
         }
         catch (HttpRequestException)
         {

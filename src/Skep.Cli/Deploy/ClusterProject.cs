@@ -12,6 +12,8 @@ namespace Skep.Cli.Deploy;
 /// <summary>A project's part of a cluster: reads it, and makes single changes.</summary>
 internal sealed class ClusterProject(DockerApi api, string name)
 {
+    private static readonly TimeSpan UsualPause = TimeSpan.FromSeconds(20);
+
     /// <summary>What lets nodes pull from the cluster's own image store; null if it has none.</summary>
     public RegistryCredentials? Store { get; set; }
 
@@ -20,10 +22,11 @@ internal sealed class ClusterProject(DockerApi api, string name)
     /// <exception cref="InvalidDataException">The cluster lacks something that the project calls external.</exception>
     public async Task<DeployPlan> PlanAsync(Deployment deployment, CancellationToken cancellation)
     {
+        var services = await UnpausedAsync(cancellation);
+        var all = await api.ListAsync<Service>("/services", cancellation);
         var nodes = await api.ListAsync<Node>("/nodes", cancellation);
         var tasks = (await api.ListAsync<Docker.Types.Task>("/tasks", cancellation, ("desired-state", "running"))).Where(task => task.NodeID.Length > 0).ToList();
         var load = tasks.CountBy(task => task.NodeID).ToDictionary();
-        var services = await ServicesAsync(cancellation);
         var (configs, secrets) = (await api.ListAsync<Config>("/configs", cancellation), await api.ListAsync<Secret>("/secrets", cancellation));
         return DeployPlan.Of(deployment, new()
         {
@@ -31,12 +34,26 @@ internal sealed class ClusterProject(DockerApi api, string name)
             Configs = configs.Select(config => config.Spec.Name).ToHashSet(),
             Secrets = secrets.Select(secret => secret.Spec.Name).ToHashSet(),
             Networks = (await api.ListAsync<NetworkResource>("/networks", cancellation)).ToDictionary(network => network.Id, network => network.Name),
-            Routed = [.. (await api.ListAsync<Service>("/services", cancellation)).Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>()],
+            Others = [.. all.ExceptBy(services.Select(service => service.ID), service => service.ID).Select(service => service.Spec)],
+            Routed = [.. all.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>()],
             Nodes = [.. nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active").OrderBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).Select(node => new PresentNode(node.ID, node.Description.Hostname))],
             Places = tasks.GroupBy(task => task.ServiceID).ToDictionary(group => group.Key, group => (IReadOnlyList<string>)[.. group.Select(task => task.NodeID).Distinct()]),
             // docker stack gives its parts no version.
             FormerFiles = services.Any(service => service.Spec.Labels?.ContainsKey(Labels.Version) != true) ? await FormerFilesAsync(deployment, configs, secrets, cancellation) : new(),
         });
+    }
+
+    /// <summary>The project's services, when none is stopped for its data. A deployment would start it while that is copied.</summary>
+    private async Task<IReadOnlyList<Service>> UnpausedAsync(CancellationToken cancellation)
+    {
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(1), cancellation))
+        {
+            var services = await ServicesAsync(cancellation);
+            if (services.FirstOrDefault(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true) is not { } paused)
+                return services;
+            if (TimeProvider.System.GetElapsedTime(began) > UsualPause)
+                throw new CommandException($"{paused.Spec.Name} is stopped while its data is moved, saved or restored: try again later. If that command was cut off, repeat it");
+        }
     }
 
     /// <summary>Which of the wanted configs and secrets are there already, with the same content, under the names that docker stack gave them.</summary>

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Skep.Volumes.Saving;
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Skep.Client;
@@ -42,6 +43,9 @@ internal static partial class ComposeReader
             var project = Project.Parse(output.Replace("$$", "$", StringComparison.Ordinal));
             if (sources.ReadAll().Any(text => ComposeExtensions.AreIn(text.Text)))
                 ComposeExtensions.Add(project, (hasPlugin ? await RunAsync("docker", ["compose", .. command], cancellation) : await RunAsync("docker-compose", command, cancellation)).Output.Replace("$$", "$", StringComparison.Ordinal));
+            // A slip of the pen is better told now than by a backup that is missing.
+            foreach (var (name, service) in project.Services)
+                Array.ForEach([service.Labels, service.Deploy?.Labels, service.SkepLabels], labels => BackupPolicy.Of($"services.{name}", labels));
             return project;
         }
         catch (FormatException e)

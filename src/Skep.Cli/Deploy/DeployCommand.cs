@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Skep.Cli.Edge;
 using Skep.Cli.Follow;
 using Skep.Cli.Images;
 using Skep.Client;
@@ -37,6 +38,7 @@ internal static class DeployCommand
         var follow = new FollowOptions();
         foreach (var option in follow.All)
             command.Add(option);
+        var edges = new EdgeStart(command);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             var clock = Stopwatch.StartNew();
@@ -66,11 +68,13 @@ internal static class DeployCommand
             var cluster = new ClusterProject(api, project.Name);
             var changes = await cluster.PlanAsync(deployment, cancellation);
             Show(output, deployment, changes);
+            edges.Show(output, arguments, changes);
             images.Show(output);
             if ((!changes.IsEmpty || images.AreMissing) && !arguments.GetValue(plan))
             {
                 if (!arguments.GetValue(yes))
                     Confirm();
+                await edges.RunAsync(api, store, arguments, changes, cancellation);
                 await images.PushAsync(output, cancellation);
                 cluster.Store = await store.CredentialsAsync(cancellation);
                 await new DeployRun(api, cluster, changes, TimeSpan.FromSeconds(arguments.GetValue(limit)), output.WriteLine).GoAsync(cancellation);
@@ -115,6 +119,7 @@ internal static class DeployCommand
     private static JsonObject ToJson(Deployment deployment, DeployPlan plan) => new()
     {
         ["project"] = deployment.Name,
+        ["startsEdges"] = plan.StartsEdges,
         ["services"] = new JsonArray([.. plan.Services.Select(step => (JsonNode)new JsonObject { ["name"] = step.Wanted.Spec.Name, ["change"] = step.Present is null ? "create" : step.IsChange ? "update" : "none" }),
             .. plan.Removed.Select(service => new JsonObject { ["name"] = service.Spec.Name, ["change"] = "remove" })]),
         ["notes"] = new JsonArray([.. deployment.Findings.Concat(plan.Findings).Select(finding => (JsonNode)new JsonObject { ["place"] = finding.Place, ["text"] = finding.Text })]),

@@ -31,7 +31,7 @@ internal static class EdgeCommand
     private static Command CreateUp(Option<string?> host)
     {
         var image = new Option<string?>("--image") { Description = "The edge's program, from a registry that all nodes reach (default: made of this program, and kept by the cluster)" };
-        var socket = new Option<string>("--docker-socket") { Description = "Where managers have their Docker API", DefaultValueFactory = _ => "/var/run/docker.sock" };
+        var socket = new Option<string>("--docker-socket") { Description = "Where managers have their Docker API", DefaultValueFactory = _ => EdgeStart.UsualSocket };
         var constraints = new Option<string[]>("--constraint") { Description = "Only on such nodes, as in node.labels.edge==true (default: all)" };
         var (authority, isLogged) = (new AuthorityOptions(), AccessLogOption());
         var command = new Command("up", "Start an edge on every node. With it you accept the terms of the authority that gives certificates.") { image, authority.Directory, authority.IsStaging, authority.Email, constraints, isLogged, socket };
@@ -40,7 +40,7 @@ internal static class EdgeCommand
             var chosen = authority.Of(arguments);
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var (program, credentials) = arguments.GetValue(image) is { } given ? (given, null) : await new StoreService(api, arguments.GetValue(host), Console.WriteLine).NeedProgramAsync(cancellation);
-            await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, chosen, ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, cancellation);
+            await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, chosen, EdgeStart.ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, cancellation);
             Console.WriteLine($"An edge starts on {(arguments.GetValue(constraints) is { Length: > 0 } ? "these nodes" : "every node")}. Let the names of your services lead to the nodes' addresses. See: skep routes");
         }));
         return command;
@@ -108,10 +108,6 @@ internal static class EdgeCommand
         }));
         return command;
     }
-
-    /// <summary>The authorities that this machine trusts.</summary>
-    private static string ReadRoots() => File.ReadAllText(new[] { Environment.GetEnvironmentVariable("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem" }.FirstOrDefault(File.Exists)
-        ?? throw new CommandException("this machine has no list of trusted authorities: install ca-certificates, or name the file in SSL_CERT_FILE"));
 
     private static Option<bool> AccessLogOption() => new("--access-log") { Description = $"Write a line for each request, without its query: docker service logs {EdgeStack.Name}_edge" };
 

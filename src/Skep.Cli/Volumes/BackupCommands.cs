@@ -1,164 +1,151 @@
 using System.CommandLine;
 using System.Globalization;
 using Skep.Client;
-using Skep.Monitor;
+using Skep.Docker;
 using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
+using Skep.Volumes.Scheduling;
+using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Volumes;
 
-/// <summary>skep volume backup and restore.</summary>
+/// <summary>skep volume backup, verify and restore.</summary>
 internal static class BackupCommands
 {
-    private const string ImageName = "skep-volumes";
-
-    /// <summary>With it, restic trusts storage that is reached by https.</summary>
-    private const string Authorities = "/etc/ssl/certs/ca-certificates.crt";
-
     public static Command CreateBackup(Option<string?> host)
     {
-        var volumes = new Argument<string[]>("VOLUME") { Description = "Volumes; none for all that were saved before", Arity = ArgumentArity.ZeroOrMore };
-        var storage = new Option<string?>("--to") { Description = "Where the backups are kept, as restic writes it: s3:URL, rest:URL, or a folder that all nodes share. Needed the first time", HelpName = "storage" };
+        var (volumes, place, options) = (Volumes(), new StorageOptions(), new VolumeOptions(host));
         var key = new Option<string?>("--key-file") { Description = "Write there what opens the backups without the cluster", HelpName = "file" };
         var running = new Option<bool>("--running") { Description = "Do not stop the services. For files, and not for databases, which may not start from such a copy" };
-        var options = new VolumeOptions(host);
-        return options.AddTo(new("backup", "Save volumes, encrypted, with restic. Their services stop for a moment only, and just what changed is sent. Without a volume: all that were saved before, for cron.") { volumes, storage, key, running }).Does(async (arguments, cancellation) =>
+        return options.Does(new("backup", "Save volumes now, encrypted, with restic. Their services stop for a moment only, and just what changed is sent.") { volumes, place.To, key, place.SshKey, place.KnownHosts, running, options.Socket }, async (arguments, work, cancellation) =>
         {
-            using var work = await options.BeginAsync(arguments, cancellation);
-            var known = (await BackupRecord.ListAsync(work.Api, cancellation)).ToDictionary(record => record.Volume);
-            var names = arguments.GetValue(volumes) is { Length: > 0 } given ? given : await UsedAsync(work.Api, known.Values, cancellation);
-            if (names.Length == 0)
-                throw new CommandException("no volume has been saved yet: name one, and say with --to where its backups are kept");
-            var (plans, faults) = (new List<MovePlan>(), new List<string>());
-            foreach (var name in names.Where(name => !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == name))))
-                await TryAsync(async () => plans.Add(await MovePlan.ReadAsync(work.Api, name, to: null, isSaved: false, cancellation)));
-            if (plans.SelectMany(plan => plan.Volumes).FirstOrDefault(volume => !known.ContainsKey(volume.Source)) is { } without && arguments.GetValue(storage) is null)
-                throw new CommandException($"{without.Source} has no backups yet: say with --to where they are kept. For instance: skep volume backup {without.Source} --to s3:https://s3.example.com/backups");
+            var (storage, mayStop) = (await place.ReadAsync(arguments, work.Api, cancellation), !arguments.GetValue(running));
+            var known = await new SchedulerService(work.Api).RecordsAsync(work.Progress.Show, cancellation);
+            var plans = await PlansAsync(work, arguments.GetValue(volumes), known.Values, cancellation);
+            if (plans.Count == 0)
+                return;
+            if (storage is null && plans.SelectMany(plan => plan.Volumes).FirstOrDefault(volume => !known.ContainsKey(volume.Source)) is { } without)
+                throw new CommandException($"{without.Source} has no backups yet: say with --to where they are kept, or give its service x-backup after 'skep volume up'. For instance: skep volume backup {without.Source} --to s3:https://s3.example.com/backups");
             foreach (var plan in plans)
-                Show(plan, arguments.GetValue(running));
-            ThrowIf(plans.Count == 0);
-            options.Confirm(arguments);
-            var backups = new VolumeBackups(work.Api, work.Host, await ProgramAsync(work, cancellation), work.Pause, work.Progress.Show);
-            foreach (var plan in plans)
-                await TryAsync(() => SaveAsync(plan));
-            ThrowIf(faults.Count > 0);
-
-            void ThrowIf(bool hasFailed)
             {
-                if (hasFailed)
-                    throw faults.Count == 1 ? new CommandException(faults[0]) : new CommandException($"{faults.Count} backups failed") { Details = faults };
+                var stops = mayStop && VolumeBackups.Stops(plan);
+                if (stops)
+                    work.SayNotes(plan);
+                foreach (var former in plan.Volumes.Select(volume => known.GetValueOrDefault(volume.Source)).Where(record => record?.State.Saved is not null && !Stays(record)))
+                    work.Say($"note: the backups of {former!.Volume} in {former.State.Repository} stay there, and only a key file opens them");
+                work.Say($"save  {plan.VolumeNames}  of {plan.From.Description.Hostname}");
+                if (stops)
+                    work.Say($"stop  {plan.ServiceNames}  for what changes meanwhile, and start it again");
             }
-
-            // One that fails must not keep the others from being saved.
-            async Task TryAsync(Func<Task> one)
-            {
-                try
-                {
-                    await one();
-                }
-                catch (CommandException e)
-                {
-                    faults.Add(e.Message);
-                }
-            }
-
-            async Task SaveAsync(MovePlan plan)
+            work.Confirm();
+            var backups = await work.BackupsAsync(cancellation);
+            if (!plans.SelectMany(plan => plan.Volumes).All(volume => Stays(known.GetValueOrDefault(volume.Source))))
+                await StorageOptions.PrepareAsync(work.Api, await work.SavingProgramAsync(cancellation), storage, cancellation);
+            await work.EachAsync(plans, async plan =>
             {
                 var records = new List<BackupRecord>();
-                foreach (var volume in plan.Volumes)
-                    records.Add(await RecordAsync(work.Api, known.GetValueOrDefault(volume.Source), volume.Source, arguments.GetValue(storage), arguments.GetValue(key), cancellation));
-                var result = await backups.SaveAsync(plan, records, stops: !arguments.GetValue(running), cancellation);
-                work.Progress.Tell(string.Create(CultureInfo.InvariantCulture, $"{Volumes(plan)}: {Quantities.Size(result.Size)} saved, {Quantities.Size(result.Sent)} were new{(result.Away > TimeSpan.Zero ? $"; {VolumeWork.Names(plan)} stood still for {result.Away.TotalSeconds:0.0} s" : "")}"));
+                foreach (var volume in plan.Volumes.Select(volume => volume.Source))
+                    records.Add(Stays(known.GetValueOrDefault(volume)) ? known[volume] : await MakeAsync(volume));
+                var result = await backups.SaveAsync(plan, records, mayStop, cancellation);
+                work.Done($"{result}", new() { ["size"] = result.Size, ["sent"] = result.Sent, ["away"] = result.Away.TotalSeconds }, plan);
+            });
+
+            // Until a repository has been made with its password, a record may be replaced, for other credentials.
+            bool Stays(BackupRecord? record) => record is not null && (storage is null || (record.IsOpened && record.State.Repository == storage.PlaceOf(record.Volume)));
+
+            Task<BackupRecord> MakeAsync(string volume)
+            {
+                var password = Passwords.Make();
+                if (arguments.GetValue(key) is { } file)
+                    SchedulerCommands.AddToKeyFile(file, $"# {volume}\n{storage!.KeyOf(volume, password)}");
+                return BackupRecord.MakeAsync(work.Api, volume, storage!, password, known.GetValueOrDefault(volume), origin: null, cancellation);
             }
+        });
+    }
+
+    public static Command CreateVerify(Option<string?> host)
+    {
+        var volumes = Volumes();
+        return new VolumeOptions(host).Does(new("verify", "Try a restore: the newest backup comes back beside the real data, and a second task of its service, cut off from all networks, must get healthy with it.") { volumes }, async (arguments, work, cancellation) =>
+        {
+            var known = await BackupRecord.ListAsync(work.Api, cancellation);
+            await work.EachAsync(await PlansAsync(work, arguments.GetValue(volumes), known.Values, cancellation), async plan =>
+            {
+                var records = RecordsOf(plan, known);
+                work.Done(await (await work.BackupsAsync(cancellation)).VerifyAsync(plan, records, cancellation), [], plan);
+            });
         });
     }
 
     public static Command CreateRestore(Option<string?> host)
     {
         var volume = new Argument<string>("VOLUME") { Description = "The volume" };
-        var node = new Option<string?>("--to") { Description = "Another node, where the services run from then on. For a node that is lost", HelpName = "node" };
-        var until = new Option<DateTime?>("--before") { Description = "The newest backup up to this time (UTC), such as 2026-12-24T03:00 (default: the newest of all)", HelpName = "time" };
-        var options = new VolumeOptions(host);
-        return options.AddTo(new("restore", "Bring a volume back from its backup, with those that the same services use beside it. If the services do not start with it, they get the former data back.") { volume, node, until }).Does(async (arguments, cancellation) =>
+        var node = new Option<string?>("--to") { Description = "Another node, where the services run from then on", HelpName = "node" };
+        var before = new Option<DateTime?>("--before") { Description = "The newest backup up to this time (UTC), such as 2026-12-24T03:00 (default: the newest of all)", HelpName = "time" };
+        return new VolumeOptions(host).Does(new("restore", "Bring a volume back from its backup, with those that the same services use beside it. If the services do not start with it, they get the former data back.") { volume, node, before }, async (arguments, work, cancellation) =>
         {
-            using var work = await options.BeginAsync(arguments, cancellation);
             var plan = await MovePlan.ReadAsync(work.Api, arguments.GetValue(volume)!, arguments.GetValue(node), isSaved: true, cancellation);
-            var known = (await BackupRecord.ListAsync(work.Api, cancellation)).Where(record => record.Saved is not null).ToDictionary(record => record.Volume);
-            if (plan.Volumes.FirstOrDefault(one => !known.ContainsKey(one.Source)) is { } without)
-                throw new CommandException($"{without.Source} was never saved. See: skep volume ls");
-            var records = plan.Volumes.Select(one => known[one.Source]).ToList();
-            foreach (var note in plan.Notes)
-                Console.WriteLine($"note: {note}");
-            var time = arguments.GetValue(until) is { } given ? new DateTimeOffset(given, TimeSpan.Zero) : DateTimeOffset.UtcNow;
-            foreach (var record in records)
-            {
-                var from = record.Saved!.Value < time ? record.Saved.Value : time;
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"restore  {record.Volume}  on {plan.To.Description.Hostname}, as it was {(from == time ? "before" : "at")} {from.UtcDateTime:yyyy-MM-dd HH:mm} UTC. What was written since then is lost ({Quantities.Time((DateTimeOffset.UtcNow - from).Ticks * 100)})"));
-            }
-            options.Confirm(arguments);
-            var backups = new VolumeBackups(work.Api, work.Host, await ProgramAsync(work, cancellation), work.Pause, work.Progress.Show);
-            var away = await backups.RestoreAsync(plan, records, time, cancellation);
-            work.Progress.Tell(string.Create(CultureInfo.InvariantCulture, $"{VolumeWork.Names(plan)} run{(plan.Services.Count == 1 ? "s" : "")} on {plan.To.Description.Hostname} with the data of the backup, after {away.TotalSeconds:0.0} s without service"));
+            var records = RecordsOf(plan, await new SchedulerService(work.Api).RecordsAsync(work.Progress.Show, cancellation));
+            var until = arguments.GetValue(before) is { } given ? new DateTimeOffset(given.Kind == DateTimeKind.Local ? given.ToUniversalTime() : given, TimeSpan.Zero) : DateTimeOffset.MaxValue;
+            ShowRestore(work, plan, records, until);
+            work.Confirm();
+            await RestoreAsync(work, plan, records, until, cancellation);
         });
     }
 
-    public static Command CreateImage() => new Command("image", "Write the image that saves volumes to standard output, for a registry of your own: 'skep volume image | docker load'. It has this skep and this machine's restic.").Does(async (_, _) =>
-    {
-        var image = Make();
-        await using var output = Console.OpenStandardOutput();
-        image.WriteTo(output, $"{ImageName}:{image.Tag}");
-    });
+    /// <summary>The cluster's storage may have backups that an earlier cluster made.</summary>
+    /// <exception cref="CommandException">A volume has no backup.</exception>
+    public static List<BackupRecord> RecordsOf(MovePlan plan, Dictionary<string, BackupRecord> known) => [.. plan.Volumes.Select(volume =>
+        known.TryGetValue(volume.Source, out var record) && (record.State.Saved is not null || record.Labels.ContainsKey(VolumeLabels.Origin)) ? record : throw new CommandException($"{volume.Source} was never saved. See: skep volume ls"))];
 
-    /// <summary>The volumes that were saved before and still have services.</summary>
-    private static async Task<string[]> UsedAsync(DockerApi api, IEnumerable<BackupRecord> records, CancellationToken cancellation)
+    public static void ShowRestore(VolumeWork work, MovePlan plan, List<BackupRecord> records, DateTimeOffset until)
     {
-        var used = VolumeUse.Of(await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation)).Select(use => use.Volume).ToHashSet();
-        var kept = records.ToLookup(record => used.Contains(record.Volume));
-        foreach (var record in kept[false])
-            Console.WriteLine($"note: no service uses {record.Volume} any more, so it is not saved. To forget it: docker secret rm {record.Name}");
-        return [.. kept[true].Select(record => record.Volume)];
+        work.SayNotes(plan);
+        foreach (var (service, policy) in BackupPolicy.Of(plan.Users).Where(one => one.Policy.Exclude.Count > 0))
+            work.Say($"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups, which will be empty");
+        foreach (var record in records)
+        {
+            work.Say($"restore  {record.Volume}  on {plan.To.Description.Hostname}, " + (record.State.Saved is not { } saved ? $"if {record.State.Repository} has a backup: this cluster has made none. All present data is lost"
+                : string.Create(CultureInfo.InvariantCulture, $"as it was {(saved > until ? "before" : "at")} {(saved > until ? until : saved).UtcDateTime:yyyy-MM-dd HH:mm} UTC. What was written since then is lost ({Quantities.Time(Lost(plan, saved > until ? until : saved).Ticks * 100)})")));
+        }
     }
 
-    private static void Show(MovePlan plan, bool isRunning)
+    public static async Task RestoreAsync(VolumeWork work, MovePlan plan, List<BackupRecord> records, DateTimeOffset until, CancellationToken cancellation)
     {
-        foreach (var note in isRunning ? [] : plan.Notes)
-            Console.WriteLine($"note: {note}");
-        Console.WriteLine($"save  {Volumes(plan)}  of {plan.From.Description.Hostname}");
-        if (!isRunning && plan.Services.Count > 0)
-            Console.WriteLine($"stop  {VolumeWork.Names(plan)}  for what changes meanwhile, and start it again");
+        if (!plan.Stays)
+            await new ImageTrial(work.Api, work.CredentialsAsync).RunAsync(plan, work.Progress.Show, cancellation);
+        var (saved, away) = await (await work.BackupsAsync(cancellation)).RestoreAsync(plan, records, until, cancellation);
+        var since = plan.IsSourceLost ? $"; {plan.VolumeNames} lost at most the last {Quantities.Time(Lost(plan, saved).Ticks * 100)}" : string.Create(CultureInfo.InvariantCulture, $", after {away.TotalSeconds:0.0} s without service");
+        work.Done(string.Create(CultureInfo.InvariantCulture, $"{plan.ServiceNames} run{(plan.Services.Count == 1 ? "s" : "")} on {plan.To.Description.Hostname} with the data of {saved.UtcDateTime:yyyy-MM-dd HH:mm} UTC{since}"),
+            new() { ["saved"] = saved.ToString("O"), ["lost"] = Lost(plan, saved).TotalSeconds, ["away"] = away.TotalSeconds }, plan);
     }
 
-    private static string Volumes(MovePlan plan) => string.Join(", ", plan.Volumes.Select(volume => volume.Source));
+    /// <summary>Nothing was written after a node went down, which was its last change or before.</summary>
+    private static TimeSpan Lost(MovePlan plan, DateTimeOffset saved) => (plan.IsSourceLost && plan.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > saved ? down : DateTimeOffset.UtcNow) - saved;
 
-    /// <summary>Where a volume is saved: as before, or in the storage that is named now.</summary>
-    private static async Task<BackupRecord> RecordAsync(DockerApi api, BackupRecord? known, string volume, string? storage, string? file, CancellationToken cancellation)
-    {
-        if (known is not null && (storage is null || (known.Saved is not null && known.IsIn(storage))))
-            return known;
-        if (known is not null)
-            await known.RemoveAsync(api, cancellation);
-        if (known?.Saved is not null)
-            Console.WriteLine($"note: the backups of {volume} in {known.Repository} stay there, and only a key file opens them");
-        var (record, key) = await BackupRecord.MakeAsync(api, volume, storage!, cancellation);
-        if (file is not null)
-            TextFile.Write(file, $"{(File.Exists(file) ? TextFile.Read(file) : "")}# {volume}\n{key}", UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        return record;
-    }
+    private static Argument<string[]> Volumes() => new("VOLUME") { Description = "Volumes; none for all that have a place for backups", Arity = ArgumentArity.ZeroOrMore };
 
-    private static async Task<VolumeProgram> ProgramAsync(VolumeWork work, CancellationToken cancellation)
+    private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, string[]? names, IEnumerable<BackupRecord> records, CancellationToken cancellation)
     {
-        if (work.Image is not null)
-            return new(work.Image, null);
-        var (image, credentials) = await work.Store.NeedImageAsync(Make(), ImageName, cancellation);
-        return new(image, credentials);
-    }
-
-    private static ProgramImage Make()
-    {
-        var restic = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Combine(folder, "restic")).FirstOrDefault(File.Exists)
-            ?? throw new CommandException("restic is missing on this machine, from where the nodes get it: apt install restic");
-        return ProgramImage.OfThisProgram([("usr/bin/restic", restic), .. File.Exists(Authorities) ? new[] { (Authorities[1..], Authorities) } : []]);
+        if (names is null or [])
+        {
+            var used = (await work.Api.ListAsync<Types.Service>("/services", cancellation)).SelectMany(VolumeUse.Volumes).Select(volume => volume.Source).ToHashSet();
+            foreach (var record in records.Where(record => !used.Contains(record.Volume)))
+                work.Say($"note: no service uses {record.Volume} any more, so it is left out. To forget it: docker secret rm {record.Name}");
+            names = [.. records.Select(record => record.Volume).Where(used.Contains).Order(StringComparer.Ordinal)];
+        }
+        if (names.Length == 0)
+            throw new CommandException("no volume has a place for backups yet: give a service x-backup after 'skep volume up', or type skep volume backup VOLUME --to STORAGE");
+        var plans = new List<MovePlan>();
+        await work.EachAsync(names.Where(name => !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == name))), async name =>
+        {
+            var plan = await MovePlan.ReadAsync(work.Api, name, to: null, isSaved: false, cancellation);
+            // One wrong label leaves out one service.
+            BackupPolicy.Of(plan.Users);
+            plans.Add(plan);
+        });
+        return plans;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;
+using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Volumes;
 
@@ -12,6 +13,12 @@ internal static class HelperCommands
         yield return new Command("look", "Print the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
         yield return Program("receive", "Receive volumes from another node.", (key, stop) => HelperPrograms.ReceiveAsync(key, VolumeProgram.Folder, stop));
         yield return Program("keep", "Save volumes, and bring them back.", (key, stop) => HelperPrograms.KeepAsync(key, VolumeProgram.Folder, VolumeProgram.Copies, stop));
+        yield return new Command("serve", "Keep the backups of other nodes.").Hide().Does(async (_, cancellation) =>
+        {
+            await using var server = new RestServer(NodeStorage.Folder, await File.ReadAllTextAsync(NodeStorage.KeyPath, cancellation), RestServer.Port);
+            await server.StartAsync(cancellation);
+            await ServiceProgram.RunAsync(stop => Task.Delay(Timeout.Infinite, stop), cancellation);
+        });
         var to = new Option<string>("--to") { Description = "The name of the program that receives them", Required = true };
         yield return new Command("send", "Send volumes to another node.") { to }.Hide().Does(async (arguments, cancellation) =>
         {

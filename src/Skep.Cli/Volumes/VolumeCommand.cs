@@ -17,10 +17,12 @@ internal static class VolumeCommand
             Examples:
               skep volume ls
               skep volume move shop_data w2
-              skep volume backup shop_data --to s3:https://s3.example.com/backups
-              skep volume restore shop_data --to w3        after its node was lost
+              skep volume up --to s3:https://s3.example.com/backups --key-file backups.key
+              skep volume backup shop_data
+              skep volume restore shop_data
             """);
-        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommands.CreateMove(host), MoveCommands.CreateEmpty(host), BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateImage(), .. HelperCommands.Create()])
+        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), NodeCommand.CreateEmpty(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
+            BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateVerify(host), VolumeImage.Create(), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
             command.Subcommands.Add(one);
         return command;
     }

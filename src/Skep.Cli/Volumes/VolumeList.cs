@@ -8,8 +8,8 @@ namespace Skep.Cli.Volumes;
 
 /// <summary>A volume of a node.</summary>
 /// <param name="Size">Null if the node did not say it.</param>
-/// <param name="Saved">When it was saved last; null if never.</param>
-internal sealed record VolumeRow(string Volume, string Node, long? Size, bool IsCopy, IReadOnlyList<string> Services, DateTimeOffset? Saved)
+/// <param name="Backup">Null if it has no place for backups.</param>
+internal sealed record VolumeRow(string Volume, string Node, long? Size, bool IsCopy, IReadOnlyList<string> Services, BackupState? Backup)
 {
     public JsonObject ToJson() => new()
     {
@@ -17,7 +17,12 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
         ["node"] = Node,
         ["size"] = Size,
         ["copy"] = IsCopy,
-        ["saved"] = Saved?.ToString("O"),
+        ["saved"] = Backup?.Saved?.ToString("O"),
+        ["storage"] = Backup?.Repository,
+        ["due"] = Backup?.Due?.ToString("O"),
+        ["away"] = Backup?.Away,
+        ["verified"] = Backup?.Verified?.ToString("O"),
+        ["failure"] = (Backup?.Failure ?? Backup?.VerifyFailure)?.Reason,
         ["services"] = new JsonArray([.. Services.Select(service => (JsonNode)service)]),
     };
 }
@@ -33,9 +38,10 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     /// <param name="program">Null if the nodes do not have it, and so cannot be asked.</param>
     public static async Task<VolumeList> ReadAsync(DockerApi api, VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
     {
-        var uses = VolumeUse.Of(await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation));
-        var names = (await api.ListAsync<Types.Node>("/nodes", cancellation)).ToDictionary(node => node.ID, node => node.Description.Hostname);
-        var saved = (await BackupRecord.ListAsync(api, cancellation)).ToDictionary(record => record.Volume, record => record.Saved);
+        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var uses = VolumeUse.Of(await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation), nodes);
+        var names = nodes.ToDictionary(node => node.ID, node => node.Description.Hostname);
+        var saved = (await BackupRecord.ListAsync(api, cancellation)).ToDictionary(record => record.Key, record => record.Value.State);
         if (program is null)
             return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved, "Sizes, and volumes that no service uses, are known once the cluster has an image store: skep image up");
         var root = dockerRoot ?? (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).DockerRootDir;
@@ -44,7 +50,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         return Of(uses, said, names, saved, silent.Count == 0 ? "" : $"No answer from {string.Join(", ", silent)}: they are down, take no tasks, or have another program. After an upgrade of skep: skep image up");
     }
 
-    public static VolumeList Of(IReadOnlyList<VolumeUse> uses, IReadOnlyDictionary<string, NodeVolumes> said, IReadOnlyDictionary<string, string> names, IReadOnlyDictionary<string, DateTimeOffset?> saved, string unknown)
+    public static VolumeList Of(IReadOnlyList<VolumeUse> uses, IReadOnlyDictionary<string, NodeVolumes> said, IReadOnlyDictionary<string, string> names, IReadOnlyDictionary<string, BackupState> saved, string unknown)
     {
         var users = uses.ToDictionary(use => (use.Volume, use.Node), use => (IReadOnlyList<string>)[.. use.Services.Select(service => service.Spec.Name).Order(StringComparer.Ordinal)]);
         var found = said.SelectMany(node => node.Value.Volumes, (node, volume) => (Node: node.Key, Volume: volume)).ToDictionary(volume => (volume.Volume.Volume, volume.Node), volume => volume.Volume);
@@ -55,12 +61,16 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
 
     public void Write()
     {
-        TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "USED BY"], Rows.Select(row => new[]
+        TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "USED BY"], Rows.Select(row => new[]
         {
-            row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : row.Saved is { } saved ? $"{Quantities.Time((DateTimeOffset.UtcNow - saved).Ticks * 100)} ago" : "never",
+            row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : Ago(row.Backup?.Saved), row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
             row.Services.Count > 0 ? string.Join(", ", row.Services) : row.IsCopy ? "nobody: an old copy" : "nobody",
         }));
+        foreach (var (text, command) in Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? []).Distinct())
+            Console.WriteLine($"{text}\n  -> {command}");
         if (Unknown.Length > 0)
             Console.WriteLine(Unknown);
     }
+
+    private static string Ago(DateTimeOffset? time) => time is null ? "never" : $"{Quantities.Time((DateTimeOffset.UtcNow - time.Value).Ticks * 100)} ago";
 }

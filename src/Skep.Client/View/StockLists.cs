@@ -5,4 +5,7 @@ internal sealed record StockLists(Types.Info Swarm, IReadOnlyList<Types.Node> No
 {
     /// <summary>Those of the edges; none where there are no edges.</summary>
     public IReadOnlyList<Types.Config> Configs { get; init; } = [];
+
+    /// <summary>The secrets that open backups of volumes.</summary>
+    public IReadOnlyList<Types.Secret> Backups { get; init; } = [];
 }

@@ -67,6 +67,13 @@ internal sealed class StockPicture : ClusterPicture
     protected override IReadOnlyList<string> UsersOf(string networkId) =>
         [.. _lists.Services.Where(service => IsOn(service, networkId)).Select(service => service.Spec.Name).Order(StringComparer.Ordinal)];
 
+    protected override IEnumerable<DataService> DataServices =>
+        from service in _lists.Services
+        let volumes = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)
+        select new DataService(service.ID, service.Spec.Name, service.Spec.Labels, [.. volumes.Distinct()], service.Spec.TaskTemplate.Placement?.Constraints);
+
+    protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _lists.Backups.Select(secret => secret.Spec.Labels);
+
     protected override Addresses ReadAddresses() => StockAddresses.Of(_lists.Services, _lists.Networks, _lists.Configs, Time);
 
     private static bool IsOn(Types.Service service, string networkId) => service.Spec.TaskTemplate.Networks?.Any(network => network.Target == networkId) == true;

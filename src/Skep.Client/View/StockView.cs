@@ -93,6 +93,7 @@ public sealed class StockView : IClusterView, IDisposable
                 await _api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("scope", "swarm")))
             {
                 Configs = StockAddresses.HasEdges(services) ? await StockAddresses.ConfigsAsync(_api, cancellation) : [],
+                Backups = services.Any(service => service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Count > 0) ? await _api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", Docker.VolumeLabels.Backup)) : [],
             };
             return new StockPicture(_last, silence: "", _time.GetUtcNow());
         }

@@ -27,8 +27,8 @@ public sealed record ClusterFacts
     /// <summary>How many old snapshots of the log managers keep beside the newest.</summary>
     public int OldSnapshots { get; init; }
 
-    /// <summary>When each volume with a place for backups was saved last, or the least time if never; null if the managers do not say it.</summary>
-    public IReadOnlyDictionary<string, DateTimeOffset>? Backups { get; init; }
+    /// <summary>Of each volume with a place for backups; null if the managers do not say it.</summary>
+    public IReadOnlyDictionary<string, BackupState>? Backups { get; init; }
 
     /// <summary>When the certificate of the cluster's CA ends.</summary>
     public DateTimeOffset RootEnd { get; init; } = DateTimeOffset.MaxValue;
@@ -37,8 +37,7 @@ public sealed record ClusterFacts
 
     public IEnumerable<NodeFacts> Workers => Nodes.Where(node => node.Role == HostRole.Worker);
 
-    public static IReadOnlyDictionary<string, DateTimeOffset>? BackupsIn(IEnumerable<Types.Secret>? secrets) => secrets?.Where(secret => secret.Spec.Labels?.ContainsKey(VolumeLabels.Backup) == true)
-        .ToDictionary(secret => secret.Spec.Labels![VolumeLabels.Backup], secret => DateTimeOffset.TryParse(secret.Spec.Labels!.GetValueOrDefault(VolumeLabels.Saved), CultureInfo.InvariantCulture, out var saved) ? saved : DateTimeOffset.MinValue);
+    public static IReadOnlyDictionary<string, BackupState>? BackupsIn(IEnumerable<Types.Secret>? secrets) => secrets is null ? null : BackupState.ByVolume(secrets.Select(secret => secret.Spec.Labels));
 
     /// <summary>Takes what the Docker API answers to the paths of the same names; null where it does not.</summary>
     public static ClusterFacts From(IEnumerable<Types.Node> nodes, IEnumerable<Types.Service>? services, IEnumerable<Types.Task>? tasks, IEnumerable<Types.NetworkResource>? networks, Types.Swarm? swarm) =>
@@ -58,8 +57,6 @@ public sealed record ClusterFacts
 /// <param name="VirtualAddresses">For each of its own addresses, the id of the network.</param>
 public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnlyList<string> Networks, IReadOnlyList<string> VirtualAddresses)
 {
-    private const string OnNode = "node.id==";
-
     /// <summary>Constraints that no node can ever meet.</summary>
     public IReadOnlyList<string> Impossible { get; init; } = [];
 
@@ -88,8 +85,8 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
             Impossible = PlacementKeys.Impossible(template.Placement?.Constraints),
             HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
             IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
-            Volumes = service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack)?.StartsWith("skep-", StringComparison.Ordinal) == true ? [] : [.. mounts.Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)],
-            Node = template.Placement?.Constraints?.Find(constraint => constraint.StartsWith(OnNode, StringComparison.Ordinal))?[OnNode.Length..],
+            Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)],
+            Node = VolumeLabels.NodeIn(template.Placement?.Constraints),
             StoppedSince = service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true ? service.UpdatedAt?.ToDateTimeOffset() : null,
         };
     }

@@ -15,7 +15,7 @@ internal static class Blocks
     public const int InPart = 64;
 
     /// <summary>The hashes of a part, which has only whole blocks.</summary>
-    /// <param name="seed">Another one each time, so that nobody can prepare two blocks with the same hash.</param>
+    /// <param name="seed">Another one for each copy, so that nobody can prepare two blocks with the same hash.</param>
     public static void Hash(ReadOnlySpan<byte> part, long seed, Span<byte> hashes)
     {
         for (var at = 0; at < part.Length; at += Size)

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using Skep.Volumes.Files;
 
@@ -21,6 +20,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
     private const long Inexact = 2_000_000_000;
 
     private readonly Dictionary<string, Known> _known = [];
+    private readonly KnownHashes _hashes = new();
     private int _pass;
     private long _settled;
 
@@ -29,13 +29,13 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
 
     /// <param name="isLast">Whether nobody changes the data any more.</param>
     /// <param name="progress">Is told how many bytes are done, of how many.</param>
+    /// <param name="isLasting">Whether the copy must outlive a crash of the node.</param>
     /// <exception cref="IOException">The copy cannot be completed.</exception>
-    public PassResult Pass(bool isLast, Action<long, long> progress)
+    public PassResult Pass(bool isLast, Action<long, long> progress, bool isLasting = true)
     {
         _pass++;
-        var seed = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
         output.Write((byte)CopyRequest.Pass);
-        output.Write(seed);
+        output.Write(_hashes.Seed);
         output.Write(isLast);
         output.Flush();
         var list = new CopyList();
@@ -44,13 +44,14 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
         var settled = input.ReadInt64() - Inexact;
         var volumes = Disk.Names(root);
         volumes.ForEach(RemoveOthers);
-        var sent = ReadContents(list, seed, progress);
+        var sent = ReadContents(list, progress);
         foreach (var (path, present) in list.Names)
             GiveName(path, present);
         // What happens in a folder changes its time.
         foreach (var entry in list.Folders)
             Disk.MakeLike(Full(entry.Path), entry.Facts, entry.Attributes);
-        volumes.ForEach(volume => Disk.Flush(Full(volume)));
+        if (isLasting)
+            volumes.ForEach(volume => Disk.Flush(Full(volume)));
         _settled = settled;
         return new PassResult(list.Files, list.Size, sent);
     }
@@ -126,11 +127,11 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
 
     /// <summary>Asks for all contents and writes what comes. Both go on at once, so that neither side waits for the other.</summary>
     /// <returns>The bytes that came.</returns>
-    private long ReadContents(CopyList list, long seed, Action<long, long> progress)
+    private long ReadContents(CopyList list, Action<long, long> progress)
     {
         var total = list.Contents.Sum(content => content.Entry.Facts.Size);
         long compared = 0, sent = 0, added = 0;
-        var asking = Task.Factory.StartNew(() => Ask(list, seed, bytes => progress(Interlocked.Add(ref compared, bytes) + Interlocked.Read(ref added), total)), TaskCreationOptions.LongRunning);
+        var asking = Task.Factory.StartNew(() => Ask(list, bytes => progress(Interlocked.Add(ref compared, bytes) + Interlocked.Read(ref added), total)), TaskCreationOptions.LongRunning);
         var buffer = new byte[Blocks.InPart * Blocks.Size];
         foreach (var (entry, had) in list.Contents)
         {
@@ -145,6 +146,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
                     var part = buffer.AsSpan(0, input.ReadInt32());
                     input.BaseStream.ReadExactly(part);
                     RandomAccess.Write(file ??= Disk.OpenToWrite(path), part, at);
+                    _hashes.Written(path, at, part.Length);
                     sent += part.Length;
                     if (at >= Whole(had))
                         progress(Interlocked.Read(ref compared) + Interlocked.Add(ref added, part.Length), total);
@@ -165,10 +167,8 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
         return Next() == CopyMessage.End ? sent : throw new IOException("the other side sent more than it was asked for");
     }
 
-    private void Ask(CopyList list, long seed, Action<int> compared)
+    private void Ask(CopyList list, Action<int> compared)
     {
-        var part = new byte[Blocks.InPart * Blocks.Size];
-        var hashes = new byte[Blocks.InPart * Blocks.HashSize];
         foreach (var (entry, had) in list.Contents)
         {
             output.Write(true);
@@ -189,6 +189,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
 
         void AskForRest(string path, long had)
         {
+            _hashes.Resize(path, had);
             if (had == 0)
                 return;
             using var file = Disk.OpenToWrite(path);
@@ -198,11 +199,10 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
                 RandomAccess.SetLength(file, whole);
             for (long at = 0; at < whole;)
             {
-                var length = (int)Math.Min(part.Length, whole - at);
-                Blocks.Read(file, part.AsSpan(0, length), at);
-                Blocks.Hash(part.AsSpan(0, length), seed, hashes);
+                var length = (int)Math.Min(Blocks.InPart * Blocks.Size, whole - at);
+                var hashes = _hashes.Of(path, file, at, length);
                 output.Write7BitEncodedInt(length / Blocks.Size);
-                output.Write(hashes.AsSpan(0, length / Blocks.Size * Blocks.HashSize));
+                output.Write(hashes);
                 at += length;
                 compared(length);
             }
@@ -223,6 +223,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
                 return;
             Disk.Remove(Full(path));
         }
+        _hashes.Resize(Full(path), 0);
         Disk.MakeName(Full(path), Full(present));
     }
 

@@ -166,6 +166,13 @@ internal static partial class Disk
         Check(opened.IsInvalid ? -1 : syncfs(opened), folder);
     }
 
+    /// <summary>Brings one file to the disk, or the names in one folder.</summary>
+    public static void FlushOne(string path)
+    {
+        using var opened = Open(path, WithoutWaiting);
+        Check(opened.IsInvalid ? -1 : fsync(opened), path);
+    }
+
     /// <summary>From now on this process sees nothing but a folder, wherever links in it lead.</summary>
     public static void StayIn(string folder)
     {
@@ -263,6 +270,9 @@ internal static partial class Disk
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int syncfs(SafeFileHandle file);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int fsync(SafeFileHandle file);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int chroot(byte[] path);

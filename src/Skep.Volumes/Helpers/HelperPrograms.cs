@@ -71,7 +71,15 @@ public static class HelperPrograms
         listener.Start();
         await using var leader = await AcceptAsync(key, listener, Operator, OperatorPatience, cancellation);
         using var words = new StreamReader(leader, leaveOpen: true);
-        await new LedRestic(root, copies, leader).RunAsync(words, words.ReadLineAsync(cancellation).AsTask(), cancellation);
+        var program = new LedRestic(root, copies, leader);
+        try
+        {
+            await program.RunAsync(words, words.ReadLineAsync(cancellation).AsTask(), cancellation);
+        }
+        finally
+        {
+            program.DoLater();
+        }
     }
 
     /// <summary>Opens the operator's side.</summary>
@@ -95,10 +103,12 @@ public static class HelperPrograms
                 await client.ConnectAsync(name, Port, cancellation);
                 return client.GetStream();
             }
-            catch (SocketException) when (TimeProvider.System.GetElapsedTime(began) < Patience)
+            catch (SocketException e)
             {
                 // It has no address yet, or does not listen.
                 client.Dispose();
+                if (TimeProvider.System.GetElapsedTime(began) > Patience)
+                    throw new CommandException($"{name} is not reached over the cluster's network ({e.Message}). See: skep doctor");
             }
         }
     }

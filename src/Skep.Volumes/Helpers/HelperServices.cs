@@ -24,10 +24,11 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     private const string Network = "helpers";
 
     private static readonly TimeSpan NetworkPatience = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
     private readonly StackObjects _objects = VolumeProgram.Objects(api);
     private readonly HelperLock _lock = new(api);
+
+    public static Task<string> NeedNetworkAsync(DockerApi api, CancellationToken cancellation) => VolumeProgram.Objects(api).NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
 
     /// <summary>Starts the helper that does what it is told, and then the one that it needs.</summary>
     /// <param name="led">Its name is an argument of the other one.</param>
@@ -36,11 +37,11 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     {
         using var key = HelperKey.Make();
         var secret = await _lock.TakeAsync(key, cancellation);
-        var network = await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
+        var network = await NeedNetworkAsync(api, cancellation);
         var name = _objects.FullName(led.Name);
         await PutAsync(led, secret, network, cancellation);
-        // A container on the manager's node passes the bytes on, so this works wherever the Docker API is reached.
-        var way = DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none", "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
+        // From outside, a container on the manager's node passes the bytes on, so this works wherever the Docker API is reached.
+        var way = program.IsInside ? await HelperPrograms.ReachAsync(name, cancellation) : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none", "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
         Leader leader;
         try
         {
@@ -62,7 +63,9 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
         using var limit = new CancellationTokenSource(NetworkPatience);
         try
         {
-            await _objects.RemoveNetworkAsync(Network, limit.Token);
+            // The scheduler and storage on a node stay on it.
+            if (!(await _objects.ServicesAsync(limit.Token)).Any(service => service.Spec.TaskTemplate.Networks is { Count: > 0 }))
+                await _objects.RemoveNetworkAsync(Network, limit.Token);
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {
@@ -76,15 +79,6 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
         var spec = program.Once(helper.Arguments, [.. helper.Mounts], new() { Replicated = new() { Replicas = 1 } }, [$"node.id=={helper.Node.ID}"]);
         spec.TaskTemplate.ContainerSpec!.Secrets = [StackObjects.Secret(key, HelperLock.KeyName, HelperKey.Path), .. helper.Secrets];
         spec.TaskTemplate.Networks = [new() { Target = network }];
-        await _objects.PutServiceAsync(helper.Name, spec, cancellation, program.Credentials);
-        while (await TasksAsync(_objects.FullName(helper.Name), cancellation) is var tasks && !tasks.Any(task => task.Status.State == "running"))
-        {
-            if (tasks.FirstOrDefault(task => task.Status.State is "failed" or "rejected" or "complete") is { } ended)
-                throw new CommandException($"skep does not start beside the data on {helper.Node.Description.Hostname}: {(ended.Status.Err.Length > 0 ? ended.Status.Err : "it ended at once")}");
-            await Task.Delay(Pause, cancellation);
-        }
+        await program.StartAsync(api, helper.Name, spec, cancellation);
     }
-
-    private async Task<IReadOnlyList<Types.Task>> TasksAsync(string name, CancellationToken cancellation) =>
-        (await _objects.ServicesAsync(cancellation)).FirstOrDefault(service => service.Spec.Name == name) is { } service ? await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)) : [];
 }

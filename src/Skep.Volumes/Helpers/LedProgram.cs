@@ -35,7 +35,6 @@ internal abstract class LedProgram(Stream leader)
             catch (IOException e)
             {
                 Say($"{Leader.Fault} {(e is EndOfStreamException ? "the node that has the data was lost" : e.Message.ReplaceLineEndings(" "))}");
-                throw;
             }
         }
     }

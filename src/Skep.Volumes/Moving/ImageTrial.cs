@@ -1,11 +1,14 @@
 namespace Skep.Volumes.Moving;
 
+/// <summary>A node does not take a service. Another one may.</summary>
+public sealed class NodeRefusalException(string message) : CommandException(message);
+
 /// <summary>
 /// Finds out whether a node would take a service, and has the node get its image, while the service still runs elsewhere. For this a task of the same image goes there, with the same needs; it
 /// has nothing to run, so it ends as soon as everything is there.
 /// </summary>
 /// <param name="credentials">What opens an image's registry for the nodes; null if they need nothing.</param>
-internal sealed class ImageTrial(DockerApi api, Func<string, CancellationToken, Task<RegistryCredentials?>> credentials)
+public sealed class ImageTrial(DockerApi api, Func<string, CancellationToken, Task<RegistryCredentials?>> credentials)
 {
     private const string Name = "try";
 
@@ -14,8 +17,15 @@ internal sealed class ImageTrial(DockerApi api, Func<string, CancellationToken, 
     /// <summary>A node with enough room is found at once.</summary>
     private static readonly TimeSpan PatienceForNode = TimeSpan.FromSeconds(5);
 
-    /// <exception cref="CommandException">The node does not take the service, or does not get its image.</exception>
-    public async Task RunAsync(MovedService service, Types.Node node, Action<string> show, CancellationToken cancellation)
+    /// <exception cref="NodeRefusalException">The node does not take a service, or does not get its image.</exception>
+    public async Task RunAsync(MovePlan plan, Action<string> show, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        foreach (var service in plan.Services)
+            await TryAsync(service, plan.To, show, cancellation);
+    }
+
+    private async Task TryAsync(MovedService service, Types.Node node, Action<string> show, CancellationToken cancellation)
     {
         var objects = VolumeProgram.Objects(api);
         var task = service.Service.Spec.TaskTemplate;
@@ -39,20 +49,22 @@ internal sealed class ImageTrial(DockerApi api, Func<string, CancellationToken, 
             var id = (await objects.ServicesAsync(cancellation)).First(one => one.Spec.Name == objects.FullName(Name)).ID;
             for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
             {
-                if (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id)) is not [{ Status: var status }, ..])
+                if (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id)) is not [{ Status: var status, DesiredState: var wanted }, ..])
                     continue;
                 switch (status.State)
                 {
                     case "rejected":
-                        throw new CommandException($"{node.Description.Hostname} cannot run {service.Name}: {status.Err}");
+                        throw new NodeRefusalException($"{node.Description.Hostname} cannot run {service.Name}: {status.Err}");
                     case "pending" when TimeProvider.System.GetElapsedTime(began) > PatienceForNode:
-                        throw new CommandException($"{node.Description.Hostname} does not take {service.Name}: {status.Err}");
+                        throw new NodeRefusalException($"{node.Description.Hostname} does not take {service.Name}: {status.Err}");
                     case "preparing":
                         show($"{node.Description.Hostname} gets the image of {service.Name}");
                         break;
                     case "ready" or "starting" or "running" or "failed" or "complete":
                         return;
                 }
+                if (wanted == "shutdown")
+                    throw new NodeRefusalException($"{node.Description.Hostname} was lost or drained");
             }
         }
         finally

@@ -16,6 +16,9 @@ public sealed record PauseNote(string Volume, ulong Replicas, string To, IReadOn
         return service.Spec.Labels?.GetValueOrDefault(VolumeLabels.Pause)?.Split('\n') is [var volume, var replicas, var to, .. var before] && ulong.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? new(volume, count, to, before) : null;
     }
 
+    /// <summary>See <see cref="VolumeLabels.Restoring"/>.</summary>
+    internal static bool IsMixed(Types.Service service) => service.Spec.Labels?.ContainsKey(VolumeLabels.Restoring) == true;
+
     /// <summary>Whether the service has been started on the other node.</summary>
     public bool HasStarted(Types.Service service)
     {

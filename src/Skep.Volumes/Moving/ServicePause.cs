@@ -11,6 +11,8 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
 {
     private readonly ServicePlaces _places = new(api);
 
+    public TimeSpan Patience => patience;
+
     /// <param name="work">What is done while they are stopped.</param>
     /// <param name="undo">What is done if they do not run afterwards, while they are stopped again.</param>
     /// <returns>How long they did not run.</returns>
@@ -20,26 +22,58 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(work);
         ArgumentNullException.ThrowIfNull(undo);
-        var pauses = plan.Services.Select(service => (service.Service, Note: new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.From.ID == plan.To.ID ? "" : plan.To.ID, service.Before))).ToList();
+        // The data may have been copied for hours.
+        var services = await Task.WhenAll(plan.Services.Select(async service => service.Again(await ReadAsync(service.Service, cancellation))));
+        var pauses = services.Select(service => (service.Service, Note: new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before))).ToList();
         var began = TimeProvider.System.GetTimestamp();
+        var hasStarted = false;
         long ready;
         try
         {
             await Task.WhenAll(pauses.Select(pause => StopAsync(pause.Service, pause.Note, cancellation)));
+            var stopped = TimeProvider.System.GetTimestamp();
+            await StillAsync(plan, cancellation);
             await work();
-            await Task.WhenAll(plan.Services.Select(service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, cancellation)));
-            ready = (await Task.WhenAll(plan.Services.Select(service => _places.RunAsync(service.Service.ID, service.Name, service.Replicas, patience, cancellation)))).Append(began).Max();
+            await StillAsync(plan, cancellation);
+            var worked = TimeProvider.System.GetTimestamp();
+            await Task.WhenAll(services.Select(service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
+            hasStarted = true;
+            ready = (await Task.WhenAll(services.Select(service => _places.RunAsync(service.Service.ID, service.Name, service.Replicas, patience, cancellation)))).Append(worked).Max();
+            if (services.Length > 0)
+                tell($"{plan.ServiceNames}: {Seconds(began, stopped)} to stop, {Seconds(stopped, worked)} for the data, {Seconds(worked, ready)} to start");
         }
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
         {
-            var (names, place) = (string.Join(", ", plan.Services.Select(service => service.Name)), plan.From.Description.Hostname);
+            var (names, place) = (plan.ServiceNames, plan.From.Description.Hostname);
+            // They may have acknowledged writes already, which the former data lacks.
+            if (hasStarted && e is OperationCanceledException && (await api.ReadAsync<Types.Node>($"/nodes/{plan.To.ID}", CancellationToken.None)).Status.State != "down")
+            {
+                await FinishAsync(plan);
+                throw new CommandException($"{names} had been started on {plan.To.Description.Hostname} already, and stays there");
+            }
             tell($"{names}: back to how it was, on {place}");
-            await GiveBackAsync(pauses, waits: !plan.IsSourceLost, undo);
-            throw new CommandException($"{names} {(plan.IsSourceLost ? "wait" : "run")}{(plan.Services.Count == 1 ? "s" : "")} {(plan.IsSourceLost ? "for" : "on")} {place} as before{(e is OperationCanceledException ? "" : $", because this failed: {e.Message}")}");
+            var reason = e is OperationCanceledException ? "" : $", because this failed: {e.Message}";
+            throw new CommandException(await GiveBackAsync(pauses, waits: !plan.IsSourceLost, undo) ? $"{names} {(plan.IsSourceLost ? "wait" : "run")}{(plan.Services.Count == 1 ? "s" : "")} {(plan.IsSourceLost ? "for" : "on")} {place} as before{reason}"
+                : $"{names} stays stopped, and its data may be half restored{reason}. Repeat the restore");
         }
-        await Task.WhenAll(plan.Services.Select(service => _places.FinishAsync(service.Service.ID, CancellationToken.None)));
+        await FinishAsync(plan);
         return TimeProvider.System.GetElapsedTime(began, ready);
+
+        static string Seconds(long from, long to) => TimeProvider.System.GetElapsedTime(from, to).TotalSeconds.ToString("0.0 s", CultureInfo.InvariantCulture);
     }
+
+    /// <summary>Ties services that could run anywhere to the node with their data. Their tasks go on.</summary>
+    internal Task TieAsync(MovePlan plan, CancellationToken cancellation) =>
+        Task.WhenAll(plan.Services.Where(service => !service.Before.SequenceEqual(service.Service.Spec.TaskTemplate.Placement?.Constraints ?? [])).Select(service => _places.PlaceAsync(service.Service.ID, service.Before, cancellation)));
+
+    /// <summary>See <see cref="VolumeLabels.Restoring"/>.</summary>
+    internal Task MarkAsync(MovePlan plan, bool isMixed) => Task.WhenAll(plan.Services.Select(service => api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
+    {
+        if (isMixed)
+            (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Volumes[0].Source;
+        else
+            spec.Labels?.Remove(VolumeLabels.Restoring);
+    }, CancellationToken.None)));
 
     /// <summary>Ends pauses that were cut off. If one of the services has been started on another node, all go on there; else they start where they were.</summary>
     public async Task ContinueAsync(CancellationToken cancellation)
@@ -48,32 +82,57 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
             return;
         // Somebody may be working on them just now.
         await new HelperLock(api).WaitAsync(cancellation);
-        foreach (var together in (await PausedAsync(cancellation)).GroupBy(pause => (pause.Note.Volume, pause.Note.To)))
+        foreach (var together in await PausedAsync(cancellation))
         {
             var hasStarted = together.Any(pause => pause.Note.HasStarted(pause.Service));
             tell($"skep was cut off while it worked on {together.Key.Volume}: {string.Join(", ", together.Select(pause => pause.Service.Spec.Name))} {(hasStarted ? "had been started on the other node, and stays there" : "starts again where it was")}");
-            if (!hasStarted)
+            foreach (var (service, note) in together.Where(pause => !pause.Note.HasStarted(pause.Service)))
             {
-                await GiveBackAsync([.. together], waits: true, () => Task.CompletedTask);
-                continue;
+                // A task that is still ending must not meet its successor.
+                if (service.Spec.Mode.Replicated!.Replicas == 0)
+                    await _places.StoppedAsync(service.ID, service.Spec.Name, patience, cancellation);
+                await _places.StartAsync(service.ID, hasStarted ? MovePlan.ConstraintsOn(note.To, note.Before) : note.Before, note.Replicas, cancellation);
             }
-            foreach (var (service, note) in together)
-            {
-                if (!note.HasStarted(service))
-                    await _places.StartAsync(service.ID, MovePlan.ConstraintsOn(note.To, note.Before), note.Replicas, cancellation);
-                await _places.FinishAsync(service.ID, cancellation);
-            }
+            await FinishAsync([.. together.Select(pause => pause.Service)], together.SelectMany(pause => VolumeUse.Volumes(pause.Service)), hasStarted ? together.Key.To : null);
         }
     }
 
-    private async Task<IReadOnlyList<(Types.Service Service, PauseNote Note)>> PausedAsync(CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Service>("/services", cancellation)).Select(service => (Service: service, Note: PauseNote.Of(service)!)).Where(pause => pause.Note is not null)];
+    /// <summary>The services that were stopped together, but not those that wait for a restore.</summary>
+    private async Task<IReadOnlyList<IGrouping<(string Volume, string To), (Types.Service Service, PauseNote Note)>>> PausedAsync(CancellationToken cancellation) =>
+        [.. (await api.ListAsync<Types.Service>("/services", cancellation, ("label", VolumeLabels.Pause))).Select(service => (Service: service, Note: PauseNote.Of(service)!)).Where(pause => pause.Note is not null && pause.Service.Spec.Mode.Replicated is not null)
+            .GroupBy(pause => (pause.Note.Volume, pause.Note.To)).Where(together => !together.Any(pause => PauseNote.IsMixed(pause.Service)))];
+
+    /// <exception cref="CommandException">Something writes to the data after all.</exception>
+    private async Task StillAsync(MovePlan plan, CancellationToken cancellation)
+    {
+        foreach (var service in plan.Users)
+        {
+            if (await _places.RunsAsync(service.ID, cancellation))
+                throw new CommandException($"{service.Spec.Name} was started meanwhile, and uses the data");
+        }
+    }
+
+    private Task FinishAsync(MovePlan plan) => FinishAsync([.. plan.Services.Select(service => service.Service)], plan.Volumes, plan.Stays ? null : plan.To.ID);
+
+    /// <param name="node">To where the volumes have moved, and their jobs follow; null if they stayed.</param>
+    private async Task FinishAsync(IReadOnlyList<Types.Service> services, IEnumerable<Types.Mount> volumes, string? node)
+    {
+        var moved = volumes.Select(volume => volume.Source).ToHashSet();
+        foreach (var job in node is null ? [] : (await api.ListAsync<Types.Service>("/services", CancellationToken.None)).Where(service => service.Spec.Mode.ReplicatedJob is not null && VolumeUse.Volumes(service).Any(volume => moved.Contains(volume.Source))))
+            await _places.PlaceAsync(job.ID, MovePlan.ConstraintsOn(node!, job.Spec.TaskTemplate.Placement?.Constraints ?? []), CancellationToken.None);
+        await Task.WhenAll(services.Select(service => _places.FinishAsync(service.ID, CancellationToken.None)));
+    }
+
+    private Task<Types.Service> ReadAsync(Types.Service service, CancellationToken cancellation) => api.ReadAsync<Types.Service>($"/services/{service.ID}", cancellation);
 
     /// <summary>First all are stopped, wherever they run, and then all start where they were. So there are never two that write, or some on each node.</summary>
-    private async Task GiveBackAsync(IReadOnlyList<(Types.Service Service, PauseNote Note)> pauses, bool waits, Func<Task> undo)
+    /// <returns>False if they stay stopped, since their data is not whole.</returns>
+    private async Task<bool> GiveBackAsync(IReadOnlyList<(Types.Service Service, PauseNote Note)> pauses, bool waits, Func<Task> undo)
     {
         await Task.WhenAll(pauses.Select(pause => StopAsync(pause.Service, pause.Note, CancellationToken.None)));
         await undo();
+        if ((await Task.WhenAll(pauses.Select(pause => ReadAsync(pause.Service, CancellationToken.None)))).Any(PauseNote.IsMixed))
+            return false;
         foreach (var (service, note) in pauses)
         {
             await _places.StartAsync(service.ID, note.Before, note.Replicas, CancellationToken.None);
@@ -81,6 +140,7 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
         }
         foreach (var (service, note) in waits ? pauses : [])
             await _places.RunAsync(service.ID, service.Spec.Name, note.Replicas, patience, CancellationToken.None);
+        return true;
     }
 
     private Task StopAsync(Types.Service service, PauseNote note, CancellationToken cancellation) => _places.StopAsync(service.ID, service.Spec.Name, note, patience, cancellation);

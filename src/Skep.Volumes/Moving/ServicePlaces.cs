@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Skep.Volumes.Moving;
 
 /// <summary>Stops services, and starts them elsewhere. Each step is one change, after which the service's label says how to go on.</summary>
@@ -7,31 +9,42 @@ internal sealed class ServicePlaces(DockerApi api)
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A task that runs so long has begun well, if no health check says it better.</summary>
-    private static readonly TimeSpan BegunWell = TimeSpan.FromSeconds(2);
-
     /// <summary>Tasks of its former life, whose failures are over.</summary>
-    private readonly HashSet<string> _over = [];
+    private readonly ConcurrentDictionary<string, bool> _over = [];
+
+    /// <summary>A task that runs so long has begun well, if no health check says it better.</summary>
+    public TimeSpan BegunWell { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Stops a service, wherever it runs, and waits until no task of it is left. It then belongs to the node where it was.</summary>
     /// <exception cref="CommandException">It does not stop in time.</exception>
     public async Task StopAsync(string service, string name, PauseNote note, TimeSpan patience, CancellationToken cancellation)
     {
-        var began = TimeProvider.System.GetTimestamp();
         await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
         {
             spec.Mode.Replicated!.Replicas = 0;
             (spec.TaskTemplate.Placement ??= new()).Constraints = [.. note.Before];
             (spec.Labels ??= [])[VolumeLabels.Pause] = note.ToString();
         }, cancellation);
+        await StoppedAsync(service, name, patience, cancellation);
+    }
+
+    /// <summary>Waits until no task of a service is left.</summary>
+    /// <exception cref="CommandException">It does not stop in time.</exception>
+    public async Task StoppedAsync(string service, string name, TimeSpan patience, CancellationToken cancellation)
+    {
+        var began = TimeProvider.System.GetTimestamp();
         while (await TasksAsync(service, cancellation) is var tasks && await AnyRunsAsync(tasks, cancellation))
         {
             if (TimeProvider.System.GetElapsedTime(began) > patience)
                 throw new CommandException($"{name} does not stop within {patience.TotalSeconds:0} s");
-            _over.UnionWith(tasks.Select(task => task.ID));
+            foreach (var task in tasks)
+                _over[task.ID] = true;
             await Task.Delay(Pause, cancellation);
         }
     }
+
+    /// <summary>Whether a node has a task of it that has not ended.</summary>
+    public async Task<bool> RunsAsync(string service, CancellationToken cancellation) => await AnyRunsAsync([.. (await TasksAsync(service, cancellation)).Where(task => task.NodeID.Length > 0)], cancellation);
 
     /// <summary>Starts a service where the constraints let it run.</summary>
     public Task StartAsync(string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation) => api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
@@ -39,6 +52,9 @@ internal sealed class ServicePlaces(DockerApi api)
         spec.Mode.Replicated!.Replicas = replicas;
         (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints];
     }, cancellation);
+
+    public Task PlaceAsync(string service, IReadOnlyList<string> constraints, CancellationToken cancellation) =>
+        api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
 
     /// <summary>Says that nothing is left to do.</summary>
     public async Task FinishAsync(string service, CancellationToken cancellation)
@@ -57,14 +73,23 @@ internal sealed class ServicePlaces(DockerApi api)
         long? running = null;
         for (; ; await Task.Delay(Pause, cancellation))
         {
-            var tasks = await TasksAsync(service, cancellation);
+            IReadOnlyList<Types.Task> tasks;
+            try
+            {
+                tasks = await TasksAsync(service, cancellation);
+            }
+            catch (CommandException) when (TimeProvider.System.GetElapsedTime(began) < patience)
+            {
+                // Managers that are silent say nothing against the service, which may take writes already.
+                continue;
+            }
             var wanted = tasks.Where(task => task.DesiredState == "running").ToList();
             running = wanted.Count(task => task.Status.State == "running") >= (int)replicas ? running ?? TimeProvider.System.GetTimestamp() : null;
-            if (running is { } since && (wanted.TrueForAll(task => task.Spec.ContainerSpec?.Healthcheck?.Test?.Count > 0) || TimeProvider.System.GetElapsedTime(since) > BegunWell))
+            if (running is { } since && (wanted.TrueForAll(task => task.Spec.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..]) || TimeProvider.System.GetElapsedTime(since) > BegunWell))
                 return since;
-            var failed = tasks.Where(task => !_over.Contains(task.ID) && task.Status.State is "failed" or "rejected").OrderByDescending(task => task.CreatedAt).ToList();
+            var failed = tasks.Where(task => !_over.ContainsKey(task.ID) && task.Status.State is "failed" or "rejected").OrderByDescending(task => task.CreatedAt).ToList();
             if (failed.Count >= MostFailures || TimeProvider.System.GetElapsedTime(began) > patience)
-                throw new CommandException($"{name} does not run there: {failed.Select(task => task.Status.Err).Concat(wanted.Select(task => task.Status.Err)).FirstOrDefault(error => error.Length > 0) ?? $"it is not ready after {patience.TotalSeconds:0} s"}");
+                throw new CommandException($"{name} does not run: {failed.Select(task => task.Status.Err).Concat(wanted.Select(task => task.Status.Err)).FirstOrDefault(error => error.Length > 0) ?? $"it is not ready after {patience.TotalSeconds:0} s"}");
         }
     }
 
@@ -74,8 +99,8 @@ internal sealed class ServicePlaces(DockerApi api)
         var running = tasks.Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned")).ToList();
         if (running.Count == 0)
             return false;
-        var lost = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Where(node => node.Status.State == "down").Select(node => node.ID).ToHashSet();
-        return running.Exists(task => !lost.Contains(task.NodeID));
+        var living = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Where(node => node.Status.State != "down").Select(node => node.ID).ToHashSet();
+        return running.Exists(task => task.NodeID.Length == 0 || living.Contains(task.NodeID));
     }
 
     private Task<IReadOnlyList<Types.Task>> TasksAsync(string service, CancellationToken cancellation) => api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service));

@@ -60,6 +60,24 @@ public sealed class DeployPlanTests
         Assert.Empty(Plan("other").Findings);
     }
 
+    [Fact]
+    public void The_first_address_starts_the_edges_unless_they_were_stopped_or_their_port_is_taken()
+    {
+        static DeployPlan Plan(string network, uint port) => DeployPlan.Of(new Deployment { Name = "shop", Networks = [], Configs = [], Secrets = [], Services = [], Findings = [], HasAddresses = true }, new()
+        {
+            Services = [],
+            Configs = new HashSet<string>(),
+            Secrets = new HashSet<string>(),
+            Networks = new Dictionary<string, string> { ["id"] = network },
+            Nodes = s_nodes,
+            Others = [new() { Name = "proxy", EndpointSpec = new() { Ports = [new() { PublishedPort = port }] } }],
+        });
+
+        Assert.True(Plan("other", 8080) is { StartsEdges: true, IsEmpty: false });
+        Assert.True(Plan("skep-edge_services", 443) is { StartsEdges: false, Findings: [{ Place: "x-ports" }] });
+        Assert.Contains("proxy publishes", Assert.Throws<InvalidDataException>(() => Plan("other", 443)).Message, StringComparison.Ordinal);
+    }
+
     private static DeployPlan Plan(WantedService[] services, params Service[] present) => DeployPlan.Of(
         new Deployment { Name = "shop", Networks = [], Configs = [], Secrets = [], Services = services, Findings = [] },
         new() { Services = present, Configs = new HashSet<string>(), Secrets = new HashSet<string>(), Networks = new Dictionary<string, string>(), Nodes = s_nodes });

@@ -38,7 +38,7 @@ public sealed class TranslationTests : IProjectFiles
         var spec = Assert.Single(deployment.Services).Spec;
         Assert.Equal("app.example.com:8000/https www.example.com:8000", spec.Labels!["skep.ports"]);
         Assert.Contains("skep-edge_services", spec.TaskTemplate.Networks!.Select(network => network.Target));
-        Assert.Equal("skep edge up", Assert.Single(deployment.External).Command);
+        Assert.True(deployment.HasAddresses);
     }
 
     [Fact]

@@ -163,7 +163,7 @@ public sealed class DoctorTests
 
     private static TaskFacts Task(string service, string node) => new(service, "1", node, "running", Now.AddMinutes(-5), "", ["web"]);
 
-    private static Examination Volume(Examination seen, Dictionary<string, DateTimeOffset> backups) => Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { Volumes = ["db_data"] }], Backups = backups });
+    private static Examination Volume(Examination seen, Dictionary<string, DateTimeOffset> backups) => Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { Volumes = ["db_data"] }], Backups = backups.ToDictionary(backup => backup.Key, backup => new Skep.View.BackupState(backup.Key, "/backups") { Saved = backup.Value }) });
 
     private static Examination Cluster(Examination seen, Func<ClusterFacts, ClusterFacts> change) => seen with { Cluster = change(seen.Cluster!) };
 

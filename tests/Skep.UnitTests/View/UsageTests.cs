@@ -75,10 +75,28 @@ public sealed class UsageTests
         Assert.True(shares[0] > 0.8);
     }
 
+    [Theory]
+    [InlineData(95, 1)]
+    [InlineData(80, 0)]
+    public async Task A_full_disk_is_on_the_first_screen(int taken, int troubles)
+    {
+        var view = new SampleView(Scenes.Make("five"));
+        var node = (await view.NodesAsync(new RowQuery(), default)).Rows[1];
+        var overview = await new MeasuredView(view, new OneMinute(new(Noon, node.Id, Node with { Disk = taken, DiskLimit = 100 }, []))).OverviewAsync(null, default);
+        Assert.Equal(troubles, overview.Troubles.Count(trouble => trouble.Text.StartsWith($"The disk of {node.Name} is {taken} % full", StringComparison.Ordinal)));
+    }
+
     private static NodeMinute Minute(string node, int minute, params (string Service, string Task, double Cores)[] tasks) =>
         new(Noon.AddMinutes(minute).AddSeconds(7), node, Node, [.. tasks.Select(task => new TaskUsage(task.Service, task.Task, Usage.None with { Cores = task.Cores }))]);
 
     private static IEnumerable<NodeMinute> Read(params string[] lines) => UsageNotes.Read("n1", lines.Select(line => (Noon, line)));
+
+    private sealed class OneMinute(NodeMinute minute) : IUsageView
+    {
+        public Task<ClusterUsage> NowAsync(CancellationToken cancellation) => Task.FromResult(new ClusterUsage("", [minute]));
+
+        public Task<UsagePast> PastAsync(UsageQuery of, CancellationToken cancellation) => Task.FromResult(UsagePast.Of([minute], one => [one.Node]));
+    }
 
     private sealed class SilentUsage : IUsageView
     {

@@ -92,6 +92,24 @@ public sealed class CopyTests : IDisposable
     }
 
     [Fact]
+    public void Hashes_of_earlier_passes_never_hide_a_change()
+    {
+        var random = new Random(1);
+        for (var pass = 0; pass < 60; pass++)
+        {
+            // With few values at few places, blocks often become again what they were.
+            using (var table = File.OpenWrite($"{From}/data/table"))
+            {
+                table.SetLength(random.Next(2, 8) * 400_000);
+                for (table.Position = 0; table.Position < table.Length; table.Position += 100_000)
+                    table.WriteByte((byte)random.Next(2));
+            }
+            _target.Pass(isLast: true, (_, _) => { }, isLasting: false);
+            Assert.True(File.ReadAllBytes($"{From}/data/table").AsSpan().SequenceEqual(File.ReadAllBytes($"{To}/data/table")), $"pass {pass}");
+        }
+    }
+
+    [Fact]
     public void Files_change_their_kind_their_names_and_their_size()
     {
         File.WriteAllText($"{From}/data/a", "file");

@@ -3,6 +3,7 @@ using Skep.Docker;
 using Skep.Docker.Types;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
 using Xunit;
 
 namespace Skep.UnitTests.Volumes;
@@ -80,6 +81,72 @@ public sealed class MovePlanTests
         Assert.Contains("skep volume restore data --to NODE", Assert.Throws<CommandException>(() => Plan("data", "w2")).Message, StringComparison.Ordinal);
         Assert.True(MovePlan.Of("data", "w2", _services, _tasks, _nodes, isSaved: true).IsSourceLost);
         Assert.Throws<CommandException>(() => MovePlan.Of("data", null, _services, _tasks, _nodes, isSaved: true));
+    }
+
+    [Theory]
+    [InlineData("node.id==n1", false, "w1")]
+    [InlineData("node.hostname == w1", false, "w1")]
+    [InlineData("node.hostname==w1", true, "w1")]
+    [InlineData("node.id==n1", true, "n1")]
+    public void The_data_of_a_lost_node_is_found_without_its_tasks(string constraint, bool isRemoved, string name)
+    {
+        Add("db", "", [constraint], Volume("data"));
+        _nodes[0].Status.State = "down";
+        var plan = Assert.Single(NodePlan.Of(name, null, _services, _tasks, _nodes[(isRemoved ? 1 : 0)..], isSaved: true).Plans);
+        Assert.True(plan.IsSourceLost);
+        Assert.Equal(["node.id==n2"], plan.Services[0].After);
+    }
+
+    [Fact]
+    public void A_node_is_emptied_without_the_image_store_and_not_to_where_the_backups_are()
+    {
+        Add("db", "n1", [], Volume("data"));
+        Add("skep-volumes_storage-n2", "", []);
+        Add("skep-images_store", "n1", [], Volume("skep-images"));
+        _services[^1].Spec.Labels = new() { [DockerLabels.Stack] = "skep-images" };
+        _tasks.Add(new() { ServiceID = "skep-images_store", NodeID = "n3", DesiredState = "running" });
+        var all = NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false);
+        Assert.Empty(all.Faults);
+        Assert.Equal("n3", Assert.Single(all.Plans).To.ID);
+    }
+
+    [Fact]
+    public void A_job_and_a_folder_of_the_host_keep_no_volume_from_being_saved()
+    {
+        Add("db", "n1", ["node.id==n1"], Volume("data"), new Mount { Type = "bind", Source = "/srv/log", Target = "/log" });
+        Add("migrate", "", ["node.id==n1"], Volume("data"));
+        _services[^1].Spec.Mode = new() { ReplicatedJob = new() };
+        var plan = Plan("data", "w1");
+        Assert.Equal(("db", 2), (plan.ServiceNames, plan.Users.Count));
+        Assert.Contains("/srv/log", Assert.Single(plan.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Half_restored_data_is_neither_moved_nor_saved()
+    {
+        Add("db", "n1", ["node.id==n1"], Volume("data"));
+        _services[0].Spec.Labels = new() { [VolumeLabels.Restoring] = "data", [VolumeLabels.Pause] = new PauseNote("data", 2, "", []).ToString() };
+        Assert.Contains("skep volume restore data", Assert.Throws<CommandException>(() => Plan("data", "w1")).Message, StringComparison.Ordinal);
+        Assert.Equal(2ul, MovePlan.Of("data", null, _services, _tasks, _nodes, isSaved: true).Services[0].Replicas);
+    }
+
+    [Fact]
+    public void The_twin_of_a_trial_changes_nothing_that_is_real()
+    {
+        Add("db", "n1", [], Volume("data"), new Mount { Type = "bind", Source = "/srv" }, new Mount { Type = "bind", Source = "/run/docker.sock" });
+        var spec = _services[0].Spec;
+        spec.TaskTemplate.ContainerSpec!.Mounts![0].VolumeOptions = new() { DriverConfig = new() { Options = new() { ["device"] = "/srv/data" } } };
+        (spec.Labels, spec.TaskTemplate.Networks, spec.EndpointSpec) = (new() { ["skep.backup.check"] = "ask" }, [new() { Target = "shop" }], new() { Ports = [new()] });
+        var trial = new RestoreTrial(null!, Plan("data", "w1"));
+        var twin = trial.TwinOf(_services[0], "closed");
+        var container = twin.TaskTemplate.ContainerSpec!;
+        Assert.Equal([("skep-volumes_trial-data", false), ("/srv", true)], container.Mounts!.Select(mount => (mount.Source, mount.ReadOnly)));
+        Assert.Equal(container.Mounts![0].Source, Assert.Single(trial.Mounts).Source);
+        Assert.All(container.Mounts.Concat(trial.Mounts), mount => Assert.Null(mount.VolumeOptions?.DriverConfig));
+        Assert.Equal("closed", Assert.Single(twin.TaskTemplate.Networks!).Target);
+        Assert.Null(twin.EndpointSpec!.Ports);
+        Assert.Equal(["CMD", "sh", "-c", "ask"], container.Healthcheck!.Test);
+        Assert.False(VolumeLabels.HasSchedule(twin.Labels));
     }
 
     [Fact]

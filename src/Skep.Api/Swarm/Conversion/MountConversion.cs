@@ -32,9 +32,9 @@ internal static class MountConversion
     /// <exception cref="ApiException">400: a value is invalid.</exception>
     public static Wire.Mount ToWire(Types.Mount mount)
     {
-        // Cluster volumes need CSI drivers beside the managers, which skepd does not have. Stock before v1.42 refuses them with the same message.
+        // Cluster volumes need CSI drivers beside the managers, which skepd does not have. Stock before v1.42 refuses them with the same first words.
         if (Words.MountType.TryParse(mount.Type, out var type) && type == Wire.Mount.Types.Type.Cluster)
-            throw new ApiException(400, $"invalid MountType: \"{mount.Type}\"");
+            throw new ApiException(400, $"invalid MountType: \"{mount.Type}\": {Endpoints.VolumeEndpoints.NoClusterVolumes}");
         var wire = new Wire.Mount
         {
             Type = Words.MountType.Parse(mount.Type, "MountType"),

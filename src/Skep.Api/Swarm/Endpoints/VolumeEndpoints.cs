@@ -6,6 +6,8 @@ namespace Skep.Api.Swarm.Endpoints;
 /// <summary>/volumes: they are the engine's, but what concerns those of the whole cluster is refused here. The engine would say that it is no manager.</summary>
 internal sealed class VolumeEndpoints(SwarmAccess swarm)
 {
+    public const string NoClusterVolumes = "skepd has no cluster volumes (CSI). Give the service a volume whose driver reaches a shared disk from every node, such as --opt type=nfs; or a usual one, which 'skep volume move' takes to other nodes, 'x-backup: daily' saves, and 'skep node recover' brings back";
+
     public void Map(ApiRoutes routes) => routes
         .Map("POST", "/volumes/create", CreateAsync)
         .Map("PUT", "/volumes/{name}", UpdateAsync);
@@ -19,7 +21,7 @@ internal sealed class VolumeEndpoints(SwarmAccess swarm)
         {
             var body = await BufferedBody.ReadAsync(context);
             if (await IsForClusterAsync(context))
-                throw new ApiException(501, "skepd has no cluster volumes (CSI). Give the service a volume whose driver reaches a shared disk from every node, such as --opt type=nfs; or a usual one, which 'skep volume' moves to other nodes and saves");
+                throw new ApiException(501, NoClusterVolumes);
             body.Rewind();
         }
         await context.ForwardAsync();

@@ -94,6 +94,14 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override ServiceNeeds NeedsOf(string serviceId) => _state.Services.TryGetValue(serviceId, out var service) ? StateNeeds.Of(_state, service) : ServiceNeeds.None;
 
+    protected override IEnumerable<DataService> DataServices =>
+        from service in _state.Services.Values
+        where service.Spec.Task?.Container?.Mounts.Count > 0
+        let volumes = service.Spec.Task.Container.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume && mount.Source.Length > 0).Select(mount => mount.Source)
+        select new DataService(service.Id, service.Spec.Annotations.Name, service.Spec.Annotations.Labels, [.. volumes.Distinct()], service.Spec.Task.Placement?.Constraints);
+
+    protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _state.Secrets.Values.Select(secret => secret.Spec?.Annotations?.Labels);
+
     protected override Addresses ReadAddresses()
     {
         var network = _state.Networks.Values.FirstOrDefault(network => network.Spec.Annotations?.Name == EdgeNames.Network)?.Id;

@@ -87,7 +87,7 @@ public sealed class ServiceEndpointsTests
     [InlineData("create", """{"Name":"x"}""", "mismatched Runtime and *Spec fields")]
     [InlineData("create", """{"Name":"x","TaskTemplate":{"ContainerSpec":{"Image":"a"}},"Mode":{"Global":{},"Replicated":{}}}""", "must specify only one service mode")]
     [InlineData("create", """{"Name":"x","TaskTemplate":{"ContainerSpec":{"Image":"a"},"RestartPolicy":{"Condition":"always"}}}""", "invalid RestartCondition: \"always\"")]
-    [InlineData("create", """{"Name":"x","TaskTemplate":{"ContainerSpec":{"Image":"a","Mounts":[{"Type":"cluster","Target":"/a"}]}}}""", "invalid MountType: \"cluster\"")]
+    [InlineData("create", """{"Name":"x","TaskTemplate":{"ContainerSpec":{"Image":"a","Mounts":[{"Type":"cluster","Target":"/a"}]}}}""", "invalid MountType: \"cluster\": " + Skep.Api.Swarm.Endpoints.VolumeEndpoints.NoClusterVolumes)]
     [InlineData("create", """{"Name":"x","TaskTemplate":{"ContainerSpec":{"Image":"a"}},"EndpointSpec":{"Mode":"x"}}""", "invalid resolution mode: \"x\"")]
     [InlineData("create", """{"Name":"x_y!","TaskTemplate":{"ContainerSpec":{"Image":"a"}}}""", "rpc error: code = InvalidArgument desc = name must be valid as a DNS name component")]
     [InlineData("web/update?version=", Spec, "invalid service version '': strconv.ParseUint: parsing \"\": invalid syntax")]

@@ -1,0 +1,44 @@
+using System.CommandLine;
+using Skep.Client;
+using Skep.Compose;
+using Skep.Edge;
+using Skep.Edge.Certificates;
+using Skep.Images;
+
+namespace Skep.Cli.Edge;
+
+/// <summary>Starts the edges for the project that has the cluster's first address.</summary>
+internal sealed class EdgeStart
+{
+    public const string UsualSocket = "/var/run/docker.sock";
+
+    private readonly AuthorityOptions _authority = new();
+
+    /// <param name="deploy">Gets the options that say who gives certificates.</param>
+    public EdgeStart(Command deploy)
+    {
+        foreach (var option in (Option[])[_authority.Directory, _authority.IsStaging, _authority.Email])
+        {
+            option.Description += ". Only for the cluster's first address";
+            deploy.Add(option);
+        }
+    }
+
+    /// <summary>The authorities that this machine trusts.</summary>
+    public static string ReadRoots() => File.ReadAllText(TrustedAuthorities.Find() ?? throw new CommandException("this machine has no list of trusted authorities: install ca-certificates, or name the file in SSL_CERT_FILE"));
+
+    public void Show(TextWriter output, ParseResult arguments, DeployPlan plan)
+    {
+        var authority = _authority.Of(arguments).Directory;
+        if (plan.StartsEdges)
+            output.WriteLine($"start   {EdgeStack.Name}  on the ports 80 and 443 of every node, with certificates of {(authority == Authority.Inside ? "the cluster's own authority" : $"{authority.Host}, whose terms you accept")}");
+    }
+
+    public async Task RunAsync(DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, CancellationToken cancellation)
+    {
+        if (!plan.StartsEdges)
+            return;
+        var (roots, (program, credentials)) = (ReadRoots(), await store.NeedProgramAsync(cancellation));
+        await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, _authority.Of(arguments), roots, UsualSocket, HasAccessLog: false), cancellation);
+    }
+}

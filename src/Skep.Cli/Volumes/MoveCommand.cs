@@ -1,0 +1,45 @@
+using System.CommandLine;
+using System.Globalization;
+using Skep.Volumes.Moving;
+
+namespace Skep.Cli.Volumes;
+
+/// <summary>skep volume move.</summary>
+internal static class MoveCommand
+{
+    public static Command Create(Option<string?> host)
+    {
+        var volume = new Argument<string>("VOLUME") { Description = "The volume, as 'skep volume ls' shows it" };
+        var node = new Argument<string>("NODE") { Description = "The name or id of the node that gets it" };
+        var replace = Replace();
+        return new VolumeOptions(host).Does(new("move", "Move a volume to another node, with the services that use it. They stop for the last changes only, and run where they were if anything fails.") { volume, node, replace }, async (arguments, work, cancellation) =>
+        {
+            var plan = await MovePlan.ReadAsync(work.Api, arguments.GetValue(volume)!, arguments.GetValue(node), isSaved: false, cancellation);
+            if (plan.Stays)
+            {
+                work.Say($"{arguments.GetValue(volume)} is on {plan.To.Description.Hostname} already: nothing to do");
+                return;
+            }
+            Show(work, plan);
+            work.Confirm();
+            await MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
+        });
+    }
+
+    public static async Task MoveAsync(VolumeWork work, MovePlan plan, bool replaces, CancellationToken cancellation)
+    {
+        var result = await (await work.MoveAsync(replaces, cancellation)).RunAsync(plan, cancellation);
+        work.Done(string.Create(CultureInfo.InvariantCulture, $"{plan.ServiceNames} run{(plan.Services.Count == 1 ? "s" : "")} on {plan.To.Description.Hostname}, after {result.Away.TotalSeconds:0.0} s without service"), new() { ["size"] = result.Copy.Size, ["away"] = result.Away.TotalSeconds }, plan);
+        work.Say($"{plan.From.Description.Hostname} keeps the former data until you remove it there: docker volume rm {string.Join(' ', plan.Volumes.Select(mount => mount.Source))}");
+    }
+
+    public static void Show(VolumeWork work, MovePlan plan)
+    {
+        work.SayNotes(plan);
+        foreach (var mount in plan.Volumes)
+            work.Say($"move  {mount.Source}  from {plan.From.Description.Hostname} to {plan.To.Description.Hostname}");
+        work.Say($"stop  {plan.ServiceNames}  for the last changes, and start it there");
+    }
+
+    public static Option<bool> Replace() => new("--replace") { Description = "Lose other data that the other node has in a volume of the same name" };
+}

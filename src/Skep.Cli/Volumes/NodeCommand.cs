@@ -1,0 +1,92 @@
+using System.CommandLine;
+using Skep.Client;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+
+namespace Skep.Cli.Volumes;
+
+/// <summary>skep node: all the data of one node.</summary>
+internal static class NodeCommand
+{
+    public static Command Create(Option<string?> host) => new("node", """
+        Take the data off a node, or bring back that of a lost one.
+
+        Examples:
+          skep node empty w1          before maintenance
+          skep node recover w1        it is lost for good
+        """) { CreateEmpty(host), CreateRecover(host) };
+
+    public static Command CreateEmpty(Option<string?> host)
+    {
+        var (node, to, replace) = (Node(), To(), MoveCommand.Replace());
+        return new VolumeOptions(host).Does(new("empty", "Move all data of a node elsewhere, with the services that use it, and drain the node: for maintenance, or before it goes.") { node, to, replace }, async (arguments, work, cancellation) =>
+        {
+            var all = await NodePlan.ReadAsync(work.Api, arguments.GetValue(node)!, arguments.GetValue(to), isSaved: false, cancellation);
+            var name = all.Node.Description.Hostname;
+            if (all.Faults.Count > 0)
+                throw new CommandException("not all data can move, so nothing was changed") { Details = all.Faults };
+            foreach (var plan in all.Plans)
+                MoveCommand.Show(work, plan);
+            if (all.HasBackups)
+                work.Say($"note: {name} keeps backups of other nodes, which stay there. None is made or restored while it is drained");
+            work.Say($"drain  {name}");
+            work.Confirm();
+            foreach (var plan in all.Plans)
+                await PlaceAsync(work, all, plan, placed => MoveCommand.MoveAsync(work, placed, arguments.GetValue(replace), cancellation), cancellation);
+            await work.Api.UpdateAsync<Types.NodeSpec>($"/nodes/{all.Node.ID}", spec => spec.Availability = "drain", cancellation);
+            work.Say($"{name} is empty. When it is to take tasks again: docker node update --availability active {name}");
+        });
+    }
+
+    private static Command CreateRecover(Option<string?> host)
+    {
+        var (node, to) = (Node(), To());
+        return new VolumeOptions(host).Does(new("recover", "Bring the services of a node that is lost for good back on others, from the newest backups. It says first what is lost of each volume.") { node, to }, async (arguments, work, cancellation) =>
+        {
+            var all = await NodePlan.ReadAsync(work.Api, arguments.GetValue(node)!, arguments.GetValue(to), isSaved: true, cancellation);
+            var (name, known, saved) = (all.Node.Description.Hostname, await BackupRecord.ListAsync(work.Api, cancellation), new List<MovePlan>());
+            if (all.Node.Status.State is "ready" or "unknown" or "disconnected")
+                throw new CommandException($"{name} is {all.Node.Status.State}, not down. While it answers, this loses nothing: skep node empty {name}");
+            work.Faults.AddRange(all.Faults);
+            foreach (var plan in all.Plans)
+            {
+                if (plan.Volumes.Select(volume => volume.Source).Where(volume => known.GetValueOrDefault(volume)?.State.Saved is null).ToList() is { Count: > 0 } never)
+                {
+                    never.ForEach(volume => work.Say($"lost     {volume}  all of it: it was never saved"));
+                    work.Faults.Add($"{plan.ServiceNames} goes on waiting for {name}, since {never[0]} has no backup. To begin with empty data, remove the service and deploy it again");
+                    continue;
+                }
+                saved.Add(plan);
+                BackupCommands.ShowRestore(work, plan, BackupCommands.RecordsOf(plan, known), DateTimeOffset.MaxValue);
+            }
+            if (saved.Count > 0)
+                work.Confirm();
+            else if (work.Faults.Count == 0)
+                work.Say($"no service waits for data on {name}: nothing to do. One that was not tied to it has started elsewhere without its data, which 'skep volume restore' brings");
+            await work.EachAsync(saved, plan => PlaceAsync(work, all, plan, placed => BackupCommands.RestoreAsync(work, placed, BackupCommands.RecordsOf(placed, known), DateTimeOffset.MaxValue, cancellation), cancellation));
+        });
+    }
+
+    /// <summary>Only the managers know whether a node takes a service. If the planned one does not, the next is asked.</summary>
+    private static async Task PlaceAsync(VolumeWork work, NodePlan all, MovePlan plan, Func<MovePlan, Task> carry, CancellationToken cancellation)
+    {
+        var others = new Queue<Types.Node>(all.Others.Where(node => node.ID != plan.To.ID));
+        while (true)
+        {
+            try
+            {
+                await carry(plan);
+                return;
+            }
+            catch (NodeRefusalException e) when (others.TryDequeue(out var next))
+            {
+                work.Say($"{e.Message}. {next.Description.Hostname} is tried instead");
+                plan = await MovePlan.ReadAsync(work.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation);
+            }
+        }
+    }
+
+    private static Argument<string> Node() => new("NODE") { Description = "The name or id of the node" };
+
+    private static Option<string?> To() => new("--to") { Description = "The node that gets all (default: the emptiest ones)", HelpName = "node" };
+}

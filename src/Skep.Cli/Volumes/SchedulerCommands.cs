@@ -1,0 +1,78 @@
+using System.CommandLine;
+using Skep.Client;
+using Skep.Docker;
+using Skep.Volumes.Scheduling;
+using Skep.Volumes.Storage;
+
+namespace Skep.Cli.Volumes;
+
+/// <summary>skep volume up and down: backups that the cluster makes itself.</summary>
+internal static class SchedulerCommands
+{
+    private const string KeyLine = "SKEP_BACKUP_KEY=";
+
+    public static Command CreateUp(Option<string?> host)
+    {
+        var (place, options) = (new StorageOptions(), new VolumeOptions(host));
+        var keyFile = new Option<string?>("--key-file") { Description = "The key to all backups, which is written there unless the file has one. Needed the first time; keep it outside of the cluster", HelpName = "file" };
+        return options.Does(new("up", "Let the cluster save the volumes of services with x-backup or the label skep.backup, and try their restores. Again for another storage, or after an upgrade of skep.") { place.To, keyFile, place.SshKey, place.KnownHosts, options.Socket }, async (arguments, work, cancellation) =>
+        {
+            var scheduler = new SchedulerService(work.Api);
+            var (storage, former, file, hasKey) = (await place.ReadAsync(arguments, work.Api, cancellation), await scheduler.StorageAsync(cancellation), arguments.GetValue(keyFile), await scheduler.HasKeyAsync(cancellation));
+            var address = storage?.Address ?? former;
+            if (address is null || (file is null && !hasKey))
+                throw new CommandException($"say where backups are kept, and where their key is written: {VolumeLabels.UpCommand}");
+            if (former is not null && former != address)
+            {
+                work.Say($"The backups in {former} stay there, and only restic and the key file open them. No volume has a backup in {address} until its next one.");
+                work.Confirm();
+            }
+            var program = await work.SavingProgramAsync(cancellation);
+            if (file is not null)
+                await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);
+            work.Progress.Show($"{VolumeLabels.Scheduler} starts");
+            await StorageOptions.PrepareAsync(work.Api, program, storage, cancellation);
+            await scheduler.UpAsync(program, storage, work.Pause.Patience, cancellation);
+            work.Done($"Services with 'x-backup: daily' are saved to {address}.{(file is null ? "" : $" Keep {file} outside of the cluster.")} To try it at once: skep volume backup", new() { ["storage"] = address });
+        });
+    }
+
+    public static Command CreateDown(Option<string?> host)
+    {
+        var yes = VolumeOptions.Yes();
+        return new Command("down", "End the backups that the cluster makes itself. Those that there are stay, and can be restored.") { yes }.Does(async (arguments, cancellation) =>
+        {
+            using var api = DockerApi.Connect(arguments.GetValue(host));
+            Console.WriteLine("No volume will be saved by its schedule any more.");
+            if (!arguments.GetValue(yes))
+                Agreement.Ask();
+            await new SchedulerService(api).DownAsync(cancellation);
+        });
+    }
+
+    public static Command CreateSchedule(Option<string?> host)
+    {
+        var options = new VolumeOptions(host);
+        var origin = new Option<string>("--origin") { Description = "The id of the storage's secret", Required = true };
+        var command = new Command("schedule", "Make backups when they are due. This runs in a container on a manager.") { origin, options.Socket };
+        command.Hidden = true;
+        return options.Does(command, async (arguments, work, cancellation) =>
+        {
+            var program = await work.SavingProgramAsync(cancellation) with { IsInside = true };
+            var (storage, key) = (await File.ReadAllTextAsync(SchedulerService.StoragePath, cancellation), await File.ReadAllTextAsync(SchedulerService.KeyPath, cancellation));
+            await ServiceProgram.RunAsync(new BackupScheduler(work.Api, program, BackupStorage.Read(storage), arguments.GetRequiredValue(origin), key, work.Pause.Patience, Console.WriteLine).RunAsync, cancellation);
+        });
+    }
+
+    /// <summary>Adds to a file with keys, which only its owner reads.</summary>
+    public static void AddToKeyFile(string file, string text) => TextFile.Write(file, $"{(File.Exists(file) ? $"{TextFile.Read(file).TrimEnd()}\n" : "")}{text}", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+
+    private static string KeyIn(string file, bool mayMake)
+    {
+        if (File.Exists(file) && TextFile.Read(file).Split('\n', StringSplitOptions.TrimEntries).LastOrDefault(line => line.Length > KeyLine.Length && line.StartsWith(KeyLine, StringComparison.Ordinal)) is { } present)
+            return present[KeyLine.Length..];
+        var key = mayMake ? Passwords.Make() : throw new CommandException($"the cluster has a key for backups already, which is not in {file} and cannot be read back: leave out --key-file");
+        AddToKeyFile(file, $"# restic's password for STORAGE/VOLUME: printf %s VOLUME | openssl sha256 -r -hmac \"$SKEP_BACKUP_KEY\" | cut -c-64\n{KeyLine}{key}\n");
+        return key;
+    }
+}

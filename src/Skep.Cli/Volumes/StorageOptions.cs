@@ -1,0 +1,54 @@
+using System.Collections;
+using System.CommandLine;
+using System.Text;
+using Skep.Client;
+using Skep.Volumes;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Storage;
+
+namespace Skep.Cli.Volumes;
+
+/// <summary>The options that say where backups are kept.</summary>
+internal sealed class StorageOptions
+{
+    public Option<string?> To { get; } = new("--to") { Description = "Where the backups are kept: s3:https://HOST/BUCKET, sftp:USER@HOST:/FOLDER, node:NAME, rest:URL, or a folder that all nodes share. Needed the first time", HelpName = "storage" };
+
+    public Option<string?> SshKey { get; } = new("--ssh-key") { Description = "For sftp: a private key without a passphrase that opens nothing else. Nodes with data get it", HelpName = "file" };
+
+    public Option<string?> KnownHosts { get; } = new("--known-hosts") { Description = "For sftp: where the server's own key stands (default: ~/.ssh/known_hosts)", HelpName = "file" };
+
+    /// <returns>Null if none is named.</returns>
+    public async Task<BackupStorage?> ReadAsync(ParseResult arguments, DockerApi api, CancellationToken cancellation)
+    {
+        if (arguments.GetValue(To) is not { } address)
+            return null;
+        await NodeAsync(api, address.TrimEnd('/'), cancellation);
+        var storage = BackupStorage.At(address, Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(variable => KeyValuePair.Create($"{variable.Key}", $"{variable.Value}".Trim())));
+        if (address.StartsWith("s3:", StringComparison.Ordinal) && !storage.Settings.ContainsKey("AWS_SECRET_ACCESS_KEY"))
+            await Console.Error.WriteLineAsync("note: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set here, so the storage must let the nodes in without");
+        if (!address.StartsWith(BackupStorage.OverSsh, StringComparison.Ordinal))
+            return storage;
+        var key = TextFile.Read(arguments.GetValue(SshKey) ?? throw new CommandException("sftp needs a key for the nodes: make one with ssh-keygen -N '' -f backups.ssh, let the server take it, and give --ssh-key backups.ssh"));
+        if (!key.Contains("PRIVATE KEY", StringComparison.Ordinal))
+            throw new CommandException($"{arguments.GetValue(SshKey)} is no private key of ssh");
+        var (server, file) = (ServerIn(address), arguments.GetValue(KnownHosts) ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".ssh/known_hosts"));
+        var known = VolumeImage.OutputOf("ssh-keygen", "-F", server, "-f", file) is { Length: > 0 } found ? found : throw new CommandException($"{file} has no key of {server}, so the nodes could not trust it: connect to it once with sftp");
+        (storage.Settings[BackupStorage.SshKey], storage.Settings[BackupStorage.KnownHosts]) = (Convert.ToBase64String(Encoding.UTF8.GetBytes(key.TrimEnd() + "\n")), Convert.ToBase64String(Encoding.UTF8.GetBytes(known)));
+        return storage;
+    }
+
+    /// <summary>Starts what the storage needs in the cluster.</summary>
+    public static async Task PrepareAsync(DockerApi api, VolumeProgram program, BackupStorage? storage, CancellationToken cancellation)
+    {
+        if (storage is not null && await NodeAsync(api, storage.Address, cancellation) is { } node)
+            await NodeStorage.UpAsync(api, program, node, storage, cancellation);
+    }
+
+    /// <summary>The server of sftp:USER@HOST:FOLDER or sftp://USER@HOST:PORT/FOLDER, as known_hosts names it.</summary>
+    internal static string ServerIn(string address) => address.StartsWith("sftp://", StringComparison.Ordinal) && Uri.TryCreate(address, UriKind.Absolute, out var uri)
+        ? uri.Port is -1 or 22 ? uri.IdnHost : $"[{uri.IdnHost}]:{uri.Port}"
+        : address.Split(':')[1].Split('@')[^1];
+
+    private static async Task<Types.Node?> NodeAsync(DockerApi api, string address, CancellationToken cancellation) =>
+        address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal) ? MovePlan.Find(address[BackupStorage.OnNode.Length..], await api.ListAsync<Types.Node>("/nodes", cancellation)) : null;
+}

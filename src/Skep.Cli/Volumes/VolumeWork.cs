@@ -1,0 +1,102 @@
+using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
+using Skep.Client;
+using Skep.Images;
+using Skep.View;
+using Skep.Volumes;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+
+namespace Skep.Cli.Volumes;
+
+/// <summary>One run of a command that works on data: its cluster, its program, and what came of it.</summary>
+internal sealed class VolumeWork
+{
+    private readonly string? _host;
+    private readonly StoreService _store;
+    private VolumeProgram? _program;
+
+    /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
+    public VolumeWork(DockerApi api, string? host, TimeSpan patience, TextWriter output)
+    {
+        (Api, _host, Progress) = (api, host, new(output.WriteLine));
+        (_store, Pause) = (new(api, host, Say), new(api, patience, Say));
+    }
+
+    public DockerApi Api { get; }
+
+    public ServicePause Pause { get; }
+
+    public DeployProgress Progress { get; }
+
+    /// <summary>The program's image, if the user has given one.</summary>
+    public string? Image { get; init; }
+
+    public required string Socket { get; init; }
+
+    public bool IsAgreed { get; init; }
+
+    public JsonArray Results { get; } = [];
+
+    /// <summary>With any, the command fails at its end.</summary>
+    public List<string> Faults { get; } = [];
+
+    public void Say(string line) => Progress.Tell(line);
+
+    public void SayNotes(MovePlan plan) => plan.Notes.ToList().ForEach(note => Say($"note: {note}"));
+
+    public void Confirm()
+    {
+        if (!IsAgreed)
+            Agreement.Ask();
+    }
+
+    /// <summary>Tells a result, for people and for programs.</summary>
+    public void Done(string line, JsonObject result, MovePlan? plan = null)
+    {
+        Say(line);
+        if (plan is not null)
+            (result["volumes"], result["node"]) = (new JsonArray([.. plan.Volumes.Select(volume => (JsonNode)volume.Source)]), plan.To.Description.Hostname);
+        Results.Add((JsonNode)result);
+    }
+
+    /// <summary>One that fails must not keep the others from being done.</summary>
+    public async Task EachAsync<T>(IEnumerable<T> all, Func<T, Task> work)
+    {
+        foreach (var one in all)
+        {
+            try
+            {
+                await work(one);
+            }
+            catch (CommandException e)
+            {
+                e.Details.ToList().ForEach(line => Say($"    {line}"));
+                Faults.Add(one is MovePlan plan ? $"{plan.VolumeNames}: {e.Message}" : e.Message);
+            }
+        }
+    }
+
+    /// <summary>What opens an image's registry for the nodes; null if they need nothing.</summary>
+    public async Task<RegistryCredentials?> CredentialsAsync(string image, CancellationToken cancellation)
+    {
+        var registry = ImageName.RegistryOf(image);
+        return registry == StoreService.Registry ? await _store.CredentialsAsync(cancellation) : await RegistryCredentials.FindAsync(registry, cancellation);
+    }
+
+    public async Task<VolumeMove> MoveAsync(bool replaces, CancellationToken cancellation) =>
+        new(Api, _host, await ProgramAsync(() => _store.NeedProgramAsync(cancellation), cancellation), Pause, CredentialsAsync, Say, Progress.Show) { Replaces = replaces };
+
+    public async Task<VolumeBackups> BackupsAsync(CancellationToken cancellation) => new(Api, _host, await SavingProgramAsync(cancellation), Pause, Progress.Show);
+
+    /// <summary>The program with restic.</summary>
+    public Task<VolumeProgram> SavingProgramAsync(CancellationToken cancellation) => ProgramAsync(() => _store.NeedImageAsync(VolumeImage.Make(), VolumeImage.Name, cancellation), cancellation);
+
+    private async Task<VolumeProgram> ProgramAsync(Func<Task<(string Image, RegistryCredentials Credentials)>> make, CancellationToken cancellation)
+    {
+        if (_program is not null)
+            return _program;
+        var image = Image ?? (await make()).Image;
+        return _program = new(image, ImageName.RegistryOf(image) == StoreService.Registry ? await _store.CredentialsAsync(cancellation) : null) { Socket = Socket };
+    }
+}

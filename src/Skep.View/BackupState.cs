@@ -1,0 +1,89 @@
+using System.Globalization;
+using Skep.Docker;
+
+namespace Skep.View;
+
+/// <summary>What everybody may know of a volume's backups. It stands in the labels of the secret that opens them.</summary>
+/// <param name="Repository">Where they are, without a password.</param>
+public sealed record BackupState(string Volume, string Repository)
+{
+    /// <summary>Backups without a schedule of the cluster are made daily or weekly.</summary>
+    public static readonly TimeSpan Old = TimeSpan.FromDays(8);
+
+    /// <summary>Backups are made one after the other, so one may wait for others.</summary>
+    private static readonly TimeSpan Late = TimeSpan.FromHours(6);
+
+    /// <summary>The moment that the newest backup shows.</summary>
+    public DateTimeOffset? Saved { get; init; }
+
+    /// <summary>The bytes in it.</summary>
+    public long Size { get; init; }
+
+    /// <summary>For how many seconds it stopped the services.</summary>
+    public double Away { get; init; }
+
+    /// <summary>The part of the node's disk that was taken then, from 0 to 1.</summary>
+    public double Disk { get; init; }
+
+    /// <summary>When the cluster makes the next one.</summary>
+    public DateTimeOffset? Due { get; init; }
+
+    /// <summary>When the services last ran with a restored backup.</summary>
+    public DateTimeOffset? Verified { get; init; }
+
+    /// <summary>Of the last backup.</summary>
+    public BackupFailure? Failure { get; init; }
+
+    /// <summary>Of the last restore that was tried.</summary>
+    public BackupFailure? VerifyFailure { get; init; }
+
+    /// <returns>Null for other secrets.</returns>
+    public static BackupState? Of(IReadOnlyDictionary<string, string>? labels)
+    {
+        return labels?.GetValueOrDefault(VolumeLabels.Backup) is not { } volume ? null : new(volume, Text(VolumeLabels.Repository))
+        {
+            Saved = TimeOf(Text(VolumeLabels.Saved)),
+            Size = (long)Number(VolumeLabels.Size),
+            Away = Number(VolumeLabels.Away),
+            Disk = Number(VolumeLabels.Disk),
+            Due = TimeOf(Text(VolumeLabels.Due)),
+            Verified = TimeOf(Text(VolumeLabels.Verified)),
+            Failure = FailureOf(VolumeLabels.Failure),
+            VerifyFailure = FailureOf(VolumeLabels.VerifyFailure),
+        };
+
+        string Text(string label) => labels.GetValueOrDefault(label) ?? "";
+        double Number(string label) => double.TryParse(Text(label), CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) ? number : 0;
+        BackupFailure? FailureOf(string label) => Text(label).Split(' ', 2) is [var time, var reason] && TimeOf(time) is { } at ? new(at, reason) : null;
+    }
+
+    /// <param name="secrets">The labels of each secret.</param>
+    public static IReadOnlyDictionary<string, BackupState> ByVolume(IEnumerable<IReadOnlyDictionary<string, string>?> secrets) =>
+        secrets.Select(Of).OfType<BackupState>().DistinctBy(state => state.Volume).ToDictionary(state => state.Volume);
+
+    /// <summary>What is wrong with the backups, each as a clause with the command that helps.</summary>
+    /// <param name="node">The name of the volume's node, if it is known.</param>
+    public IEnumerable<(string Text, string Command)> Faults(string? node, DateTimeOffset now)
+    {
+        if (Failure is not null)
+            yield return ($"the last backup of {Volume} failed: {Failure.Reason}", $"skep volume backup {Volume}");
+        else if (Due is { } due && now - due > Late)
+            yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} late", $"docker service logs {VolumeLabels.Scheduler}");
+        if (VerifyFailure is not null)
+            yield return ($"a restore of {Volume} was tried and failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
+        if (Repository.StartsWith($"node:{node}/", StringComparison.Ordinal))
+            yield return ($"the volume {Volume} and its backups are both on {node}, and are lost together", $"skep volume move {Volume} NODE");
+        if (Disk >= DataTroubles.FullDisk)
+            yield return (string.Create(CultureInfo.InvariantCulture, $"the disk with {Volume} was {Disk:P0} full at its last backup"), $"skep volume move {Volume} NODE");
+    }
+
+    private static DateTimeOffset? TimeOf(string text) => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
+}
+
+public sealed record BackupFailure(DateTimeOffset At, string Reason)
+{
+    private const int Longest = 600;
+
+    /// <summary>As a label has it.</summary>
+    public override string ToString() => $"{At:O} {Reason[..Math.Min(Reason.Length, Longest)].ReplaceLineEndings(" ")}";
+}

@@ -1,0 +1,78 @@
+using System.Globalization;
+using Skep.Docker;
+
+namespace Skep.View;
+
+/// <summary>A service, as far as its data is concerned.</summary>
+/// <param name="Volumes">Those with a name.</param>
+public sealed record DataService(string Id, string Name, IReadOnlyDictionary<string, string>? Labels, IReadOnlyList<string> Volumes, IEnumerable<string>? Constraints);
+
+/// <summary>Says in words whether the data of services is safe, and within their reach.</summary>
+/// <param name="backups">By volume.</param>
+/// <param name="hasScheduler">Whether the cluster makes backups itself.</param>
+public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDictionary<string, BackupState> backups, IReadOnlyList<NodeRow> nodes, bool hasScheduler, DateTimeOffset now)
+{
+    /// <summary>The <see cref="Trouble.Cause"/> of what concerns backups, and keeps no task from running.</summary>
+    public const string Backups = "backups";
+
+    internal const double FullDisk = 0.9;
+
+    private readonly Dictionary<string, DataService> _services = services.Where(service => service.Volumes.Count > 0 && !VolumeLabels.IsSkeps(service.Labels)).ToDictionary(service => service.Id);
+
+    /// <summary>By id and by name.</summary>
+    private readonly Lazy<ILookup<string, NodeRow>> _nodes = new(() => nodes.SelectMany(node => new[] { node.Id, node.Name }, (node, key) => (key, node)).ToLookup(pair => pair.key, pair => pair.node));
+
+    /// <summary>For the first screen: backups that somebody counts on. A volume without any may be a cache, or saved by other means.</summary>
+    public IEnumerable<Trouble> Troubles => _services.Values.OrderBy(service => service.Name, StringComparer.Ordinal).SelectMany(Faults).DistinctBy(trouble => trouble.Text);
+
+    /// <summary>All about the backups of one service.</summary>
+    public IEnumerable<Trouble> Of(string serviceId) => _services.GetValueOrDefault(serviceId) is { } service ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume))) : [];
+
+    /// <returns>Null unless the service is tied to a node that is down or was removed.</returns>
+    public Trouble? LostNode(string serviceId)
+    {
+        if (_services.GetValueOrDefault(serviceId) is not { } service || VolumeLabels.NodeIn(service.Constraints) is not { } tie)
+            return null;
+        var (node, saved) = (NodeOf(service), service.Volumes.Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());
+        // A node that nobody knows may be a slip of the pen.
+        if (node is null ? saved.Contains(null) : node.State != "down")
+            return null;
+        var (name, isSaved) = (node?.Name ?? tie, !saved.Contains(null));
+        return new("critical", "service", service.Id, service.Name,
+            $"{service.Name} waits for {name}, which has its data and is {(node is null ? "no longer in the cluster" : "down")}. {(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "The data was never saved.")}",
+            node is null ? $"`skep node recover {name}`" : $"start {name} again{(isSaved ? $"; if it is lost for good, `skep node recover {name}`" : "")}")
+        { Cause = "its data's node is lost" };
+    }
+
+    internal static Trouble FullDiskOf(NodeRow node, Usage used) => new("warning", "node", node.Id, node.Name,
+        string.Create(CultureInfo.InvariantCulture, $"The disk of {node.Name} is {used.Disk / used.DiskLimit:P0} full: {Quantities.Size(used.DiskLimit - used.Disk)} are left."),
+        $"`docker system prune` on {node.Name}; `skep volume ls` shows what could move")
+    { Cause = "full disk" };
+
+    private IEnumerable<Trouble> Faults(DataService service)
+    {
+        if (service.Labels?.GetValueOrDefault(VolumeLabels.Restoring) is { } restored)
+            yield return About(service, "critical", $"{service.Name} is stopped until the restore of {restored} is complete.", $"if that was cut off, `skep volume restore {restored}`");
+        if (!hasScheduler && VolumeLabels.HasSchedule(service.Labels))
+            yield return About(service, "warning", $"{service.Name} asks for backups, and nothing makes them.", $"`{VolumeLabels.UpCommand}`");
+        foreach (var backup in service.Volumes.Select(backups.GetValueOrDefault).OfType<BackupState>())
+        {
+            foreach (var (text, command) in backup.Faults(NodeOf(service)?.Name, now))
+                yield return About(service, "warning", $"{char.ToUpperInvariant(text[0])}{text[1..].TrimEnd('.')}.", $"`{command}`");
+        }
+    }
+
+    private Trouble Standing(DataService service, string volume) => backups.GetValueOrDefault(volume) switch
+    {
+        { Saved: { } saved } backup => About(service, backup.Due is null && now - saved > BackupState.Old ? "warning" : "good", string.Create(CultureInfo.InvariantCulture,
+            $"{volume} was saved {Age(saved)} ago{(backup.Away > 0 ? $", with a stop of {Quantities.Time((long)(backup.Away * 1e9))}" : "")}. {(backup.Verified is null ? "No restore has been seen to work yet" : $"A restore last worked {Age(backup.Verified)} ago")}."), ""),
+        { Due: { } due } => About(service, "warning", string.Create(CultureInfo.InvariantCulture, $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."), $"`skep volume backup {volume}` makes one now"),
+        _ => About(service, "warning", $"{volume} has no backup: it is lost with its node.", VolumeLabels.HasSchedule(service.Labels) ? "" : $"`x-backup: daily` in the Compose file, or `docker service update --label-add skep.backup=daily {service.Name}`"),
+    };
+
+    private NodeRow? NodeOf(DataService service) => VolumeLabels.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;
+
+    private string Age(DateTimeOffset? time) => ServiceTroubles.Ago(now - time!.Value);
+
+    private static Trouble About(DataService service, string severity, string text, string remedy) => new(severity, "service", service.Id, service.Name, text, remedy) { Cause = Backups };
+}

@@ -1,0 +1,48 @@
+namespace Skep.Volumes.Moving;
+
+/// <summary>Other places for all the data of a node.</summary>
+/// <param name="Others">The nodes that may get some, the emptiest first.</param>
+/// <param name="Faults">Why some data does not move.</param>
+/// <param name="HasBackups">Whether the node is a storage of backups.</param>
+public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others, IReadOnlyList<MovePlan> Plans, IReadOnlyList<string> Faults, bool HasBackups)
+{
+    /// <param name="from">The name or id of the node.</param>
+    /// <param name="to">That of the node that gets all; null to spread it.</param>
+    /// <param name="isSaved">Whether the data comes from backups, so that the node is not needed.</param>
+    public static async Task<NodePlan> ReadAsync(DockerApi api, string from, string? to, bool isSaved, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(api);
+        return Of(from, to, await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation), await api.ListAsync<Types.Node>("/nodes", cancellation), isSaved);
+    }
+
+    internal static NodePlan Of(string from, string? to, IReadOnlyList<Types.Service> services, IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved)
+    {
+        // What has a task on each node has data of its own on each. Image stores copy from each other.
+        var uses = VolumeUse.Of([.. services.Where(service => service.Spec.Mode is { Global: null, GlobalJob: null } && !VolumeLabels.IsSkeps(service.Spec.Labels) && !MovePlan.IsFree(service))], tasks, nodes);
+        var removed = uses.Select(use => use.Node).Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();
+        if (removed.Count > 0 && !removed.Contains(from) && !nodes.Any(node => node.ID == from || node.Description.Hostname == from))
+            throw new CommandException($"there is no node {from}. The name of a removed node is forgotten; services wait for {string.Join(", ", removed)}: give that instead");
+        var source = MovePlan.Find(from, [.. nodes, .. removed.Select(MovePlan.Removed)]);
+        var load = tasks.Where(task => task.DesiredState == "running").CountBy(task => task.NodeID).ToDictionary();
+        var others = (to is null ? nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active") : [MovePlan.Find(to, nodes)]).Where(node => node.ID != source.ID)
+            .OrderBy(HasBackups).ThenBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
+        if (others.Count == 0)
+            throw new CommandException($"no other node than {source.Description.Hostname} takes tasks. See: docker node ls");
+        var (plans, faults, liked) = (new List<MovePlan>(), new List<string>(), Math.Max(1, others.Count(node => !HasBackups(node))));
+        foreach (var use in uses.Where(use => use.Node == source.ID && !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == use.Volume))))
+        {
+            try
+            {
+                plans.Add(MovePlan.Of(use.Volume, others[plans.Count % liked].ID, services, tasks, nodes, isSaved));
+            }
+            catch (CommandException e)
+            {
+                faults.Add($"{use.Volume}: {e.Message}");
+            }
+        }
+        return new(source, others, plans, faults, HasBackups(source));
+
+        // Data there would be lost together with its backups.
+        bool HasBackups(Types.Node node) => services.Any(service => service.Spec.Name == $"{VolumeProgram.Stack}_{Storage.NodeStorage.NameOn(node)}");
+    }
+}

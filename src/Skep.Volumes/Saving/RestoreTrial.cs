@@ -1,0 +1,79 @@
+using System.Text.Json;
+using Skep.Client.View;
+using Skep.Docker.Json;
+using Skep.Volumes.Moving;
+
+namespace Skep.Volumes.Saving;
+
+/// <summary>Starts services a second time, with restored data. They reach each other and nothing else: such a twin must not send mail, or join its original's replicas.</summary>
+internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
+{
+    /// <summary>How the names of its services, volumes and network begin. Managers cannot remove volumes, so those stay, empty, for the next trial.</summary>
+    public const string Prefix = $"{VolumeProgram.Stack}_{Name}";
+
+    private const string Name = "trial";
+    private const long Second = 1_000_000_000;
+
+    /// <summary>Without a health check, a task that runs so long has accepted its data.</summary>
+    private static readonly TimeSpan BegunWell = TimeSpan.FromSeconds(10);
+
+    /// <summary>For the helper: the trial's volumes in the places of the real ones.</summary>
+    public IEnumerable<Types.Mount> Mounts => plan.Volumes.Select(volume => new Types.Mount { Type = "volume", Source = StandIn(volume.Source), Target = $"{VolumeProgram.Folder}/{volume.Source}" });
+
+    /// <exception cref="CommandException">One does not get healthy.</exception>
+    public async Task RunAsync(TimeSpan patience, CancellationToken cancellation)
+    {
+        var (places, twins) = (new ServicePlaces(api) { BegunWell = BegunWell }, new List<(string Id, string Name)>());
+        var network = await VolumeProgram.Objects(api).NeedNetworkAsync(Name, new() { Internal = true }, cancellation);
+        try
+        {
+            foreach (var service in plan.Services)
+                twins.Add((await api.CreateAsync("/services/create", TwinOf(service.Service, network), cancellation), service.Name));
+            await Task.WhenAll(twins.Select(twin => places.RunAsync(twin.Id, $"with the restored data, {twin.Name}", 1, patience, cancellation)));
+        }
+        catch (CommandException e)
+        {
+            // Their logs go with them.
+            var (view, said) = (await ClusterViews.OpenAsync(api, cancellation), new List<string>());
+            foreach (var twin in twins)
+                said.AddRange((await view.WhyAsync(twin.Id, "", cancellation)).SelectMany(reason => reason.LastWords ?? []));
+            throw new CommandException(e.Message) { Details = said };
+        }
+        finally
+        {
+            foreach (var (id, name) in twins)
+            {
+                // The volumes are emptied next, and must stay so.
+                await places.StartAsync(id, [$"node.id=={plan.To.ID}"], replicas: 0, CancellationToken.None);
+                await places.StoppedAsync(id, name, patience, CancellationToken.None);
+                await api.DeleteAsync($"/services/{id}", CancellationToken.None);
+            }
+        }
+    }
+
+    internal Types.ServiceSpec TwinOf(Types.Service service, string network)
+    {
+        var task = JsonSerializer.Deserialize(JsonSerializer.Serialize(service.Spec.TaskTemplate, GoJson.TypeOf<Types.TaskSpec>()), GoJson.TypeOf<Types.TaskSpec>())!;
+        var container = task.ContainerSpec!;
+        // Proxies find containers by their labels.
+        (container.Labels, container.StopGracePeriod) = (null, Second);
+        container.Mounts = [.. container.Mounts!.Where(mount => mount.Type != "bind" || !mount.Source.EndsWith(".sock", StringComparison.Ordinal))];
+        foreach (var mount in container.Mounts)
+        {
+            if (mount is { Type: "volume", Source.Length: > 0 })
+                (mount.Source, mount.VolumeOptions) = (StandIn(mount.Source), new() { NoCopy = true, Subpath = mount.VolumeOptions?.Subpath ?? "" });
+            else if (mount.Type is "bind" or "cluster")
+                mount.ReadOnly = true;
+        }
+        if (BackupPolicy.Of(service.Spec.Name, service.Spec.Labels)?.Check is { } check)
+            (container.Healthcheck ??= new() { Interval = 2 * Second, StartPeriod = 60 * Second }).Test = ["CMD", .. check];
+        task.Networks = [new() { Target = network, Aliases = [.. (task.Networks ?? []).SelectMany(attachment => attachment.Aliases ?? []).Append(service.Spec.Name).Distinct()] }];
+        task.Placement = new() { Constraints = [$"node.id=={plan.To.ID}"] };
+        task.Resources = new() { Limits = task.Resources?.Limits };
+        task.RestartPolicy = new() { Condition = "any", Delay = 2 * Second };
+        task.LogDriver = new() { Name = "json-file" };
+        return new() { Name = $"{Prefix}-{service.ID}", Labels = new() { [DockerLabels.Stack] = VolumeProgram.Stack }, TaskTemplate = task, Mode = new() { Replicated = new() { Replicas = 1 } }, EndpointSpec = new() { Mode = "dnsrr" } };
+    }
+
+    private static string StandIn(string volume) => $"{Prefix}-{volume}";
+}

@@ -1,0 +1,43 @@
+using Skep.View;
+using Xunit;
+
+namespace Skep.UnitTests.View;
+
+public sealed class DataTroublesTests
+{
+    private static readonly DateTimeOffset Now = new(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
+    private static readonly BackupState Good = new("data", "node:w2/data") { Saved = Now.AddHours(-5), Away = 2.5, Verified = Now.AddHours(-30), Due = Now.AddHours(1) };
+
+    [Fact]
+    public void How_data_is_saved_is_told_to_who_asks_and_alarms_nobody()
+    {
+        Assert.Equal("data was saved 5 h ago, with a stop of 2.5 s. A restore last worked 30 h ago.", Assert.Single(Of(Good).Of("s")).Text);
+        Assert.Equal("data has no backup: it is lost with its node.", Assert.Single(Of(null).Of("s")).Text);
+        Assert.Empty(Of(Good).Troubles.Concat(Of(null).Troubles));
+    }
+
+    [Fact]
+    public void Backups_that_somebody_counts_on_in_vain_are_on_the_first_screen()
+    {
+        Assert.Equal("The last backup of data failed: refused.", Text(Good with { Failure = new(Now, "refused") }));
+        Assert.Equal("A restore of data was tried and failed: unhealthy.", Text(Good with { VerifyFailure = new(Now, "unhealthy") }));
+        Assert.Equal("The backup of data is 9 h late.", Text(Good with { Due = Now.AddHours(-9) }));
+        Assert.Equal("The disk with data was 95 % full at its last backup.", Text(Good with { Disk = 0.95 }));
+        Assert.Contains("both on w1", Text(Good with { Repository = "node:w1/data" }), StringComparison.Ordinal);
+        Assert.Equal("db asks for backups, and nothing makes them.", Assert.Single(Of(null, hasScheduler: false).Troubles).Text);
+
+        static string Text(BackupState backup) => Assert.Single(Of(backup).Troubles).Text;
+    }
+
+    [Fact]
+    public void Only_saved_data_of_a_lost_node_can_be_recovered()
+    {
+        Assert.Null(Of(Good).LostNode("s"));
+        Assert.Contains("`skep node recover w1`", Of(Good, "down").LostNode("s")!.Remedy, StringComparison.Ordinal);
+        Assert.Equal("start w1 again", Of(null, "down").LostNode("s")!.Remedy);
+    }
+
+    private static DataTroubles Of(BackupState? backup, string node = "ready", bool hasScheduler = true) => new(
+        [new("s", "db", new Dictionary<string, string> { ["skep.backup"] = "daily" }, ["data"], ["node.id == n1"])], new[] { backup }.OfType<BackupState>().ToDictionary(one => one.Volume),
+        [new("n1", "w1", node, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "")], hasScheduler, Now);
+}

@@ -1,0 +1,68 @@
+using System.Globalization;
+using Skep.Client;
+using Skep.Docker;
+using Skep.Volumes.Saving;
+using Skep.Volumes.Scheduling;
+using Xunit;
+
+namespace Skep.UnitTests.Volumes;
+
+/// <summary>What the labels of a service ask for, and when that is due.</summary>
+public sealed class BackupPolicyTests
+{
+    private static readonly DateTimeOffset Made = new(2026, 12, 1, 12, 30, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("=daily", "", "12-02 00:00")]
+    [InlineData("=true", "", "12-02 00:00")]
+    [InlineData(".keep=3", "", "12-02 00:00")]
+    [InlineData("=@hourly", "", "12-01 13:00")]
+    [InlineData(".schedule=0 3 * * *", ".saved=2026-12-05T03:00:09Z", "12-06 03:00")]
+    [InlineData("=weekly", ".saved=2026-11-01T00:00Z|.failure=2026-12-06T00:01Z full", "12-06 01:01")]
+    [InlineData("=*/5 * * * *", ".failure=2026-12-06T00:01Z full", "12-06 00:05")]
+    [InlineData("=never|.stop=false", "", null)]
+    public void The_next_backup_follows_from_the_last(string labels, string noted, string? due)
+    {
+        Assert.Equal(due, Text(BackupTimes.NextBackup(Record(noted), [Policy(labels)])));
+        Assert.Equal(due is not null, VolumeLabels.HasSchedule(Labels(labels)));
+    }
+
+    [Fact]
+    public void The_first_backup_is_tried_at_once_and_then_weekly()
+    {
+        const string Saved = ".saved=2026-12-02T00:00Z";
+        Assert.Null(BackupTimes.NextVerify(Record(""), [Policy("=daily")]));
+        Assert.True(BackupTimes.NextVerify(Record(Saved), [Policy("=daily")]) < Made);
+        Assert.Equal("12-06 00:00", Text(BackupTimes.NextVerify(Record($"{Saved}|.verified=2026-12-02T00:05Z"), [Policy("=daily")])));
+        Assert.Null(BackupTimes.NextVerify(Record(Saved), [Policy("=daily"), Policy(".verify=false")]));
+    }
+
+    [Theory]
+    [InlineData("=often", "is no schedule")]
+    [InlineData("=", "is no schedule")]
+    [InlineData("=0 0 30 2 *", "is no schedule")]
+    [InlineData(".keep=0", "no number of backups")]
+    [InlineData(".keep.days=7", "daily")]
+    [InlineData(".stop=maybe", "neither true nor false")]
+    [InlineData(".to=/etc", "skep volume up")]
+    [InlineData(".befor=x", "no such key")]
+    public void What_is_not_understood_is_named(string labels, string why) => Assert.Contains(why, Assert.Throws<CommandException>(() => Policy(labels)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_command_is_a_list_or_for_the_shell()
+    {
+        Assert.Equal(["dump", "a b"], Policy(""".before=["dump","a b"]""").Before);
+        Assert.Equal(["sh", "-c", "[ -e x ] && dump"], Policy(".before=[ -e x ] && dump").Before);
+    }
+
+    [Fact]
+    public void What_one_service_wants_kept_is_kept() => Assert.Equal(["--keep-last=9", "--keep-daily=4"], BackupPolicy.Kept([Policy(".keep=2|.keep.daily=4"), Policy(".keep=9")]));
+
+    private static string? Text(DateTimeOffset? time) => time?.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture);
+
+    private static BackupPolicy Policy(string labels) => BackupPolicy.Of("db", Labels(labels))!;
+
+    private static BackupRecord Record(string noted) => new("id", Made, Labels($".volume=data|{noted}"));
+
+    private static Dictionary<string, string> Labels(string text) => text.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(label => label.Split('=', 2)).ToDictionary(label => $"skep.backup{label[0]}", label => label[1]);
+}
