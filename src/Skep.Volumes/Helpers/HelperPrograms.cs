@@ -92,7 +92,7 @@ public static class HelperPrograms
         return new Leader(secure);
     }
 
-    /// <summary>Connects to a program that may only just be starting.</summary>
+    /// <summary>Connects to a program that has just started, for as long as it waits for the operator's skep.</summary>
     public static async Task<Stream> ReachAsync(string name, CancellationToken cancellation)
     {
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
@@ -107,8 +107,8 @@ public static class HelperPrograms
             {
                 // It has no address yet, or does not listen.
                 client.Dispose();
-                if (TimeProvider.System.GetElapsedTime(began) > Patience)
-                    throw new CommandException($"{name} is not reached over the cluster's network ({e.Message}). See: skep doctor");
+                if (TimeProvider.System.GetElapsedTime(began) > OperatorPatience)
+                    throw new CommandException($"{name} has ended, or is not reached over the cluster's network ({e.Message}). See: skep doctor");
             }
         }
     }
