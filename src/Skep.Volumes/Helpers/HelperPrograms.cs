@@ -71,7 +71,15 @@ public static class HelperPrograms
         listener.Start();
         await using var leader = await AcceptAsync(key, listener, Operator, OperatorPatience, cancellation);
         using var words = new StreamReader(leader, leaveOpen: true);
-        await new LedRestic(root, copies, leader).RunAsync(words, words.ReadLineAsync(cancellation).AsTask(), cancellation);
+        var program = new LedRestic(root, copies, leader);
+        try
+        {
+            await program.RunAsync(words, words.ReadLineAsync(cancellation).AsTask(), cancellation);
+        }
+        finally
+        {
+            program.DoLater();
+        }
     }
 
     /// <summary>Opens the operator's side.</summary>
@@ -84,7 +92,7 @@ public static class HelperPrograms
         return new Leader(secure);
     }
 
-    /// <summary>Connects to a program that may only just be starting.</summary>
+    /// <summary>Connects to a program that has just started, for as long as it waits for the operator's skep.</summary>
     public static async Task<Stream> ReachAsync(string name, CancellationToken cancellation)
     {
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
@@ -95,10 +103,12 @@ public static class HelperPrograms
                 await client.ConnectAsync(name, Port, cancellation);
                 return client.GetStream();
             }
-            catch (SocketException) when (TimeProvider.System.GetElapsedTime(began) < Patience)
+            catch (SocketException e)
             {
                 // It has no address yet, or does not listen.
                 client.Dispose();
+                if (TimeProvider.System.GetElapsedTime(began) > OperatorPatience)
+                    throw new CommandException($"{name} has ended, or is not reached over the cluster's network ({e.Message}). See: skep doctor");
             }
         }
     }
