@@ -116,7 +116,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     private async Task<ulong> StoresAsync(Types.ServiceSpec spec, CancellationToken cancellation)
     {
         var processor = spec.TaskTemplate.Placement?.Platforms?.FirstOrDefault()?.Architecture;
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => !ProgramCopies.IsInNamespace(node) && node.Status.State == "ready" && node.Spec.Availability == "active" && (processor is null || node.Description.Platform.Architecture == processor));
+        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => Docker.DockerLabels.NamespaceOf(node) is null && node.Status.State == "ready" && node.Spec.Availability == "active" && (processor is null || node.Description.Platform.Architecture == processor));
         return (ulong)(spec.Mode.Replicated is null ? nodes : Math.Clamp(nodes, 1, MostStores));
     }
 

@@ -7,12 +7,10 @@ public static class ProgramCopies
 {
     private const int AtOnce = 4;
 
-    public static bool IsInNamespace(Types.Node node) => node.Spec.Labels?.ContainsKey(DockerLabels.Namespace) == true;
-
     /// <param name="say">Is told of each node that gets the image, or cannot.</param>
     public static async Task BringAsync(DockerApi api, ProgramImage image, string name, Action<string> say, CancellationToken cancellation)
     {
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation, ("node.label", DockerLabels.Namespace))).Where(node => IsInNamespace(node) && node.Status.State == "ready").ToList();
+        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation, ("node.label", DockerLabels.Namespace))).Where(node => DockerLabels.NamespaceOf(node) is not null && node.Status.State == "ready").ToList();
         if (nodes.Count == 0)
             return;
         using var ssh = new Ssh();

@@ -40,6 +40,7 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>A service that runs it once.</summary>
     internal Types.ServiceSpec Once(IEnumerable<string> arguments, List<Types.Mount> mounts, Types.ServiceMode mode, List<string>? constraints = null) => new()
     {
+        Labels = new() { [DockerLabels.Everywhere] = "true" },
         TaskTemplate = new()
         {
             ContainerSpec = new() { Image = Image, Hostname = Stack, Args = [.. arguments], ReadOnly = true, CapabilityDrop = ["ALL"], CapabilityAdd = [.. s_rights], Mounts = mounts },

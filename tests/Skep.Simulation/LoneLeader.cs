@@ -11,7 +11,7 @@ using TaskState = Skep.Wire.TaskState;
 namespace Skep.Simulation;
 
 /// <summary>
-/// A run of the leader alone: its loop, rules and errands, without Raft, disks and networks. So hours of rebalancing, schedules and scaling pass quickly, with updates, drains, lost nodes,
+/// A run of the leader alone: its loop, rules and errands, without Raft, disks and networks. So hours of rebalancing, schedules and scaling pass quickly, with updates, drains, namespaces, lost nodes,
 /// failing tasks, and times without a leader.
 /// </summary>
 internal sealed class LoneLeader : IProposer, IProposalSequence
@@ -71,12 +71,15 @@ internal sealed class LoneLeader : IProposer, IProposalSequence
             await ArriveAsync(agent.NodeId);
         }
         var client = new AutomationClient(_world);
+        var teams = _world.Options.MovingAgents > 0 ? new NamespaceClient(_world) : null;
         while (true)
         {
             await _world.Loop.Delay(TimeSpan.FromSeconds(6) * _random.NextDouble());
             await ReportAsync();
             if (_random.Next(40) == 0 && client.Next(Truth) is { } request)
                 await CallAsync(new(request));
+            if (teams is not null && _random.Next(60) == 0)
+                await CallAsync(new(teams.Next(Truth)));
             if (_random.Next(100) == 0)
                 await BreakAsync();
         }

@@ -38,6 +38,7 @@ internal sealed class EdgeStart
     {
         if (!plan.StartsEdges)
             return;
+        await new EdgeStack(api).ControlHomeAsync(cancellation);
         var (roots, (program, credentials)) = (ReadRoots(), await store.NeedProgramAsync(cancellation));
         await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, _authority.Of(arguments), roots, UsualSocket, HasAccessLog: false), cancellation);
     }

@@ -12,6 +12,9 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
     private readonly ILookup<string, Types.Node> _byMachine = nodes.ToLookup(node => NodeFacts.From(node).Machine ?? node.Description.Hostname);
     private readonly HashSet<string> _named = new(services.SelectMany(service => service.Spec.TaskTemplate.Placement?.Constraints ?? []).Select(constraint => constraint.Split("==")[^1].Trim()), StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>The namespaces that have nodes of their own.</summary>
+    public IReadOnlySet<string> Owners { get; init; } = new HashSet<string>();
+
     public Types.Node? NodeOf(string machine) => _byMachine[machine].MaxBy(node => node.Status.State == "ready");
 
     /// <summary>Whether a node has only what every node has, no service is tied to it, and no task is known to have left data on it.</summary>
@@ -27,7 +30,9 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
             Spec = new() { Annotations = new() { Labels = { group.Labels.ToDictionary() } } },
             Description = new() { Platform = new() { Os = "linux", Architecture = sample?.Platform.Architecture ?? "x86_64" }, Engine = new() { Labels = { sample?.Engine.Labels ?? [] } } },
         };
-        return [.. _byNode[""].Where(task => task is { Status.State: "pending", DesiredState: not ("shutdown" or "remove") } && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
+        var owner = group.Labels.GetValueOrDefault(Wire.FullName.Label, "");
+        var foreign = services.Where(service => (Wire.FullName.NamespaceOf(service.Spec.Name) is var space && Owners.Contains(space) ? space : "") != owner).Select(service => service.ID).ToHashSet();
+        return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID) && task is { Status.State: "pending", DesiredState: not ("shutdown" or "remove") } && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
             && Constraint.Match(Constraint.Parse(task.Spec.Placement?.Constraints ?? []), node, Wire.NodeRole.Worker) && ShareOf(task, sample) <= 1)];
     }
 

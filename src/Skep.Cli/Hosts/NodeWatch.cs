@@ -50,8 +50,11 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         }
     }
 
-    private static async Task<MachineDemand> ReadAsync(DockerApi api, CancellationToken cancellation) =>
-        new(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation));
+    private async Task<MachineDemand> ReadAsync(DockerApi api, CancellationToken cancellation) =>
+        new(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation))
+        {
+            Owners = spec.Namespaces.Where(space => space.OwnNodes).Select(space => space.Name).ToHashSet(),
+        };
 
     /// <summary>The history tells of this label.</summary>
     private static Task NoteAsync(ManagerLink link, Types.Node node, string words, CancellationToken cancellation) => link.UpdateAsync(node.ID, node => (node.Labels ??= [])[Wire.AutomationLabels.Decision] = words, cancellation);

@@ -16,7 +16,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
 
     private string Goal => space is null ? "the common nodes" : $"namespace {space}";
 
-    private IEnumerable<Types.Node> Elsewhere => nodes.Where(node => SpaceOf(node) != space);
+    private IEnumerable<Types.Node> Elsewhere => nodes.Where(node => DockerLabels.NamespaceOf(node) != space);
 
     /// <param name="label">KEY or KEY=VALUE; null for none.</param>
     public static async Task<IReadOnlyList<Types.Node>> FindAsync(DockerApi api, IEnumerable<string> names, string? label, CancellationToken cancellation)
@@ -40,7 +40,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
             throw new CommandException($"a container that was started by hand on {Names(nodes.Where(node => node.ID == attached.NodeID))} is in an overlay network. Stop it, or disconnect it");
         var running = tasks.Select(task => task.ServiceID).ToHashSet();
         var services = await api.ListAsync<Types.Service>("/services", cancellation);
-        var former = Elsewhere.Select(node => SpaceOf(node) ?? "").ToHashSet();
+        var former = Elsewhere.Select(node => DockerLabels.NamespaceOf(node) ?? "").ToHashSet();
         var sharing = (await _spaces.ListAsync(cancellation)).Where(other => !other.Spec.OwnNodes).Select(other => other.ID).ToHashSet();
         return
         [
@@ -91,8 +91,6 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
         .. (await api.ListAsync<Types.Task>("/tasks", cancellation, [("runtime", "container"), ("runtime", "attachment"), .. some.Select(node => ("node", node.ID))]))
             .Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned")),
     ];
-
-    private static string? SpaceOf(Types.Node node) => node.Spec.Labels?.GetValueOrDefault(DockerLabels.Namespace);
 
     private static string Names(IEnumerable<Types.Node> some) => NamespaceTable.Few([.. some.Select(node => node.Description.Hostname)]);
 }

@@ -14,7 +14,7 @@ internal static class Admission
     /// </summary>
     private static readonly string[] s_harmlessLabels =
     [
-        "skep.deploy.version", "skep.deploy.time", "skep.former-version-of", "skep.volume.pause",
+        "skep.deploy.version", "skep.deploy.time", "skep.former-version-of", "skep.volume.",
         Wire.AutomationLabels.Rebalance, Wire.AutomationLabels.Schedule, Wire.AutomationLabels.Scale,
         // Only the namespace's own edges read these.
         "skep.ports", "skep.edge.",

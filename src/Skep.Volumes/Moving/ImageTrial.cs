@@ -33,6 +33,7 @@ public sealed class ImageTrial(DockerApi api, Func<string, CancellationToken, Ta
         await objects.RemoveServiceAsync(Name, cancellation);
         await objects.PutServiceAsync(Name, new()
         {
+            Labels = new() { [DockerLabels.Everywhere] = "true" },
             TaskTemplate = new()
             {
                 // A folder is no program.

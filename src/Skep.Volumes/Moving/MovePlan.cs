@@ -67,6 +67,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new CommandException($"{lost.Description.Hostname} is {lost.Status.State}, and {volume} needs it. {(lost == source ? $"If it is lost for good: skep volume restore {volume} --to NODE" : "See: docker node ls")}");
         if ((isSaved ? [target] : new[] { target, source }).FirstOrDefault(node => node.Spec.Availability != "active") is { Description.Hostname: var resting })
             throw new CommandException($"{resting} takes no tasks, and skep needs one beside the data: docker node update --availability active {resting}");
+        if (!MayFollow(source, target, nodes))
+            throw new CommandException($"{source.Description.Hostname} and {target.Description.Hostname} are in different namespaces, and the services of {volume} run only in their own. See: skep namespace ls");
         if (!isSaved && moved.Exists(PauseNote.IsMixed))
             throw new CommandException($"a restore of {volume} has not ended. If it was cut off, repeat it: skep volume restore {volume}");
         moved.ForEach(service => Refuse(service, source, stays: source.ID == target.ID));
@@ -75,6 +77,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
 
         string NameOf(string id) => nodes.FirstOrDefault(node => node.ID == id)?.Description.Hostname ?? id;
     }
+
+    /// <summary>Whether services of one node may run on another. Of a removed node that is not known.</summary>
+    private static bool MayFollow(Types.Node source, Types.Node target, IReadOnlyList<Types.Node> nodes) => DockerLabels.NamespaceOf(source) == DockerLabels.NamespaceOf(target) || !nodes.Contains(source);
 
     /// <summary>Stands for a node that only the constraints of services remember.</summary>
     internal static Types.Node Removed(string name) => new() { ID = name, Description = new() { Hostname = name }, Status = new() { State = "no longer in the cluster" } };

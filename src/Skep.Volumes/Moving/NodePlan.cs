@@ -24,7 +24,7 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
             throw new CommandException($"there is no node {from}. The name of a removed node is forgotten; services wait for {string.Join(", ", removed)}: give that instead");
         var source = MovePlan.Find(from, [.. nodes, .. removed.Select(MovePlan.Removed)]);
         var load = tasks.Where(task => task.DesiredState == "running").CountBy(task => task.NodeID).ToDictionary();
-        var others = (to is null ? nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active") : [MovePlan.Find(to, nodes)]).Where(node => node.ID != source.ID)
+        var others = (to is null ? nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active" && DockerLabels.NamespaceOf(node) == DockerLabels.NamespaceOf(source)) : [MovePlan.Find(to, nodes)]).Where(node => node.ID != source.ID)
             .OrderBy(HasBackups).ThenBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
         if (others.Count == 0)
             throw new CommandException($"no other node than {source.Description.Hostname} takes tasks. See: docker node ls");

@@ -67,12 +67,12 @@ internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
         }
         if (BackupPolicy.Of(service.Spec.Name, service.Spec.Labels)?.Check is { } check)
             (container.Healthcheck ??= new() { Interval = 2 * Second, StartPeriod = 60 * Second }).Test = ["CMD", .. check];
-        task.Networks = [new() { Target = network, Aliases = [.. (task.Networks ?? []).SelectMany(attachment => attachment.Aliases ?? []).Append(service.Spec.Name).Distinct()] }];
+        task.Networks = [new() { Target = network, Aliases = [.. (task.Networks ?? []).SelectMany(attachment => attachment.Aliases ?? []).Append(service.Spec.Name.Split('@')[0]).Distinct()] }];
         task.Placement = new() { Constraints = [$"node.id=={plan.To.ID}"] };
         task.Resources = new() { Limits = task.Resources?.Limits };
         task.RestartPolicy = new() { Condition = "any", Delay = 2 * Second };
         task.LogDriver = new() { Name = "json-file" };
-        return new() { Name = $"{Prefix}-{service.ID}", Labels = new() { [DockerLabels.Stack] = VolumeProgram.Stack }, TaskTemplate = task, Mode = new() { Replicated = new() { Replicas = 1 } }, EndpointSpec = new() { Mode = "dnsrr" } };
+        return new() { Name = $"{Prefix}-{service.ID}", Labels = new() { [DockerLabels.Stack] = VolumeProgram.Stack, [DockerLabels.Everywhere] = "true" }, TaskTemplate = task, Mode = new() { Replicated = new() { Replicas = 1 } }, EndpointSpec = new() { Mode = "dnsrr" } };
     }
 
     private static string StandIn(string volume) => $"{Prefix}-{volume}";

@@ -35,7 +35,7 @@ internal sealed class NamespaceClient(World world)
         }
     }
 
-    private IMessage Next(ClusterState state)
+    public IMessage Next(ClusterState state)
     {
         var (space, choice) = (s_spaces[_random.Next(s_spaces.Length)], _random.Next(10));
         if (!state.Namespaces.ContainsKey(space))

@@ -175,6 +175,15 @@ public sealed class MovePlanTests
         Assert.Null(NodeVolumes.Parse(lines[..^1]));
     }
 
+    [Fact]
+    public void Data_stays_in_its_namespace()
+    {
+        _nodes[0].Spec.Labels = _nodes[2].Spec.Labels = new() { ["skep.namespace"] = "a" };
+        Add("db@a", "n1", ["node.id==n1"], Volume("ns.a.data"));
+        Assert.Contains("different namespaces", Assert.Throws<CommandException>(() => Plan("ns.a.data", "w2")).Message);
+        Assert.Equal("n3", Assert.Single(NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false).Plans).To.ID);
+    }
+
     private MovePlan Plan(string volume, string to) => MovePlan.Of(volume, to, _services, _tasks, _nodes);
 
     private void Add(string name, string node, List<string> constraints, params List<Mount> mounts)

@@ -30,6 +30,8 @@ internal static class WriteGuard
             => "the ingress network is that of the common nodes",
         _ when asker.Permit.Role == Role.Admin => null,
         UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
+        _ when NotesIn(AnnotationsOf(request)).Except(NotesIn(state.Services.GetValueOrDefault((request as UpdateServiceRequest)?.ServiceId ?? "")?.Spec.Annotations)).FirstOrDefault() is { Key: { } note }
+            => $"the label {note} is one that skep volume writes for admins",
         _ when asker.Permit.Namespace.Length > 0 => null,
         _ => OfOperator(state, request),
     } is { } why ? Rights.Refusal(asker, why) : null;
@@ -78,6 +80,10 @@ internal static class WriteGuard
     private static bool UsesSkeps(ClusterState state, ContainerSpec? container) => container is not null
         && (container.Configs.Any(use => state.Configs.TryGetValue(use.ConfigId, out var config) && IsSkeps(config.Spec.Annotations))
             || container.Mounts.Any(mount => mount.Source.StartsWith(OwnStacks, StringComparison.Ordinal) || (mount.Source.Split("{{") is [var beginning, _, ..] && OwnStacks.StartsWith(beginning.TrimEnd(), StringComparison.Ordinal))));
+
+    /// <summary>The labels by which skep volume, in the hands of an admin, knows what it has begun and where backups are.</summary>
+    private static IEnumerable<KeyValuePair<string, string>> NotesIn(Annotations? annotations) =>
+        (annotations?.Labels ?? []).Where(label => label.Key is VolumeLabels.Pause or VolumeLabels.Restoring or VolumeLabels.Backup);
 
     private static IEnumerable<string> SecretsOf(ServiceSpec? spec) => (spec?.Task?.Container?.Secrets ?? []).Select(secret => secret.SecretId);
 

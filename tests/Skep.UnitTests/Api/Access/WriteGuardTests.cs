@@ -58,6 +58,15 @@ public sealed class WriteGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_admins_write_the_notes_of_skep_volume()
+    {
+        static void Note(JsonNode spec) => spec["Labels"]!["skep.volume.pause"] = "data";
+        Assert.Contains("writes for admins", await UpdateAsync("developer@red", "/services/of-red", Note));
+        Assert.Equal("", await UpdateAsync("admin", "/services/of-red@red", Note));
+        Assert.Equal("", await UpdateAsync("developer@red", "/services/of-red", spec => spec["TaskTemplate"]!["ForceUpdate"] = 1));
+    }
+
+    [Fact]
     public async Task New_content_of_a_secret_stays_in_its_namespace()
     {
         Assert.Equal("", await UpdateAsync("developer@red", "/services/of-red", spec => Use(spec, "red")));
