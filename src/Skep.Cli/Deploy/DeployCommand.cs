@@ -50,7 +50,7 @@ internal static class DeployCommand
             ];
             if (follow.All.Any(option => arguments.GetValue(option) is not null))
             {
-                string[] each = [.. options, $"--timeout={arguments.GetValue(limit)}", $"--build={arguments.GetValue(build)}"];
+                string[] each = [.. options, .. edges.Words(arguments), $"--timeout={arguments.GetValue(limit)}", $"--build={arguments.GetValue(build)}"];
                 await follow.RunAsync(arguments, new(arguments.GetValue(host), arguments.GetValue(name), each, arguments.GetValue(plan), arguments.GetValue(yes), arguments.GetValue(json)), cancellation);
                 return;
             }

@@ -104,7 +104,7 @@ internal sealed class ServiceWait(DockerApi api, ClusterProject project, DeployP
     private async Task<CommandException> FailureAsync(string name, string service, CancellationToken cancellation)
     {
         var view = await ClusterViews.OpenAsync(api, cancellation);
-        var reasons = (await view.WhyAsync(service, "", cancellation)).Skip(1).Where(reason => reason.Cause != View.DataTroubles.Backups).ToList();
+        var reasons = (await view.WhyAsync(service, "", cancellation)).Skip(1).Where(reason => reason is { Severity: not "good", Cause: not View.DataTroubles.Backups }).ToList();
         return new($"{name} does not get ready: {(reasons.Count == 0 ? "it does not say why" : string.Join(' ', reasons.Select(reason => reason.Text)))}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
     }
 }

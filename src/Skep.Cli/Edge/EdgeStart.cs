@@ -27,6 +27,10 @@ internal sealed class EdgeStart
     /// <summary>The authorities that this machine trusts.</summary>
     public static string ReadRoots() => File.ReadAllText(TrustedAuthorities.Find() ?? throw new CommandException("this machine has no list of trusted authorities: install ca-certificates, or name the file in SSL_CERT_FILE"));
 
+    /// <summary>The options that were given, for deployments that are made later.</summary>
+    public IEnumerable<string> Words(ParseResult arguments) => new[] { _authority.Directory, _authority.Email }.Where(option => arguments.GetValue(option) is not null)
+        .Select(option => $"{option.Name}={arguments.GetValue(option)}").Concat(arguments.GetValue(_authority.IsStaging) ? [_authority.IsStaging.Name] : []);
+
     public void Show(TextWriter output, ParseResult arguments, DeployPlan plan)
     {
         var authority = _authority.Of(arguments).Directory;
