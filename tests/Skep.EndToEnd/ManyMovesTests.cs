@@ -19,7 +19,7 @@ public sealed class ManyMovesTests
         await using var manager = new LoneSkepd();
         Assert.Null(await manager.StartAsync());
         await manager.InitAsync();
-        using var agents = new SimulatedAgents(manager.Address, (string)(await GetAsync("/swarm"))["JoinTokens"]!["Worker"]!, Nodes, "1s");
+        using var agents = new SimulatedAgents(manager.Address, (string)(await GetAsync("/swarm"))["JoinTokens"]!["Worker"]!, Nodes, startLatency: "1");
         var workers = await Eventually.SeeAsync("all nodes", 600, async () =>
         {
             await Task.Delay(3000);
