@@ -96,7 +96,7 @@ export function managers(place) {
 }
 
 /** What the history tells of, in the words of its kinds. */
-const kinds = { "": "everything", request: "what people asked for", service: "services", task: "tasks", node: "nodes", manager: "managers", network: "networks", secret: "secrets", config: "configs", swarm: "the swarm" };
+const kinds = { "": "everything", request: "what people asked for", service: "services", task: "tasks", node: "nodes", manager: "managers", network: "networks", secret: "secrets", config: "configs", swarm: "the swarm", repository: "repositories" };
 
 export function events(place, { query }) {
     const field = wordsField(query.get("filter"), "history");
