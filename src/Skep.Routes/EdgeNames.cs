@@ -16,4 +16,7 @@ public static class EdgeNames
 
     /// <summary>The stack with the control of a namespace's edges. It stands outside of the namespace.</summary>
     public static string ControlStackOf(string space) => $"{Stack}-{space}";
+
+    /// <param name="space">Empty for the common nodes.</param>
+    public static string ControlOf(string space) => space.Length == 0 ? Control : $"{ControlStackOf(space)}_control";
 }

@@ -55,6 +55,7 @@ public sealed class InputCodecTests
         if (type == typeof(string)) return name;
         if (type == typeof(bool)) return true;
         if (type == typeof(uint)) return 7u;
+        if (type == typeof(int)) return 7;
         if (type.IsEnum) return Enum.GetValues(type).Cast<object>().Last();
         if (type == typeof(IMessage)) return new Wire.RemoveServiceRequest { ServiceId = name };
         if (type.IsAssignableTo(typeof(IMessage))) return Fill((IMessage)Activator.CreateInstance(type)!);

@@ -36,8 +36,12 @@ public sealed class LoggedLoads(IServiceLogs? logs, TimeProvider time)
     public async Task<IReadOnlyDictionary<string, double>> RequestsAsync(StateStore store, CancellationToken cancellation)
     {
         var rates = new Dictionary<string, double>();
-        foreach (var (service, rate) in (await ReadAsync(store, RequestNotes.Service, 100, RequestNotes.Interval * 4, cancellation)).SelectMany(line => RequestNotes.Read(line.Text)))
-            rates[service] = rate;
+        // Each namespace has its own edges.
+        foreach (var space in store.Read(state => state.Namespaces.Keys.Append("").ToList()))
+        {
+            foreach (var (service, rate) in (await ReadAsync(store, Routes.EdgeNames.ControlOf(space), 100, RequestNotes.Interval * 4, cancellation)).SelectMany(line => RequestNotes.Read(line.Text)))
+                rates[Wire.FullName.Of(service, space)] = rate;
+        }
         return rates;
     }
 
