@@ -1,4 +1,3 @@
-using Skep.Docker;
 using Skep.Hosts.Namespaces;
 using YamlDotNet.RepresentationModel;
 

@@ -241,7 +241,7 @@ public static partial class ClusterFile
             throw reader.Wrong(node, $"a group of machines needs a count from 0 to {MachineGroup.MostMachines}");
         var labels = values.Remove("labels", out var given) ? reader.Texts(given) : [];
         if (Take("namespace") is { } space)
-            labels[Docker.DockerLabels.Namespace] = space;
+            labels[DockerLabels.Namespace] = space;
         if (Take("site") is { } site)
             labels[SiteLabel] = site;
         var availability = Take("availability");
@@ -272,7 +272,7 @@ public static partial class ClusterFile
         var role = OneOf("role", "manager", "worker") == "manager" ? HostRole.Manager : HostRole.Worker;
         var labels = host.GetValueOrDefault("labels") is { } given ? reader.Texts(given) : [];
         if (Text("namespace") is { } space)
-            labels[Docker.DockerLabels.Namespace] = space;
+            labels[DockerLabels.Namespace] = space;
         if (Text("site") is { } site)
             labels[SiteLabel] = site;
         var ssh = Text("ssh") ?? throw reader.Wrong(node, "a host needs the key ssh, as in ssh: root@10.0.0.1");

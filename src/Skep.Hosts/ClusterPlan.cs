@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Skep.Docker;
 using Skep.Hosts.Access;
 
 namespace Skep.Hosts;

@@ -93,10 +93,10 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     /// <param name="Availability">Null when it is right.</param>
     public sealed record UpdateNode(HostSpec Host, NodeFacts Node, IReadOnlyDictionary<string, string?> Labels, string? Availability) : HostChange(Phase.Node, Host)
     {
-        public bool Moves => Labels.ContainsKey(Docker.DockerLabels.Namespace);
+        public bool Moves => Labels.ContainsKey(DockerLabels.Namespace);
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
-            .Select(label => label.Key == Docker.DockerLabels.Namespace ? $"drain it and move it to {(label.Value is null ? "the common nodes" : $"namespace {label.Value}")}" : $"label {label.Key}={label.Value}")
+            .Select(label => label.Key == DockerLabels.Namespace ? $"drain it and move it to {(label.Value is null ? "the common nodes" : $"namespace {label.Value}")}" : $"label {label.Key}={label.Value}")
             .Concat(Availability is null ? [] : [$"availability {Availability}"]));
     }
 

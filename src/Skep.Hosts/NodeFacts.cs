@@ -6,7 +6,7 @@ namespace Skep.Hosts;
 public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string Availability, bool IsReady, string? Reachability, bool IsLeader, IReadOnlyDictionary<string, string> Labels)
 {
     /// <summary>The label with the host's name in cluster.yaml. Only nodes that have it are ever removed.</summary>
-    public const string HostLabel = Docker.DockerLabels.Host;
+    public const string HostLabel = DockerLabels.Host;
 
     /// <summary>The host's name in cluster.yaml, from the node's label; null for a node without it.</summary>
     public string? Host => Labels.GetValueOrDefault(HostLabel);

@@ -1,5 +1,3 @@
-using Skep.Docker;
-
 namespace Skep.Hosts.Namespaces;
 
 /// <summary>Reads and changes the namespaces of a cluster.</summary>

@@ -1,5 +1,3 @@
-using Skep.Docker;
-
 namespace Skep.Hosts.Namespaces;
 
 /// <summary>Reads the limits of a namespace as people write them. 0 is no limit.</summary>

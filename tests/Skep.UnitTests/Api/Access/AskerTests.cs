@@ -9,7 +9,6 @@ using Skep.Client;
 using Skep.Daemon;
 using Skep.Docker.Access;
 using Skep.Hosts.Access;
-using Skep.Tests;
 using Xunit;
 
 namespace Skep.UnitTests.Api.Access;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Skep.Tests;
 using Skep.UnitTests.Api.Swarm;
 using Xunit;
 
