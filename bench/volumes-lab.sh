@@ -12,6 +12,7 @@ on() { docker -H "unix://$lab/$1/docker.sock" "${@:2}"; }
 quietly() { "$@" >"$lab/said" 2>&1 || fail "$*: $(cat "$lab/said")"; }
 until_true() { local end=$((SECONDS + 400)); until "$@" >/dev/null 2>&1; do ((SECONDS < end)) || fail "waited in vain for: $*"; sleep 0.3; done; }
 beside() { "$@" & started+=($!); }
+data_of() { echo "$lab/$2/data/volumes/$1_data/_data"; }
 node_of() { docker service ps "$1_db" --filter desired-state=running --format '{{.Node}}'; }
 
 # Debian's programs with their libraries, as an image.
@@ -90,15 +91,18 @@ fill() {
     case $1 in
         postgres) echo "$tables insert into big select i, 0, repeat(md5(i::text), 32) from generate_series(1, $rows) i; vacuum; checkpoint;" ;;
         mariadb) echo "$tables insert into big select seq, 0, repeat(md5(seq), 32) from seq_1_to_$rows;" ;;
-        files) echo "for d in \$(seq $(($2 / 20))); do mkdir -p big/\$d; dd if=/dev/urandom bs=20k count=1000 | split -a 3 -b 20k - big/\$d/; done" ;;
-    esac | quietly ask "$1"
+        files) for ((d = 0; d < $2 / 20; d++)); do
+            mkdir -p "$(data_of files h2)/big/$d"; head -c 20000k /dev/urandom | split -a 3 -b 20k - "$(data_of files h2)/big/$d/"
+        done ;;
+    esac | { statements=$(cat); quietly ask "$1" <<<"$statements"; }
     echo "$rows" >"$lab/$1/rows"
     contents "$1" >"$lab/$1/contents"
+    (($(wc -l <"$lab/$1/contents") >= $2 * 50)) || fail "$1 was not filled"
 }
 
-# A checksum over every row or file that fill made.
+# A checksum of each row or file that fill made.
 contents() {
-    if [ "$1" = files ]; then echo 'find big -type f | sort | xargs md5sum'; else echo 'select id, md5(filler) from big order by id;'; fi | ask "$1" | md5sum
+    if [ "$1" = files ]; then echo 'find big -type f | sort | xargs md5sum'; else echo 'select id, md5(filler) from big order by id;'; fi | ask "$1"
 }
 
 # Some 100 times a second: a new row, numbered by the time, and a change at a random place of the large table.
@@ -133,7 +137,7 @@ check() {
     awk -v end="${2:-$(now)}" '$2 <= end { print $1, $1 }' "$lab/$1/acknowledged" | sort >"$lab/expected"
     if [ "$1" = files ]; then echo 'grep -r . rows | cut -c6-'; else echo 'select id, sum from written;'; fi | ask "$1" | tr '\t:' '  ' | sort >"$lab/found"
     [ -z "$(comm -23 "$lab/expected" "$lab/found")" ] || fail "$1 has lost $(comm -23 "$lab/expected" "$lab/found" | wc -l) acknowledged rows"
-    [ "$(contents "$1")" = "$(cat "$lab/$1/contents")" ] || fail "the data of $1 has changed"
+    contents "$1" | cmp -s - "$lab/$1/contents" || fail "the data of $1 has changed"
     echo "0 of $(wc -l <"$lab/expected") acknowledged rows lost"
 }
 

@@ -3,6 +3,7 @@ using Skep.Client;
 using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Saving;
+using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Volumes;
 
@@ -64,7 +65,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "USED BY"], Rows.Select(row => new[]
         {
             row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : Ago(row.Backup?.Saved), row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
-            row.Services.Count > 0 ? string.Join(", ", row.Services) : row.IsCopy ? "nobody: an old copy" : "nobody",
+            row.Services.Count > 0 ? string.Join(", ", row.Services) : row.Volume == NodeStorage.Volume ? "the backups of other volumes" : row.IsCopy ? "nobody: an old copy" : "nobody",
         }));
         foreach (var (text, command) in Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? []).Distinct())
             Console.WriteLine($"{text}\n  -> {command}");

@@ -87,10 +87,10 @@ export const stackColumns = [
     { title: "Uses", sort: "-memory", kind: "uses", cell: uses },
 ];
 
-function saved({ Kind, Name, Backup }) {
-    if (Kind !== "volume" || Name.startsWith("skep-")) return "";
-    if (Backup?.Failure) return state("warning", "backup failed");
-    return Backup?.Saved ? state("good", `${since(Backup.Saved)} ago`) : state("warning", "no backup");
+function kindAndBackup({ Kind, Name, Backup }) {
+    if (Kind !== "volume" || Name.startsWith("skep-")) return Kind;
+    if (Backup?.Failure) return state("warning", "volume, backup failed");
+    return Backup?.Saved ? state("good", `volume, saved ${since(Backup.Saved)} ago`) : state("warning", "volume, no backup");
 }
 
 function verified({ Backup }) {
@@ -100,9 +100,8 @@ function verified({ Backup }) {
 
 export const dataColumns = [
     { title: "Name", kind: "name", cell: data => data.Name },
-    { title: "Kind", cell: data => data.IsMissing ? state("critical", "removed") : data.Kind },
+    { title: "Kind", cell: data => data.IsMissing ? state("critical", "removed") : kindAndBackup(data) },
     { title: "Used by", kind: "detail", cell: data => data.UsedBy.length === 0 ? "nobody" : data.UsedBy.flatMap((service, i) => [i > 0 && ", ", h("a", { href: `#/services/${service.Id}` }, service.Name)]) },
-    { title: "Saved", cell: saved },
     { title: "Restore", kind: "more", cell: verified },
     { title: "Made", kind: "more", cell: data => data.Created ? `${since(data.Created)} ago` : "" },
 ];

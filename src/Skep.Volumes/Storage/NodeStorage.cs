@@ -9,7 +9,7 @@ public static class NodeStorage
     public const string Folder = "/backups";
 
     /// <summary>The volume of that node with the repositories.</summary>
-    private const string Volume = "skep-backups";
+    public const string Volume = "skep-backups";
 
     private const long Memory = 256 << 20;
 
