@@ -9,6 +9,9 @@ namespace Skep.Parity;
 /// <summary>One of the two clusters, with the same hosts: h1 manages, h2 is a worker with an engine alone, further ones are in no cluster.</summary>
 internal sealed partial class Side : IAsyncDisposable
 {
+    /// <summary>How engines end the names of the namespace's networks.</summary>
+    private const string OnEngines = ".team-a";
+
     private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(60);
 
     private readonly Hosts _hosts;
@@ -128,6 +131,7 @@ internal sealed partial class Side : IAsyncDisposable
     /// <summary>Puts in what was kept under a name, and the hosts' addresses.</summary>
     private string Fill(string text) => Variable().Replace(text, match => match.Groups[1].Value switch
     {
+        "space" => _isInNamespace ? OnEngines : "",
         "now" => DateTimeOffset.UtcNow.AddSeconds(1).ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
         ['h', >= '1' and <= '9'] host => Address(host),
         var name => _kept.GetValueOrDefault(name, match.Value),
@@ -144,8 +148,8 @@ internal sealed partial class Side : IAsyncDisposable
             return new Answer(result.ExitCode == 0, new Dictionary<string, string>
             {
                 ["exit code"] = result.ExitCode.ToString(CultureInfo.InvariantCulture),
-                ["stdout"] = step.IsSorted ? string.Join('\n', result.Lines.Order(StringComparer.Ordinal)) : result.Out,
-                ["stderr"] = result.Err,
+                ["stdout"] = step.IsSorted ? string.Join('\n', result.Lines.Order(StringComparer.Ordinal)) : WithoutNamespace(result.Out),
+                ["stderr"] = WithoutNamespace(result.Err),
             });
         }
         catch (TimeoutException e)
@@ -153,6 +157,8 @@ internal sealed partial class Side : IAsyncDisposable
             return new Answer(false, new Dictionary<string, string> { ["time-out"] = e.Message });
         }
     }
+
+    private static string WithoutNamespace(string said) => said.Replace(OnEngines, "", StringComparison.Ordinal);
 
     private async Task<Answer> Follow(Step step)
     {

@@ -89,7 +89,7 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
         var refusal = context.Asker.Permit == Permit.All ? null : Manager.Store.Read(state =>
         {
             if (space.Length > 0)
-                WriteGuard.Widen(state, request, state.Namespaces.ContainsKey(space) ? space : throw NoNamespace(space));
+                WriteGuard.Widen(state, request, state.Namespaces.ContainsKey(space) ? context.Asker.Permit : throw NoNamespace(space));
             return WriteGuard.RefusalOf(state, request, context.Asker);
         });
         try

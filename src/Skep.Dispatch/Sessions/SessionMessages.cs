@@ -45,7 +45,7 @@ internal static class SessionMessages
     // Every engine is told that it is a worker, even the one beside a skepd. An engine that saw itself as a manager would renew its
     // certificate as one and start SwarmKit's Raft. Its status, description and certificate are left out, because it does not need them
     // and would get a message each time they change.
-    private static Node ForSession(Node node)
+    internal static Node ForSession(Node node)
     {
         var copy = new Node
         {
@@ -60,6 +60,23 @@ internal static class SessionMessages
         };
         copy.Spec.DesiredRole = NodeRole.Worker;
         copy.Attachments.AddRange(node.Attachments.Select(EngineNames.Of));
+        if (node.Move != Node.Types.Move.Settled)
+            TellOfMove(copy, node.Move);
         return copy;
+    }
+
+    /// <summary>
+    /// An engine sets its mesh up, and takes it down, beside its work on the node's addresses. If one message changes both, it removes the former mesh twice at once, or makes the new one
+    /// before it has an address there and stays without. So between two meshes the node has its address, in a network that is not called its ingress.
+    /// </summary>
+    private static void TellOfMove(Node told, Node.Types.Move move)
+    {
+        // The end of the move is then one more change, at which the engine makes a mesh that it still lacks.
+        told.Spec.Availability = NodeSpec.Types.Availability.Drain;
+        if (move is not (Node.Types.Move.WithoutMesh or Node.Types.Move.Addressed))
+            return;
+        told.Attachment = null;
+        for (var i = 0; i < told.Attachments.Count; i++)
+            (told.Attachments[i] = told.Attachments[i].Clone()).Network.Spec.Ingress = false;
     }
 }

@@ -78,7 +78,7 @@ public sealed class AllocationRule : IRule
             case ClusterChange cluster: NoteCluster(cluster.Old, cluster.New); break;
             case NetworkChange network: NoteNetwork(network.Old, network.New); break;
             case ServiceChange service: NoteService(service.Old, service.New); break;
-            case NodeChange { New: { } node, Old: var old } when old?.Move != node.Move: _nodes.Add(node.Id); break;
+            case NodeChange { New: { } node, Old: var old } when old?.Owner != node.Owner: _nodes.Add(node.Id); break;
             case TaskChange task: NoteTask(task.Old, task.New); break;
         }
     }
@@ -283,7 +283,7 @@ public sealed class AllocationRule : IRule
             return;
         var ingress = _ledger.IngressOf(node.Owner);
         var wanted = _nodeNetworks.Of(id).Where(n => n != ingress && _ledger.AddressesOf(n) is not null).Order(StringComparer.Ordinal).ToList();
-        if (ingress is not null && node.Move != Wire.Node.Types.Move.WithoutMesh)
+        if (ingress is not null)
             wanted.Insert(0, ingress);
         var kept = node.Attachments.Where(a => a.Addresses.Count > 0 && wanted.Contains(a.Network?.Id ?? "")).ToList();
         var set = new SetNodeAttachments { NodeId = id };

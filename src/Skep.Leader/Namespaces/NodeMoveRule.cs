@@ -7,10 +7,10 @@ namespace Skep.Leader.Namespaces;
 public sealed class NodeMoveRule : IRule
 {
     /// <summary>
-    /// What an engine gets to take a mesh down, and again to set one up; it reports neither. Told of both at once, it may set up the new one before it knows its address there. And the host's
-    /// rules for the former ports stay, so the new mesh must get the former one's address on docker_gwbridge before a container does.
+    /// What an engine gets for each step, of which it reports none. The last one keeps tasks away: the host's rules for the former ports stay, so the new mesh must get the former one's
+    /// address on docker_gwbridge before a container does.
     /// </summary>
-    private static readonly TimeSpan MeshTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MeshTime = TimeSpan.FromSeconds(4);
 
     private readonly WorkSet<string> _nodes = new();
     private readonly HashSet<string> _draining = [];
@@ -86,10 +86,12 @@ public sealed class NodeMoveRule : IRule
             case Move.Draining:
                 _draining.Add(node.Id);
                 break;
-            case Move.WithoutMesh or Move.Joining when !_waits.TryAdd(node.Id, turn.Now + MeshTime) && _waits[node.Id] <= turn.Now:
+            case Move.WithoutMesh or Move.Addressed or Move.Joining when !_waits.TryAdd(node.Id, turn.Now + MeshTime) && _waits[node.Id] <= turn.Now:
                 _waits.Remove(node.Id);
                 if (node.Move == Move.WithoutMesh)
-                    Put(turn, node, Move.Joining, goal);
+                    Put(turn, node, Move.Addressed, goal);
+                else if (node.Move == Move.Addressed)
+                    Put(turn, node, Move.Joining, node.Owner);
                 else
                     Put(turn, node, goal == node.Owner ? Move.Settled : Move.Draining, node.Owner);
                 break;

@@ -14,8 +14,12 @@ internal static class WriteGuard
     private const string OwnStacks = "skep-";
 
     /// <summary>Gives the object of a request its full name, and a node the label that its namespace does not see.</summary>
-    public static void Widen(ClusterState state, IMessage request, string space)
+    public static void Widen(ClusterState state, IMessage request, Permit permit)
     {
+        var space = permit.Namespace;
+        // In a namespace that shares the common nodes, an admin means their ingress network.
+        if (request is CreateNetworkRequest { Spec.Ingress: true } && permit.Role == Role.Admin)
+            space = state.NodeOwnerFor(space);
         if (AnnotationsOf(request) is { } annotations)
             annotations.Name = FullName.Of(annotations.Name, space);
         if (request is UpdateNodeRequest update && state.Nodes.GetValueOrDefault(update.NodeId)?.Spec.Annotations?.Labels.GetValueOrDefault(FullName.Label) is { } label)
@@ -26,9 +30,9 @@ internal static class WriteGuard
     /// <returns>Null if the write is allowed.</returns>
     public static ApiException? RefusalOf(ClusterState state, IMessage request, Asker asker) => request switch
     {
+        _ when asker.Permit.Role == Role.Admin => null,
         RemoveNetworkRequest remove when asker.Permit.Namespace is { Length: > 0 } space && state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec is { Ingress: true } network && network.Annotations.Namespace != space
             => "the ingress network is that of the common nodes",
-        _ when asker.Permit.Role == Role.Admin => null,
         UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
         _ when NotesIn(AnnotationsOf(request)).Except(NotesIn(state.Services.GetValueOrDefault((request as UpdateServiceRequest)?.ServiceId ?? "")?.Spec.Annotations)).FirstOrDefault() is { Key: { } note }
             => $"the label {note} is one that skep volume writes for admins",

@@ -63,12 +63,17 @@ public sealed class NamespaceTests
         _cluster.Engines.HoldStops = false;
         _cluster.Engines.Wake();
         _cluster.Settle();
-        Assert.Equal("", _cluster.MeshOf("a2"));
+        Assert.Equal(("ingress@a", false), (_cluster.MeshOf("a2"), EngineHasMesh()));
         _cluster.ChangeLeader();
         _cluster.Advance(TimeSpan.FromSeconds(6));
-        Assert.Equal(("ingress@b", "b1"), (_cluster.MeshOf("a2"), _cluster.NodesOf(all)));
+        Assert.Equal(("ingress@b", false), (_cluster.MeshOf("a2"), EngineHasMesh()));
+        _cluster.Advance(TimeSpan.FromSeconds(4));
+        Assert.Equal((true, "b1"), (EngineHasMesh(), _cluster.NodesOf(all)));
         _cluster.Advance(Long);
         Assert.Equal(("ingress@b", "a1 a1", "a2 b1"), (_cluster.MeshOf("a2"), _cluster.NodesOf(web), _cluster.NodesOf(all)));
+
+        // It has an address all the time.
+        bool EngineHasMesh() => Assert.Single(Skep.Dispatch.Sessions.SessionMessages.ForSession(_cluster.State.Nodes["a2"]).Attachments).Network.Spec.Ingress;
     }
 
     [Fact]

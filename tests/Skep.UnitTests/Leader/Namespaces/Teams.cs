@@ -16,7 +16,7 @@ internal static class Teams
             cluster.PutNamespace(space, spec => spec.OwnNodes = true);
         foreach (var node in (string[])["a1", "a2", "b1", "c1"])
             cluster.Move(cluster.AddNode(node), node[0] == 'c' ? null : node[..1]);
-        cluster.Advance(TimeSpan.FromSeconds(10));
+        cluster.Advance(TimeSpan.FromSeconds(15));
         return cluster;
     }
 
