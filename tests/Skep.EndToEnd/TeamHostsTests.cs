@@ -33,7 +33,8 @@ public sealed class TeamHostsTests
         Assert.Equal(["web@team-a"], (await CarolAsync($"{Cluster.DockerCli} service ls --format {{{{.Name}}}}")).OrFail().Lines);
         Assert.Contains("carol is viewer", (await CarolAsync($"{Cluster.DockerCli} service rm web@team-a")).Err);
         Assert.Matches("alice at .*: create service web@team-a: done", (await CarolAsync($"{SkepTool.Program} history")).OrFail().Out);
-        Assert.Contains("agents run on 2 of 2 nodes", (await machines.Skep("monitor up")).OrFail().Out);
+        Assert.Contains("m2 is in a namespace, and got", (await machines.Skep("monitor up")).OrFail().Out);
+        Assert.StartsWith("Running", (await machines.Docker("service ps skep-monitor_agent --filter node=m2 --format {{.CurrentState}}")).Out);
         Assert.Contains("Stock cannot keep namespaces (team-a)", string.Join('\n', (await machines.Skep("return-to-stock --yes")).AllLines()));
 
         await File.WriteAllTextAsync(machines.File, plain);

@@ -158,7 +158,7 @@ internal sealed partial class Side : IAsyncDisposable
         }
     }
 
-    private static string WithoutNamespace(string said) => said.Replace(OnEngines, "", StringComparison.Ordinal);
+    private static string WithoutNamespace(string said) => said.Replace($"ns{OnEngines}.", "", StringComparison.Ordinal).Replace(OnEngines, "", StringComparison.Ordinal);
 
     private async Task<Answer> Follow(Step step)
     {
@@ -190,7 +190,7 @@ internal sealed partial class Side : IAsyncDisposable
             {
                 ["status"] = ((int)response.StatusCode).ToString(CultureInfo.InvariantCulture),
                 ["type"] = response.Content.Headers.ContentType?.ToString() ?? "",
-                ["body"] = await response.Content.ReadAsStringAsync(limit.Token),
+                ["body"] = WithoutNamespace(await response.Content.ReadAsStringAsync(limit.Token)),
             });
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
