@@ -188,7 +188,7 @@ public static class ClusterPlan
             yield break;
         }
         // A manager that skep drained is used again when there are too few workers, and a node that was drained for work that was cut off in any case.
-        var availability = host.Availability ?? (host.Role == HostRole.Manager && HasEnoughWorkers(spec, seen) ? "drain" : node.Formerly ?? node.Availability);
+        var availability = host.Availability ?? (host.Role == HostRole.Manager && HasEnoughWorkers(spec, seen, host) ? "drain" : node.Formerly ?? node.Availability);
         var drained = availability != "drain" || host.Availability is not null ? null : node.Availability == "drain" ? node.Formerly : node.Availability;
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])
@@ -215,11 +215,12 @@ public static class ClusterPlan
         return (isServed ? spec.Access?.IsCurrent(facts.EngineTls) == true : facts.EngineTls is null) ? null : new HostChange.ChangeEngineTls(host, node, isServed);
     }
 
-    /// <summary>Managers run no tasks when at least as many workers can. Hosts that have not joined yet cannot, and those that become managers will not.</summary>
-    private static bool HasEnoughWorkers(ClusterSpec spec, Observation seen)
+    /// <summary>Managers run no tasks when at least as many workers can. Hosts that have not joined yet cannot, those that become managers will not, and those of other namespaces may not.</summary>
+    private static bool HasEnoughWorkers(ClusterSpec spec, Observation seen, HostSpec manager)
     {
         var managers = spec.Managers.Select(host => seen.NodeOf(host.Target)?.Id).ToHashSet();
-        return seen.Nodes.Count(node => node.Role == HostRole.Worker && !managers.Contains(node.Id)) >= managers.Count;
+        var space = seen.NodeOf(manager.Target)?.Labels.GetValueOrDefault(DockerLabels.Namespace);
+        return seen.Nodes.Count(node => node.Role == HostRole.Worker && !managers.Contains(node.Id) && node.Labels.GetValueOrDefault(DockerLabels.Namespace) == space) >= managers.Count;
     }
 
     /// <summary>Whether a removal takes a host from the cluster. Former nodes of hosts that joined anew, and those of machines that are gone, are only names.</summary>

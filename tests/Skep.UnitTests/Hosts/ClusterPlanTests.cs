@@ -40,6 +40,15 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void Workers_of_a_namespace_do_not_count_as_enough()
+    {
+        var spec = Spec("m1", "w1");
+        var seen = Cluster(spec);
+        seen = seen with { Nodes = [.. seen.Nodes.Select(node => node.Role == HostRole.Manager ? node : node with { Labels = new Dictionary<string, string>(node.Labels) { ["skep.namespace"] = "a" } })] };
+        Assert.Empty(ClusterPlan.Changes(spec, seen));
+    }
+
+    [Fact]
     public void What_skep_drained_is_used_again_and_what_others_drained_is_not()
     {
         var spec = Spec("m1", "w1", "w2");
