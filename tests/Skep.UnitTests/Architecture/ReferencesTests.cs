@@ -24,7 +24,7 @@ public sealed class ReferencesTests
         ["Skep.Compose"] = ["Skep.Docker", "Skep.Routes"],
         ["Skep.Routes"] = ["Skep.Docker"],
         ["Skep.View"] = ["Skep.Docker", "Skep.Routes"],
-        ["Skep.Api"] = ["Skep.Docker", "Skep.History", "Skep.Leader", "Skep.State", "Skep.View", "Skep.Wire", "Skep.Web"],
+        ["Skep.Api"] = ["Skep.Docker", "Skep.History", "Skep.Leader", "Skep.Routes", "Skep.State", "Skep.View", "Skep.Wire", "Skep.Web"],
         ["Skep.Storage"] = ["Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Wire"],
         ["Skep.Stock"] = ["Skep.Leader", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire"],
         ["Skep.Engines"] = ["Skep.Rpc", "Skep.Wire"],
@@ -36,7 +36,7 @@ public sealed class ReferencesTests
         ["Skep.Edge"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.View", "Skep.Wire"],
         ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.View", "Skep.Web"],
-        ["Skep.Volumes"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.View"],
+        ["Skep.Volumes"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.View", "Skep.Web"],
         ["Skep.Lab"] = ["Skep.Engines", "Skep.Client", "Skep.Docker", "Skep.Hosts", "Skep.Raft", "Skep.Rpc", "Skep.Wire"],
     };
 
