@@ -110,14 +110,16 @@ internal static class ManagerInputs
     /// <summary>Removes all other members. Standbys stay standbys, and engines stay nodes.</summary>
     public static void ForceNewCluster(Turn turn, State.Manager self)
     {
-        foreach (var other in turn.State.Managers.Values.Where(manager => manager.Id != self.Id && manager.IsMember).ToList())
+        var others = turn.State.Managers.Values.Where(manager => manager.Id != self.Id && manager.IsMember).ToList();
+        foreach (var other in others)
         {
             Forget(turn, other);
             // A host without an engine has nothing left that could ever report.
             if (other.HostNodeId == other.Id && turn.State.Nodes.ContainsKey(other.Id))
                 turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = other.Id, State = Wire.NodeStatus.Types.State.Down, Message = "its manager was left behind by a forced new cluster" } });
         }
-        Put(turn, self.Clone());
+        // This term ends before the cluster port opens, so the next one must know.
+        Put(turn, new(self) { AwaitsNodesUntil = others.Count == 0 ? 0 : SwarmTime.ToLog(turn.Now + (Heartbeats.TimeToReturn(turn.State) * (1 + others.Count))) });
         // From here on the manager says what its host is. See StateConversion.
         if (self.NodeId != self.Id && turn.State.Nodes.TryGetValue(self.NodeId, out var host) && host.Role == Wire.NodeRole.Manager)
         {

@@ -124,12 +124,16 @@ public sealed class MissingNodesRuleTests
         Assert.Equal(NodeState.Ready, StateOf("here"));
     }
 
-    [Fact]
-    public void Nodes_have_more_time_when_managers_that_they_know_are_gone_for_good()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Nodes_have_more_time_when_managers_that_they_know_are_gone_for_good(bool termChanges)
     {
         _harness.BeginTerm("new-run");
         _harness.Advance(TimeSpan.FromSeconds(1));
         _harness.Call(new ForceNewCluster(_harness.State.Managers["manager"]));
+        if (termChanges)
+            _harness.BeginTerm("new-run");
         _harness.Advance(TimeSpan.FromSeconds(58));
         Assert.Equal((NodeState.Unknown, NodeState.Unknown), (StateOf("here"), StateOf("there")));
         _harness.Advance(TimeSpan.FromSeconds(3));
