@@ -27,7 +27,7 @@ public sealed partial class DashboardTests
         await SeesAsync(page, "web.1", "web.2", "box:2 h");
 
         await ClickAsync(page, "Data");
-        await SeesAsync(page, "key\nsecret\nweb", "data\nvolume, no backup\nweb");
+        await SeesAsync(page, "key\nsecret\nweb", "data\n volume, no backup\nweb");
         await ClickAsync(page, "Stacks");
         await SeesAsync(page, "1 of 1", "2 of 2 run");
         await ClickAsync(page, "shop");
