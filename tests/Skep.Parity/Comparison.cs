@@ -47,6 +47,7 @@ internal sealed partial class Comparison(Pairs pairs)
         if (stock.Length == skepd.Length)
         {
             if (IsTable(stock) && IsTable(skepd)) (stock, skepd) = (Sorted(stock, true), Sorted(skepd, false));
+            else (stock, skepd) = (NamedByNodesLast(stock, true), NamedByNodesLast(skepd, false));
             for (var i = 0; i < stock.Length; i++)
                 if (!pairs.Match(stock[i], skepd[i])) _found.Add(new Difference(at, stock[i], skepd[i]));
             return;
@@ -67,6 +68,9 @@ internal sealed partial class Comparison(Pairs pairs)
         var heading = Pairs.BeginsWithId(lines[0]) ? 0 : 1;
         return [.. lines.Take(heading), .. lines.Skip(heading).Select(l => l.Replace("\\_ ", "", StringComparison.Ordinal)).OrderBy(l => pairs.Mask(l, ofStock), StringComparer.Ordinal)];
     }
+
+    /// <summary>docker sorts tasks by their names, and one without a slot has its node's id in the name.</summary>
+    private string[] NamedByNodesLast(string[] lines, bool ofStock) => [.. lines.OrderBy(l => NamedByNode().IsMatch(l) ? pairs.Mask(l, ofStock) : "", StringComparer.Ordinal)];
 
     private void Json(string at, JsonNode? stock, JsonNode? skepd, bool isWhole = false)
     {
@@ -137,6 +141,9 @@ internal sealed partial class Comparison(Pairs pairs)
 
     [GeneratedRegex("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----")]
     private static partial Regex Certificate();
+
+    [GeneratedRegex(@"^[\w-]+\.[0-9a-z]{25}( |$)")]
+    private static partial Regex NamedByNode();
 
     [GeneratedRegex(" {2,}")]
     private static partial Regex Gap();

@@ -36,6 +36,14 @@ public sealed class ComparisonTests
         Assert.Empty(Text("l.1.saeywxehtuvj@h1    | one\nl.1.saeywxehtuvj@h1    | two", "l.1.bodcbk5k76ey@h1    | one\nl.1.bodcbk5k76ey@h1    | two"));
 
     [Fact]
+    public void A_task_that_is_named_by_its_node_stands_anywhere_and_others_in_their_order()
+    {
+        Assert.Empty(Text($"j.1 Complete\nj.2 Complete\nj.{IdA} Complete", $"j.{IdB} Complete\nj.1 Complete\nj.2 Complete"));
+        Assert.Single(Text($"j.1 Complete\nj.{IdA} Complete", $"j.{IdB} Failed\nj.1 Complete"));
+        Assert.NotEmpty(Text("j.1 Complete\nj.2 Complete", "j.2 Complete\nj.1 Complete"));
+    }
+
+    [Fact]
     public void Null_absent_and_empty_differ()
     {
         var found = Body("""{"a":null,"b":[],"c":1}""", """{"a":[],"b":null}""");
