@@ -29,10 +29,16 @@ public sealed class VolumeTests(SecondCluster second) : SecondClusterTest(second
             Assert.True(moved > Rows("h1"), "nothing was written on h2");
             Assert.Equal(["rows h1 copy", "rows h2 rows"], await ListAsync(image));
 
+            await Cluster.Docker("service update -d --no-resolve-image --label-add version=2 rows");
+            var previous = await PreviousAsync();
             await VolumeAsync("backup", "rows", "--to", _folder.FullName, "--yes", "--image", image);
+            if (Cluster.Peer is SkepdPeer)
+                Assert.Equal(previous, await PreviousAsync());
             Assert.Contains("h2", (await Cluster.Docker("service ps rows --filter desired-state=running --format {{.Node}}")).Out, StringComparison.Ordinal);
             await VolumeAsync("restore", "rows", "--to", "h1", "--yes", "--image", image);
             Assert.True(Rows("h1") > moved, "the backup is older than it should be");
+            // No rollback leads to the node that it has left.
+            Assert.Contains($"node.id=={(await Cluster.Docker("node inspect h1 --format {{.ID}}")).Out.Trim()}", await PreviousAsync(), StringComparison.Ordinal);
         }
         finally
         {
@@ -40,6 +46,8 @@ public sealed class VolumeTests(SecondCluster second) : SecondClusterTest(second
             await Cluster.TryDocker("secret rm skep-backup_rows");
         }
     }
+
+    private async Task<string> PreviousAsync() => (await Cluster.Docker("service inspect rows --format '{{json .PreviousSpec}}'")).Out;
 
     private async Task<CommandResult> VolumeAsync(params string[] arguments) =>
         (await Command.Run(SkepTool.Program, ["-H", Cluster.Peer.Socket(Cluster.Hosts), "volume", .. arguments], TimeSpan.FromMinutes(3))).OrFail();

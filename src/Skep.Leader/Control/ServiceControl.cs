@@ -100,8 +100,8 @@ internal static class ServiceControl
     private static Wire.Service Updated(Wire.Service present, Wire.ServiceSpec spec)
     {
         var service = present.Clone();
-        service.PreviousSpec = service.Spec;
-        service.PreviousSpecVersion = service.SpecVersion;
+        if (!IsPause(present, spec))
+            (service.PreviousSpec, service.PreviousSpecVersion) = (service.Spec, service.SpecVersion);
         service.Spec = spec;
         // The state sets this to the version of this change.
         service.SpecVersion = null;
@@ -109,6 +109,12 @@ internal static class ServiceControl
         service.UpdateStatus = null;
         return service;
     }
+
+    /// <summary>A stop for a backup leaves the way back as it is, unless that would lead away from the data.</summary>
+    private static bool IsPause(Wire.Service present, Wire.ServiceSpec wanted) =>
+        (present.Spec.Annotations.Labels.ContainsKey(Docker.VolumeLabels.Pause) || wanted.Annotations.Labels.ContainsKey(Docker.VolumeLabels.Pause))
+        && Equals(present.Spec.Task.Container, wanted.Task.Container)
+        && (present.PreviousSpec is not { } previous || Docker.VolumeLabels.NodeIn(previous.Task.Placement?.Constraints) == Docker.VolumeLabels.NodeIn(wanted.Task.Placement?.Constraints));
 
     private static Wire.Service RolledBack(Turn turn, Wire.Service present)
     {

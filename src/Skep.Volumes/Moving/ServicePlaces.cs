@@ -60,8 +60,9 @@ internal sealed class ServicePlaces(DockerApi api)
     public async Task FinishAsync(string service, CancellationToken cancellation)
     {
         await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec => spec.Labels?.Remove(VolumeLabels.Pause), cancellation);
-        // A rollback gives a service the settings before its last change. Those must not lead to the former node, whose data is old from now on.
-        await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", _ => { }, cancellation);
+        // A rollback gives a service the settings before its last change. Those must not be of the pause, which may lead to the former node and to old data.
+        if ((await api.ReadAsync<Types.Service>($"/services/{service}", cancellation)).PreviousSpec?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
+            await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", _ => { }, cancellation);
     }
 
     /// <summary>Waits until all tasks run well.</summary>
