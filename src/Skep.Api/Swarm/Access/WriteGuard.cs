@@ -57,12 +57,16 @@ internal static class WriteGuard
     private static string? OfOperator(ClusterState state, IMessage request) => request switch
     {
         CreateServiceRequest create => OfService(state, null, create.Spec),
-        // A rollback leads to what has run before.
-        UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } => null,
+        UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } back => OfRollback(state, state.Services.GetValueOrDefault(back.ServiceId)),
         UpdateServiceRequest update => OfService(state, state.Services.GetValueOrDefault(update.ServiceId)?.Spec, update.Spec),
         UpdateSecretRequest update when state.Secrets.TryGetValue(update.SecretId, out var secret) && StackOf(secret.Spec.Annotations) != StackOf(update.Spec.Annotations) => "only admins give a secret to another stack",
         _ => AnnotationsOf(request) is { } annotations && IsSkeps(annotations) ? "only admins change or use what is Skep's own" : null,
     };
+
+    /// <summary>A rollback leads to what has run before, but gives back nothing that only an admin could give.</summary>
+    private static string? OfRollback(ClusterState state, Service? service) => service?.PreviousSpec is not { } previous ? null
+        : Reaches.Of(state, previous).Except(Reaches.Of(state, service.Spec)).FirstOrDefault() is { What: { } what } ? $"only admins roll a service back to {what}"
+        : IsSkeps(previous.Annotations) ? null : OfSecrets(state, service.Spec, previous);
 
     private static string? OfService(ClusterState state, ServiceSpec? present, ServiceSpec spec)
     {
@@ -70,8 +74,11 @@ internal static class WriteGuard
             return null;
         if (IsSkeps(spec.Annotations) || UsesSkeps(state, spec.Task?.Container))
             return "only admins change or use what is Skep's own";
-        if (Reaches.Of(state, spec).FirstOrDefault() is { What: { } what })
-            return $"only admins create or change a service with {what}";
+        return Reaches.Of(state, spec).FirstOrDefault() is { What: { } what } ? $"only admins create or change a service with {what}" : OfSecrets(state, present, spec);
+    }
+
+    private static string? OfSecrets(ClusterState state, ServiceSpec? present, ServiceSpec spec)
+    {
         return SecretsOf(spec).Except(SecretsOf(present)).Select(state.Secrets.GetValueOrDefault).FirstOrDefault(secret => secret is not null && !IsFor(secret)) is { } foreign
             ? $"only admins use the secret {foreign.Spec.Annotations.Name} elsewhere"
             : null;

@@ -44,6 +44,9 @@ public sealed class WriteGuardTests : IAsyncLifetime
         Assert.Equal("", await UpdateAsync("admin", "/services/of-nobody", Mount));
         Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", spec => spec["TaskTemplate"]!["ForceUpdate"] = 1));
         Assert.Contains("only admins", await UpdateAsync("operator", "/services/of-nobody", spec => spec["TaskTemplate"]!["ContainerSpec"]!["Image"] = "mine"));
+        Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", _ => { }, "&rollback=previous"));
+        Assert.Equal("", await UpdateAsync("admin", "/services/of-nobody", spec => spec["TaskTemplate"]!["ContainerSpec"]!["Mounts"] = null));
+        Assert.Contains("only admins roll a service back to the mount of /", await UpdateAsync("operator", "/services/of-nobody", _ => { }, "&rollback=previous"));
     }
 
     [Fact]
@@ -94,12 +97,12 @@ public sealed class WriteGuardTests : IAsyncLifetime
         JsonNode.Parse($$"""[{"SecretID":"{{_teams.IdOf("/secrets", space)}}","SecretName":"{{TeamsHost.NameIn(space)}}","File":{"Name":"pw","UID":"0","GID":"0"} }]""");
 
     /// <returns>The refusal; empty if it was done.</returns>
-    private async Task<string> UpdateAsync(string permit, string path, Action<JsonNode> change)
+    private async Task<string> UpdateAsync(string permit, string path, Action<JsonNode> change, string query = "")
     {
         var host = _teams.As(permit);
         var found = await host.GetAsync(path + "?insertDefaults=true");
         change(found["Spec"]!);
-        var (code, body) = await host.CallAsync("POST", $"{path}/update?version={found["Version"]!["Index"]}", found["Spec"]!.ToJsonString());
+        var (code, body) = await host.CallAsync("POST", $"{path}/update?version={found["Version"]!["Index"]}{query}", found["Spec"]!.ToJsonString());
         return code == HttpStatusCode.OK ? "" : body;
     }
 }
