@@ -54,6 +54,9 @@ public abstract partial class ClusterPicture
     /// <summary>What keeps a service's oldest waiting task from each node; empty where it is not known.</summary>
     protected abstract IReadOnlyList<NodeObstacles> ObstaclesOf(string serviceId);
 
+    /// <summary>How the last commit of each followed repository stands.</summary>
+    protected virtual IReadOnlyList<Trouble> Repositories => [];
+
     protected virtual ServiceNeeds NeedsOf(string serviceId) => ServiceNeeds.None;
 
     /// <summary>Since when tasks of a service have failed again and again; null if nobody has counted.</summary>
@@ -111,6 +114,7 @@ public abstract partial class ClusterPicture
             })),
             .. _addresses.Value.Troubles,
             .. Data.Troubles,
+            .. Repositories.Where(repository => repository.Severity != "good"),
         ];
         long Tasks(Func<string, bool> state) => odd.Values.Sum(groups => groups.Where(group => state(group.State)).Sum(group => (long)group.Count));
         var worst = troubles.OrderByDescending(trouble => trouble.Severity == "critical").ToList();

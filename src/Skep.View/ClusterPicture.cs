@@ -29,7 +29,10 @@ public abstract partial class ClusterPicture
 
     public RowPage<StackRow> StacksOf(RowQuery query) => Page(
         [.. Services.Where(service => service.Stack.Length > 0 && (query.Stack.Length == 0 || service.Stack == query.Stack)).GroupBy(service => service.Stack).OrderBy(stack => stack.Key, StringComparer.Ordinal)
-            .Select(stack => new StackRow(stack.Key, stack.Count(), stack.Count(service => service.IsWhole), stack.Sum(service => service.Running), stack.Sum(service => service.Wanted)))],
+            .Select(stack => new StackRow(stack.Key, stack.Count(), stack.Count(service => service.IsWhole), stack.Sum(service => service.Running), stack.Sum(service => service.Wanted))
+            {
+                Repository = Repositories.FirstOrDefault(repository => repository.Name == stack.Key)?.Text,
+            })],
         query, stack => stack.Whole < stack.Services, RowOrder.KeyOf, (filter, stack) => filter.Passes(stack.Name));
 
     public RowPage<ServiceRow> ServicesOf(RowQuery query) => WithAddresses(Page(query.Service.Length == 0 ? Only(Services, query.Stack, service => service.Stack) : [.. Services.Where(service => service.Id == query.Service).Select(WithImages)], query, service => !service.IsWhole || service.Update.EndsWith("paused", StringComparison.Ordinal), RowOrder.KeyOf,

@@ -30,7 +30,7 @@ public sealed record Overview(
 
 /// <summary>One thing that is wrong, in words, with what helps.</summary>
 /// <param name="Severity">warning, or critical: something does not run or may soon be lost.</param>
-/// <param name="Kind">What it is about: service, node, managers or network.</param>
+/// <param name="Kind">What it is about: service, node, managers, network or repository.</param>
 /// <param name="Id">The id of that object; empty for managers.</param>
 /// <param name="Name">The name of that object.</param>
 /// <param name="Text">Whole sentences. Lines that begin with spaces are details.</param>

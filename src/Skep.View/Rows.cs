@@ -117,6 +117,9 @@ public sealed record ImageUse(string Image, int Tasks);
 /// <param name="Whole">Services with as many running tasks as they should have.</param>
 public sealed record StackRow(string Name, int Services, int Whole, long Running, long Wanted)
 {
+    /// <summary>What it follows, and how the last commit stands; null if it follows nothing.</summary>
+    public string? Repository { get; init; }
+
     /// <summary>What its tasks use together; null where that is not known.</summary>
     public Usage? Used { get; init; }
 }

@@ -36,6 +36,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         Assert.Equal(202, (int)(await forge.PostAsync(hook, null, TestContext.Current.CancellationToken)).StatusCode);
         await SeeAsync("skep history --kind repository", "shop_web does not get ready");
         await Cluster.WaitForReplicas("shop_web", "1/1");
+        await SeeAsync("skep why || true", "push a commit that mends it");
         await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
     }
 
@@ -50,6 +51,47 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         await ShellAsync("skep deploy --follow ../shop.git#main --sops-key ../key --yes");
         await SeeAsync("docker service logs --raw shop_web", "hidden 4711");
         await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+    }
+
+    [Fact]
+    public async Task A_private_repository_is_read_with_a_token_and_its_forge_is_told()
+    {
+        Assert.SkipUnless((await Command.Run("sh", ["-c", "command -v gitea"], TimeSpan.FromSeconds(10))).ExitCode == 0, "gitea is not installed");
+        await BeginAsync();
+        var (forge, home) = ($"{Cluster.Hosts.Address("h2")}:3000", _folder.CreateSubdirectory("gitea").FullName);
+        await File.WriteAllTextAsync($"{home}/app.ini", $"""
+            I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
+            [server]
+            ROOT_URL = http://{forge}/
+            DISABLE_SSH = true
+            [database]
+            DB_TYPE = sqlite3
+            [security]
+            INSTALL_LOCK = true
+            [repository]
+            ENABLE_PUSH_CREATE_USER = true
+            [cron.update_checker]
+            ENABLED = false
+            """);
+        var gitea = $"gitea -w {home} -c {home}/app.ini";
+        await ShellAsync($"{gitea} migrate; {gitea} admin user create --username team --random-password --must-change-password=false --email team@example.test; {gitea} admin user generate-access-token -u team --scopes write:repository --raw | tail -1 >../token");
+        await Cluster.Hosts.Start("h2", "gitea", ["env", _path, .. gitea.Split(' '), "web"]);
+        try
+        {
+            await SeeAsync($"curl -s http://{forge}/api/healthz || true", "pass");
+            var (push, status) = ($"git push -q http://team:$(cat ../token)@{forge}/team/shop.git main", $"curl -su team:$(cat ../token) http://{forge}/api/v1/repos/team/shop/commits/main/status");
+            await PushAsync("one", "sleep 1d");
+            Assert.Contains("--token-file", await ShellAsync($"{push}; ! skep deploy --follow http://{forge}/team/shop.git --yes 2>&1"));
+            await ShellAsync($"skep deploy --follow http://{forge}/team/shop.git --token-file ../token --forge gitea --yes");
+            Assert.Contains("\"state\":\"success\"", await ShellAsync(status));
+            await PushAsync("two", "exit 3");
+            await SeeAsync($"{push}; {status}", "\"state\":\"failure\"");
+            await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+        }
+        finally
+        {
+            await Cluster.Hosts.Stop("h2", "gitea");
+        }
     }
 
     /// <summary>Gives the manager docker compose, and makes the repository.</summary>

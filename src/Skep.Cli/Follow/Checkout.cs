@@ -71,7 +71,7 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
 
     private static bool IsEncrypted(string file) => File.ReadLines(file).Any(line => line.TrimStart(' ', '\t', '"') is ['m', 'a', 'c', ..] or ['s', 'o', 'p', 's', ..] && line.Contains("ENC[AES256_GCM,", StringComparison.Ordinal));
 
-    private Task<string> GitAsync(string[] arguments, CancellationToken cancellation)
+    private async Task<string> GitAsync(string[] arguments, CancellationToken cancellation)
     {
         var start = new ProcessStartInfo("git", arguments) { WorkingDirectory = Folder, Environment = { ["GIT_TERMINAL_PROMPT"] = "0", ["GIT_ALLOW_PROTOCOL"] = "https:http:ssh:git:file", ["GIT_DIR"] = ".git", ["LC_ALL"] = "C" } };
         if (settings.Token is { } token)
@@ -79,6 +79,13 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
             var login = Convert.ToBase64String(Encoding.UTF8.GetBytes(token.Contains(':', StringComparison.Ordinal) ? token : $"oauth2:{token}"));
             start.Environment["GIT_CONFIG_PARAMETERS"] = $"'http.extraHeader=Authorization: Basic {login}' 'http.followRedirects=false'";
         }
-        return ShellCommand.RunAsync(start, "git", Limit, cancellation);
+        try
+        {
+            return await ShellCommand.RunAsync(start, "git", Limit, cancellation);
+        }
+        catch (CommandException e) when (e.Message.Contains("could not read Username", StringComparison.Ordinal))
+        {
+            throw new CommandException(settings.Token is null ? "the repository is private, or has another address: give a token with --token-file" : "the repository does not take the token of --token-file");
+        }
     }
 }

@@ -44,7 +44,7 @@ export function stack(place, { id }) {
     const parts = { services: { title: "Services", make: () => new List("services", serviceColumns, nothing.services, { stack: id }) } };
     return page(place, `#/stacks/${id}`, parts, "services", null, async () => {
         const { Rows: [row] } = await ask("stacks", { stack: id });
-        return row && { name: row.Name, facts: { Services: `${number(row.Whole)} of ${number(row.Services)} have all their tasks`, Tasks: `${number(row.Running)} of ${number(row.Wanted)} run`, Uses: uses(row) } };
+        return row && { name: row.Name, facts: { Services: `${number(row.Whole)} of ${number(row.Services)} have all their tasks`, Tasks: `${number(row.Running)} of ${number(row.Wanted)} run`, Uses: uses(row), Repository: row.Repository } };
     });
 }
 

@@ -102,6 +102,8 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _state.Secrets.Values.Select(secret => secret.Spec?.Annotations?.Labels);
 
+    protected override IReadOnlyList<Trouble> Repositories => field ??= Automation.AutomationWords.OfRepositories(_state);
+
     protected override Addresses ReadAddresses()
     {
         var network = _state.Networks.Values.FirstOrDefault(network => network.Spec.Annotations?.Name == EdgeNames.Network)?.Id;
