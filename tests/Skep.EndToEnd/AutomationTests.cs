@@ -105,6 +105,54 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
         }
     }
 
+    [Fact]
+    public async Task Replicas_follow_processor_memory_a_query_and_a_queue()
+    {
+        OnlySkepd(OnlySkep);
+        var (hosts, asked) = (Cluster.Hosts, Cluster.Hosts.Address("h2"));
+        var folder = Directory.CreateDirectory($"{hosts.Folder}/loads").FullName;
+        Tell(waiting: 25);
+        await File.WriteAllTextAsync($"{folder}/prometheus.yml", $"scrape_configs: [{{job_name: queue, scrape_interval: 1s, static_configs: [{{targets: ['{asked}:8100']}}]}}]");
+        await hosts.Start("h2", "prometheus", await Monitoring.ProgramAsync("prometheus", "prometheus"), $"--config.file={folder}/prometheus.yml", $"--storage.tsdb.path={folder}/data");
+        await hosts.Start("h2", "queue", "busybox", "httpd", "-f", "-p", "8100", "-h", folder);
+        try
+        {
+            await SkepAsync($"monitor up --image {await Monitoring.LoadAgentAsync(hosts)} --docker-root {hosts.Folder}/{{{{.Node.Hostname}}}}/data");
+            (string Name, string Work, string Keys, int Least)[] services =
+            [
+                ("queue", ":", $"max=9 queue=http://{asked}:8100/queue field=queues.0.length target=10", 0),
+                ("query", ":", $"max=9 prometheus=http://{asked}:9090 query=sum(waiting) target=10", 0),
+                ("cpu", "while [ -s /loads/busy ]; do :; done", "max=3 cpu=25%", 1),
+                ("memory", "head -c 40000000 /dev/zero >/dev/shm/cache; while [ -s /loads/busy ]; do sleep 1; done; rm /dev/shm/cache", "max=3 memory=15M", 1),
+            ];
+            foreach (var (name, work, keys, least) in services)
+            {
+                await Cluster.Docker($"{Create} --name {name} --limit-cpu 0.1 --mount type=bind,src={folder},dst=/loads,ro box:1 sh -c '{work}; sleep 1d'");
+                await SkepAsync($"scale {name} min={least} down-after=10s {keys}");
+            }
+            foreach (var service in services)
+                await Cluster.WaitForReplicas(service.Name, "3/3", 200);
+            Tell(waiting: 0);
+            foreach (var (name, _, _, least) in services)
+                await Cluster.WaitForReplicas(name, $"{least}/{least}", 200);
+            await HistoryAsync("queue", "the queue had 25, and each replica is to take 10");
+            Assert.Contains("its tasks used", await SkepAsync("scale cpu max=9 --dry-run"));
+        }
+        finally
+        {
+            await hosts.Stop("h2", "prometheus");
+            await hosts.Stop("h2", "queue");
+            await SkepAsync("monitor down");
+        }
+
+        void Tell(int waiting)
+        {
+            File.WriteAllText($"{folder}/queue", $$"""{"queues": [{"length": {{waiting}}}]}""");
+            File.WriteAllText($"{folder}/metrics", $"waiting {waiting}\n");
+            File.WriteAllText($"{folder}/busy", new string('x', waiting));
+        }
+    }
+
     private async Task<string> SkepAsync(string line)
     {
         var said = (await SkepTool.Run(["-H", Socket, .. Command.Words(line)])).Out;
