@@ -203,7 +203,7 @@ public sealed class NodeSessions : IDisposable
     {
         try
         {
-            await Task.Delay(_manager.Store.Read(Heartbeats.TimeToReturn), _time, _work.Ending);
+            await Task.Delay(_manager.Store.Read(state => Heartbeats.TimeToReturn(state)), _time, _work.Ending);
             await LoseAsync(session.NodeId, session.Id);
         }
         catch (OperationCanceledException)

@@ -16,5 +16,6 @@ public static class Heartbeats
     }
 
     /// <summary>How long a node may take to register with another manager when its own is gone.</summary>
-    public static TimeSpan TimeToReturn(ClusterState state) => PeriodOf(state) * GraceFactor * 2;
+    /// <param name="managersGone">An engine tries its managers at random, with pauses of up to 8 s. Those that are gone for good (a forced new cluster, a backup) cost it time.</param>
+    public static TimeSpan TimeToReturn(ClusterState state, int managersGone = 0) => PeriodOf(state) * GraceFactor * 2 * (1 + managersGone);
 }

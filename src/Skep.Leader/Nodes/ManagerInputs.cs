@@ -119,7 +119,7 @@ internal static class ManagerInputs
                 turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = other.Id, State = Wire.NodeStatus.Types.State.Down, Message = "its manager was left behind by a forced new cluster" } });
         }
         // This term may end before the cluster port opens, so the next one must know.
-        Put(turn, new(self) { AwaitsNodesUntil = others.Count == 0 ? 0 : SwarmTime.ToLog(turn.Now + (Heartbeats.TimeToReturn(turn.State) * (1 + others.Count))) });
+        Put(turn, new(self) { AwaitsNodesUntil = others.Count == 0 ? 0 : SwarmTime.ToLog(turn.Now + Heartbeats.TimeToReturn(turn.State, others.Count)) });
         // From here on the manager says what its host is. See StateConversion.
         if (self.NodeId != self.Id && turn.State.Nodes.TryGetValue(self.NodeId, out var host) && host.Role == Wire.NodeRole.Manager)
         {

@@ -109,8 +109,7 @@ public sealed class MissingNodesRule : IRule
             return;
         if (_membersGone == 0 && _deadlines.ContainsKey(nodeId))
             return;
-        // An engine tries its managers at random, with pauses of up to 8 s. Those that are gone for good (a forced new cluster, a backup) cost it time.
-        var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil)).Append(turn.Now + (Heartbeats.TimeToReturn(turn.State) * (1 + _membersGone))).Max();
+        var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil)).Append(turn.Now + Heartbeats.TimeToReturn(turn.State, _membersGone)).Max();
         _deadlines[nodeId] = deadline;
         _timers.Enqueue(nodeId, deadline);
     }
