@@ -42,6 +42,9 @@ public sealed record DeployPlan
     /// <summary>The project has the cluster's first address.</summary>
     public bool StartsEdges { get; init; }
 
+    /// <summary>Those of <see cref="PresentProject.Spare"/> that take tasks again.</summary>
+    public IReadOnlyList<NodeTraits> Managers { get; init; } = [];
+
     public bool IsEmpty => !StartsEdges && Networks.Count + Removed.Count == 0 && !Services.Any(step => step.IsChange || step.IsUnfinished);
 
     /// <exception cref="InvalidDataException">The cluster lacks something that the project calls external.</exception>
@@ -73,6 +76,8 @@ public sealed record DeployPlan
             Secrets = [.. deployment.Secrets.Where(secret => used.Contains(secret.Name) && !present.Secrets.Contains(secret.Name))],
             Services = steps,
             StartsEdges = startsEdges,
+            Managers = NodeTraits.NeededManagers(present.Nodes.Where(node => !node.IsManager).Concat(present.Spare),
+                steps.Where(step => step.IsChange || step.IsUnfinished).Select(step => step.Wanted.Spec.TaskTemplate.Placement?.Constraints).Append(startsEdges ? [Constraint.OnManager] : null)),
             Findings = [.. hasEdges ? RouteFaults(deployment, present) : [], .. Unserved(deployment, present, startsEdges)],
             Removed = [.. present.Services.Where(service => deployment.Services.All(wanted => wanted.Spec.Name != service.Spec.Name))],
         };
@@ -108,7 +113,7 @@ public sealed record DeployPlan
         }
     }
 
-    private static ServiceStep StepOf(WantedService wanted, Docker.Types.Service? present, Dictionary<string, PresentNode?> nodes, PresentProject cluster)
+    private static ServiceStep StepOf(WantedService wanted, Docker.Types.Service? present, Dictionary<string, NodeTraits?> nodes, PresentProject cluster)
     {
         var keeps = present is not null && SameTask.Keep(wanted.Spec, present.Spec, cluster);
         return new(wanted, present, Pin(wanted, nodes), keeps);
@@ -116,23 +121,23 @@ public sealed record DeployPlan
 
     /// <summary>Ties a service to the node that has its data, unless the project does so itself.</summary>
     /// <returns>The node's name.</returns>
-    private static string? Pin(WantedService service, Dictionary<string, PresentNode?> nodes)
+    private static string? Pin(WantedService service, Dictionary<string, NodeTraits?> nodes)
     {
         if (service.Data.Count == 0 || service.Spec.Mode is { Global: not null } or { GlobalJob: not null } || nodes.GetValueOrDefault(service.Data[0]) is not { } node)
             return null;
         var placement = service.Spec.TaskTemplate.Placement ??= new();
         if (placement.Constraints?.Contains(OnNode + node.Id) == true)
-            return node.Name;
-        if (placement.Constraints?.Exists(constraint => constraint.StartsWith("node.hostname==", StringComparison.Ordinal) || constraint.StartsWith(OnNode, StringComparison.Ordinal)) == true)
+            return node.Hostname;
+        if (VolumeLabels.NodeIn(placement.Constraints) is not null)
             return null;
         (placement.Constraints ??= []).Add(OnNode + node.Id);
-        return node.Name;
+        return node.Hostname;
     }
 
-    /// <summary>The node of each volume: where it is already, or else the emptiest one. Volumes that one service uses together are on one node. Null where tasks on several nodes have their own.</summary>
-    private static Dictionary<string, PresentNode?> Places(Deployment deployment, IReadOnlyDictionary<string, Docker.Types.Service> running, PresentProject present)
+    /// <summary>The node of each volume: where it is already, or else the emptiest one that fits. Volumes that one service uses together are on one node. Null where tasks on several nodes have their own.</summary>
+    private static Dictionary<string, NodeTraits?> Places(Deployment deployment, IReadOnlyDictionary<string, Docker.Types.Service> running, PresentProject present)
     {
-        var places = new Dictionary<string, PresentNode?>(StringComparer.Ordinal);
+        var places = new Dictionary<string, NodeTraits?>(StringComparer.Ordinal);
         var groups = new List<(HashSet<string> Volumes, List<WantedService> Services)>();
         foreach (var service in deployment.Services.Where(service => service.Data.Count > 0))
         {
@@ -144,11 +149,9 @@ public sealed record DeployPlan
         foreach (var (volumes, services) in groups)
         {
             var known = services.Select(service => running.GetValueOrDefault(service.Spec.Name)).OfType<Docker.Types.Service>().SelectMany(service => NodesOf(service, present)).Distinct().ToList();
-            if (known.Count == 0 && present.Nodes.Count == 0)
-                continue;
-            var node = known.Count switch
+            NodeTraits? node = known.Count switch
             {
-                0 => present.Nodes[next++ % present.Nodes.Count],
+                0 => Fitting(services, present) is { Count: > 0 } fitting ? fitting[next++ % fitting.Count] : null,
                 1 => present.Nodes.FirstOrDefault(node => node.Id == known[0], new(known[0], known[0])),
                 _ => null,
             };
@@ -156,6 +159,17 @@ public sealed record DeployPlan
                 places[volume] = node;
         }
         return places;
+    }
+
+    /// <summary>The nodes on which all these services may run.</summary>
+    private static List<NodeTraits> Fitting(List<WantedService> services, PresentProject present)
+    {
+        var constraints = Constraint.Of(services.SelectMany(service => service.Spec.TaskTemplate.Placement?.Constraints ?? []));
+        List<NodeTraits> Among(IEnumerable<NodeTraits> nodes) => [.. nodes.Where(node => Constraint.Match(constraints, node))];
+        var fitting = Among(present.Nodes) is { Count: > 0 } found ? found : Among(present.Spare);
+        // Left to the scheduler, they would each begin with data of their own.
+        return fitting.Count > 0 || constraints.Count == 0 || services.Count == 1 || services.TrueForAll(service => VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is not null) ? fitting
+            : throw new InvalidDataException($"{string.Join(" and ", services.Select(service => service.Key))} share data, so they must be on one node, and none fits {string.Join(" and ", constraints)}");
     }
 
     /// <summary>Where a service's data is: on the node to which it is tied, or on those of its tasks.</summary>

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.Compose;
@@ -24,7 +25,10 @@ public sealed record PresentProject
     public IReadOnlyList<ServiceSpec> Others { get; init; } = [];
 
     /// <summary>Those that take tasks, the emptiest first.</summary>
-    public required IReadOnlyList<PresentNode> Nodes { get; init; }
+    public required IReadOnlyList<NodeTraits> Nodes { get; init; }
+
+    /// <summary>The managers that skep has drained, as long as no service needs them.</summary>
+    public IReadOnlyList<NodeTraits> Spare { get; init; } = [];
 
     /// <summary>The ids of the nodes on which a service's tasks run, by the id of the service.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Places { get; init; } = new Dictionary<string, IReadOnlyList<string>>();
@@ -32,5 +36,3 @@ public sealed record PresentProject
     /// <summary>Configs and secrets that docker stack made, by the names that the project would give to the same content.</summary>
     public IReadOnlyDictionary<string, string> FormerFiles { get; init; } = new Dictionary<string, string>();
 }
-
-public sealed record PresentNode(string Id, string Name);

@@ -12,6 +12,12 @@ public static class DockerLabels
     /// <summary>Skep's own, on a node: where ssh reaches it.</summary>
     public const string Host = "skep.host";
 
+    /// <summary>
+    /// Skep's own, on a node as long as it is drained by skep and not by somebody else. Its value is the availability that the node had before, and gets back: at the end of
+    /// the work, or by the next run when that one was cut off.
+    /// </summary>
+    public const string Drained = "skep.drained";
+
     /// <summary>Skep's own, "true" on a service that runs on the nodes of namespaces too.</summary>
     public const string Everywhere = "skep.everywhere";
 

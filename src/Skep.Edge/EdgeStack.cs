@@ -43,12 +43,13 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
     /// <summary>Where services that run in containers of this stack find the key.</summary>
     public const string KeyPath = "/run/secrets/key";
 
-    public async Task UpAsync(EdgeOptions options, CancellationToken cancellation)
+    public async Task UpAsync(EdgeOptions options, Action<string> say, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
         var (space, outside) = await ControlHomeAsync(cancellation);
         if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
             throw new CommandException($"namespace {space} shares the common nodes, and edges need their ports 80 and 443. Give it a node: skep namespace move NODE {space}");
+        await DrainedNodes.NeedAsync(cluster ?? api, Constraint.OnManager, "the edges' control", say, cancellation);
         var services = await _objects.NeedNetworkAsync("services", new() { Attachable = true }, cancellation);
         var inner = await _objects.NeedNetworkAsync("control", new(), cancellation);
         var key = StackObjects.Secret(await NeedKeyAsync(cancellation), KeyName, KeyPath);
@@ -62,7 +63,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
             {
                 ContainerSpec = control,
                 Resources = new() { Limits = new() { MemoryBytes = ControlMemory } },
-                Placement = new() { Constraints = ["node.role==manager"] },
+                Placement = new() { Constraints = [Constraint.OnManager] },
                 Networks = [new() { Target = inner, Aliases = space.Length > 0 ? [EdgeNames.Control] : null }],
             },
             Mode = new() { Replicated = new() { Replicas = 1 } },

@@ -303,7 +303,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 if (_managers is null && await ManagerLink.FindAsync(spec, ssh, _facts, cancellation) is { } found)
                     (_managers, ClusterId) = found;
                 if (_managers is not null)
-                    return new Observation(_facts, await _managers.NodesAsync(cancellation), ClusterId);
+                    return new Observation(_facts, NodeFacts.From(await _managers.Api.ListAsync<Types.Node>("/nodes", cancellation), await _managers.Api.ListAsync<Types.Service>("/services", cancellation)), ClusterId);
                 if (ClusterId is null)
                     return new Observation(_facts, [], null);
                 throw new CommandException("no manager answers any more. See on a manager: journalctl -u skepd");

@@ -187,8 +187,8 @@ public static class ClusterPlan
                 yield return new HostChange.Join(host);
             yield break;
         }
-        // A manager that skep drained is used again when there are too few workers, and a node that was drained for work that was cut off in any case.
-        var availability = host.Availability ?? (host.Role == HostRole.Manager && HasEnoughWorkers(spec, seen, host) ? "drain" : node.Formerly ?? node.Availability);
+        // A manager that skep drained is used again when a service needs it or there are too few workers, and a node that was drained for work that was cut off in any case.
+        var availability = host.Availability ?? (host.Role == HostRole.Manager && !node.IsNeeded && HasEnoughWorkers(spec, seen, host) ? "drain" : node.Formerly ?? node.Availability);
         var drained = availability != "drain" || host.Availability is not null ? null : node.Availability == "drain" ? node.Formerly : node.Availability;
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])

@@ -83,11 +83,7 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     }
 
     /// <summary>Gives a node that skep drained its former availability.</summary>
-    public Task UseAgainAsync(string nodeId, CancellationToken cancellation) => UpdateAsync(nodeId, spec =>
-    {
-        if (spec.Labels?.Remove(NodeFacts.DrainedLabel, out var former) == true)
-            spec.Availability = former;
-    }, cancellation);
+    public Task UseAgainAsync(string nodeId, CancellationToken cancellation) => DrainedNodes.UseAgainAsync(api, nodeId, cancellation);
 
     public Task RemoveAsync(string nodeId, CancellationToken cancellation) => api.DeleteAsync($"/nodes/{nodeId}?force=1", cancellation);
 

@@ -17,11 +17,7 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
     /// <summary>See <see cref="HostSpec.Machine"/>.</summary>
     public string? Machine => Labels.GetValueOrDefault(MachineLabel);
 
-    /// <summary>
-    /// The label that a node has as long as it is drained by skep and not by somebody else. Its value is the availability that the node had before, and gets back: at the end of
-    /// the work, or by the next run when that one was cut off.
-    /// </summary>
-    public const string DrainedLabel = "skep.drained";
+    public const string DrainedLabel = DockerLabels.Drained;
 
     /// <summary>The availability that a node had before skep drained it; null if skep did not.</summary>
     public string? Formerly => Availability == "drain" ? Labels.GetValueOrDefault(DrainedLabel) : null;
@@ -33,6 +29,15 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
 
     /// <summary>What the managers say of a node that is not ready.</summary>
     public string Message { get; init; } = "";
+
+    /// <summary>See <see cref="NodeTraits.NeededManagers"/>.</summary>
+    public bool IsNeeded { get; init; }
+
+    public static IReadOnlyList<NodeFacts> From(IReadOnlyList<Types.Node> nodes, IEnumerable<Types.Service> services)
+    {
+        var needed = NodeTraits.NeededManagers(nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.TaskTemplate.Placement?.Constraints));
+        return [.. nodes.Select(node => From(node) with { IsNeeded = needed.Any(manager => manager.Id == node.ID) })];
+    }
 
     public static NodeFacts From(Types.Node node)
     {

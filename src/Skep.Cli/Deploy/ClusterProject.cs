@@ -36,7 +36,8 @@ internal sealed class ClusterProject(DockerApi api, string name)
             Networks = (await api.ListAsync<NetworkResource>("/networks", cancellation)).ToDictionary(network => network.Id, network => network.Name),
             Others = [.. all.ExceptBy(services.Select(service => service.ID), service => service.ID).Select(service => service.Spec)],
             Routed = [.. all.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>()],
-            Nodes = [.. nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active" && DockerLabels.NamespaceOf(node) is null).OrderBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).Select(node => new PresentNode(node.ID, node.Description.Hostname))],
+            Nodes = [.. nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active" && DockerLabels.NamespaceOf(node) is null).OrderBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).Select(NodeTraits.Of)],
+            Spare = [.. nodes.Where(DrainedNodes.IsSpare).Where(node => node.Status.State == "ready").Select(NodeTraits.Of).OrderBy(node => node.Hostname, StringComparer.Ordinal)],
             Places = tasks.GroupBy(task => task.ServiceID).ToDictionary(group => group.Key, group => (IReadOnlyList<string>)[.. group.Select(task => task.NodeID).Distinct()]),
             // docker stack gives its parts no version.
             FormerFiles = services.Any(service => service.Spec.Labels?.ContainsKey(Labels.Version) != true) ? await FormerFilesAsync(deployment, configs, secrets, cancellation) : new(),

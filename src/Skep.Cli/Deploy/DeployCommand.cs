@@ -74,7 +74,9 @@ internal static class DeployCommand
             {
                 if (!arguments.GetValue(yes))
                     Confirm();
-                await edges.RunAsync(api, store, arguments, changes, cancellation);
+                foreach (var manager in changes.Managers)
+                    await DrainedNodes.UseAgainAsync(api, manager.Id, cancellation);
+                await edges.RunAsync(api, store, arguments, changes, output, cancellation);
                 await images.PushAsync(output, cancellation);
                 cluster.Store = await store.CredentialsAsync(cancellation);
                 await new DeployRun(api, cluster, changes, TimeSpan.FromSeconds(arguments.GetValue(limit)), output.WriteLine).GoAsync(cancellation);
@@ -105,6 +107,8 @@ internal static class DeployCommand
             output.WriteLine($"{deployment.Name} is as the project wants it: nothing to do");
             return;
         }
+        if (plan.Managers.Count > 0)
+            output.WriteLine($"use     {string.Join(", ", plan.Managers.Select(manager => manager.Hostname))}  (drained by skep until now; the project needs tasks on managers)");
         foreach (var step in plan.Services.Where(step => step.IsChange))
             output.WriteLine($"{(step.Present is null ? "create" : "update")}  {step.Wanted.Spec.Name}{(step.Node is { } node ? $"  on {node}, which {(step.Present is null ? "will have" : "has")} its data" : "")}{(step.KeepsTasks ? "  (its tasks go on)" : "")}{(step.HasPause ? "  (the old task ends before the new one starts)" : "")}");
         foreach (var step in plan.Services.Where(step => step.IsUnfinished))

@@ -43,7 +43,7 @@ internal static class EdgeCommand
             var edges = new EdgeStack(api, cluster);
             await edges.ControlHomeAsync(cancellation);
             var (program, credentials) = arguments.GetValue(image) is { } given ? (given, null) : await new StoreService(cluster, arguments.GetValue(host), Console.WriteLine).NeedProgramAsync(cancellation);
-            await edges.UpAsync(new EdgeOptions(program, credentials, chosen, EdgeStart.ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, cancellation);
+            await edges.UpAsync(new EdgeOptions(program, credentials, chosen, EdgeStart.ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, Console.WriteLine, cancellation);
             Console.WriteLine($"An edge starts on {(arguments.GetValue(constraints) is { Length: > 0 } ? "these nodes" : "every node")}. Let the names of your services lead to the nodes' addresses. See: skep routes");
         }));
         return command;

@@ -42,13 +42,13 @@ internal sealed class EdgeStart
             output.WriteLine($"start   {EdgeStack.Name}  on the ports 80 and 443 of every node, with certificates of {(authority == Authority.Inside ? "the cluster's own authority" : $"{authority.Host}, whose terms you accept")}");
     }
 
-    public async Task RunAsync(DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, CancellationToken cancellation)
+    public async Task RunAsync(DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)
     {
         if (!plan.StartsEdges)
             return;
         await new EdgeStack(api).ControlHomeAsync(cancellation);
         var (roots, (program, credentials)) = (ReadRoots(), await store.NeedProgramAsync(cancellation));
-        await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, _authority.Of(arguments), roots, UsualSocket, HasAccessLog: false), cancellation);
+        await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, _authority.Of(arguments), roots, UsualSocket, HasAccessLog: false), output.WriteLine, cancellation);
         // An authority that finds no edge at a name is asked again only after a minute. Nodes that are slower than this are not waited for.
         for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Patience; await Task.Delay(Pause, cancellation))
         {

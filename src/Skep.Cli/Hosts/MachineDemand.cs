@@ -1,5 +1,5 @@
+using Skep.Docker;
 using Skep.Hosts;
-using Skep.Leader.Scheduling;
 
 namespace Skep.Cli.Hosts;
 
@@ -25,15 +25,11 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
     public List<Types.Task> WaitingFor(MachineGroup group)
     {
         var sample = SampleOf(group)?.Description;
-        var node = new Wire.Node
-        {
-            Spec = new() { Annotations = new() { Labels = { group.Labels.ToDictionary() } } },
-            Description = new() { Platform = new() { Os = "linux", Architecture = sample?.Platform.Architecture ?? "x86_64" }, Engine = new() { Labels = { sample?.Engine.Labels ?? [] } } },
-        };
+        var node = new NodeTraits("", "", Os: "linux", Architecture: sample?.Platform.Architecture ?? "x86_64", Labels: group.Labels, EngineLabels: sample?.Engine.Labels);
         var owner = group.Labels.GetValueOrDefault(Wire.FullName.Label, "");
         var foreign = services.Where(service => (Wire.FullName.NamespaceOf(service.Spec.Name) is var space && Owners.Contains(space) ? space : "") != owner).Select(service => service.ID).ToHashSet();
         return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID) && task is { Status.State: "pending", DesiredState: not ("shutdown" or "remove") } && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
-            && Constraint.Match(Constraint.Parse(task.Spec.Placement?.Constraints ?? []), node, Wire.NodeRole.Worker) && ShareOf(task, sample) <= 1)];
+            && Constraint.Match(Constraint.Of(task.Spec.Placement?.Constraints), node) && ShareOf(task, sample) <= 1)];
     }
 
     /// <summary>How many machines these tasks need at least. One, as long as the group's size is not known.</summary>

@@ -27,6 +27,7 @@ internal static class SchedulerCommands
                 work.Say($"The backups in {former} stay there, and only restic and the key file open them. No volume has a backup in {address} until its next one.");
                 work.Confirm();
             }
+            await DrainedNodes.NeedAsync(work.Api, Constraint.OnManager, "the scheduler of backups", work.Say, cancellation);
             var program = await work.SavingProgramAsync(cancellation);
             if (file is not null)
                 await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);

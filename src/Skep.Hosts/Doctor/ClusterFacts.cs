@@ -43,7 +43,7 @@ public sealed record ClusterFacts
     public static ClusterFacts From(IEnumerable<Types.Node> nodes, IEnumerable<Types.Service>? services, IEnumerable<Types.Task>? tasks, IEnumerable<Types.NetworkResource>? networks, Types.Swarm? swarm) =>
         new()
         {
-            Nodes = [.. nodes.Select(NodeFacts.From)],
+            Nodes = NodeFacts.From([.. nodes], services ?? []),
             Services = [.. (services ?? []).Select(ServiceFacts.From)],
             Tasks = [.. (tasks ?? []).Select(TaskFacts.From)],
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],

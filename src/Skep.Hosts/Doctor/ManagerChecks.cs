@@ -40,7 +40,7 @@ internal static class ManagerChecks
             return [];
         var hosts = seen.HostsOfNodes();
         // In cluster.yaml the user may have decided that a manager runs tasks too.
-        return cluster.Managers.Where(manager => manager.Availability != "drain" && hosts.GetValueOrDefault(manager.Id)?.Spec.Availability is null)
+        return cluster.Managers.Where(manager => manager is { Availability: not "drain", IsNeeded: false } && hosts.GetValueOrDefault(manager.Id)?.Spec.Availability is null)
             .Select(manager => new Finding(Severity.Advice, manager.Hostname, "it is a manager and runs containers too, though there are enough workers. A container that takes all memory or processors disturbs the whole cluster",
                 $"docker node update --availability drain {cluster.NameOf(manager)}", new Repair.Drain(manager.Id)));
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Leader.Control.Templates;
-using Skep.Leader.Scheduling;
 
 namespace Skep.Leader.Control;
 

@@ -86,20 +86,8 @@ public sealed class ConstraintEnforcementRule : IRule
         if (placement is null || placement.Constraints.Count == 0)
             return true;
         if (!cache.TryGetValue(placement, out var constraints))
-            cache[placement] = constraints = Parse(placement);
-        return Constraint.Match(constraints, node, role);
-    }
-
-    private static IReadOnlyList<Constraint> Parse(Wire.Placement placement)
-    {
-        try
-        {
-            return Constraint.Parse(placement.Constraints);
-        }
-        catch (FormatException)
-        {
-            return [];
-        }
+            cache[placement] = constraints = Constraint.Of(placement.Constraints);
+        return Eligibility.Match(constraints, node, role);
     }
 
     // Only the observed state changes. The desired state belongs to orchestration, which restarts the task on another node if it may.

@@ -167,5 +167,5 @@ public sealed class GlobalServices(RestartSupervisor restarts, UpdateSupervisor 
     }
 
     private bool MeetsConstraints(string serviceId, Wire.Node node) =>
-        _state.IsNodeFor(_state.Services[serviceId].Spec.Annotations, node) && Constraint.Match(_global[serviceId], node, NodeRoles.Of(_state, node));
+        _state.IsNodeFor(_state.Services[serviceId].Spec.Annotations, node) && Eligibility.Match(_global[serviceId], node, NodeRoles.Of(_state, node));
 }

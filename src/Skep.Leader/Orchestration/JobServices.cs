@@ -172,7 +172,7 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
     private void RunOn(TaskBatch batch, Wire.Service service, Wire.Node node)
     {
         var isWanted = service.Automation is not { AwaitsRun: true } && !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node) && node.Meta.CreatedAt.ToDateTimeOffset() <= service.JobStatus.LastExecution.ToDateTimeOffset()
-            && _state.IsNodeFor(service.Spec.Annotations, node) && Constraint.Match(_global[service.Id], node, NodeRoles.Of(_state, node));
+            && _state.IsNodeFor(service.Spec.Annotations, node) && Eligibility.Match(_global[service.Id], node, NodeRoles.Of(_state, node));
         if (!isWanted)
             return;
         // A task that was shut down went with its node. One that failed and was not replaced had its chance.

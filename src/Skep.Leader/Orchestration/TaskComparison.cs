@@ -77,7 +77,7 @@ internal sealed class TaskComparison
         if (!_state.Nodes.TryGetValue(task.NodeId, out var node))
             return false;
         _constraints ??= Eligibility.ConstraintsOf(_service);
-        return Constraint.Match(_constraints, node, NodeRoles.Of(_state, node));
+        return Eligibility.Match(_constraints, node, NodeRoles.Of(_state, node));
     }
 
     private bool EndpointDiffers(TaskRecord task)

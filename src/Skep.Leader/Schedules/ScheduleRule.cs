@@ -150,7 +150,7 @@ public sealed class ScheduleRule(RestartSupervisor restarts) : IRule
         foreach (var task in state.Tasks.OfService(service.Id).ToList())
             batch.SetDesired(task, task.Slot > replicas ? TaskState.Remove : TaskState.Shutdown);
         var slots = replicas is { } count ? Enumerable.Range(1, (int)Math.Min(count, Schedule.MostReplicas)).Select(slot => new SlotKey((ulong)slot, ""))
-            : state.Tasks.SlotsOf(service.Id).Where(slot => state.Nodes.TryGetValue(slot.NodeId, out var node) && !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node) && Constraint.Match(constraints, node, NodeRoles.Of(state, node)));
+            : state.Tasks.SlotsOf(service.Id).Where(slot => state.Nodes.TryGetValue(slot.NodeId, out var node) && !NodeStates.CannotRunTasks(node) && !NodeStates.IsPaused(node) && Eligibility.Match(constraints, node, NodeRoles.Of(state, node)));
         foreach (var slot in slots)
             restarts.CreateReplacement(batch, service.Id, slot, TimeSpan.Zero);
         batch.Flush();

@@ -22,8 +22,8 @@ internal sealed class NodeFilters
             AddTaken(Obstacle.Resources, node => node.HasEnough(reserved), node => $"lacks {node.ShortfallOf(reserved)}");
         if (RequiredPlugins.Of(ofNode) is { } plugins)
             Add(Obstacle.Plugins, node => plugins.AreOn(node.Node), _ => $"lacks one of the plugins {plugins}");
-        if (Constraints(spec) is { Count: > 0 } constraints)
-            Add(Obstacle.Constraints, node => Constraint.Match(constraints, node.Node, node.Role), node => string.Join(" and ", constraints.Where(one => !Constraint.Match([one], node.Node, node.Role)).Select(one => one.Fault)));
+        if (Constraint.Of(spec.Placement?.Constraints) is { Count: > 0 } constraints)
+            Add(Obstacle.Constraints, node => Eligibility.Match(constraints, node.Node, node.Role), node => string.Join(" and ", constraints.Where(one => !Eligibility.Match([one], node.Node, node.Role)).Select(one => one.Fault)));
         if (spec.Placement?.Platforms is { Count: > 0 } platforms)
             Add(Obstacle.Platform, node => platforms.Any(p => Runs(node.Node.Description?.Platform, p)), node => $"has {node.Node.Description?.Platform?.Architecture}, and the image is for {string.Join(", ", platforms.Select(p => p.Architecture).Distinct())}");
         var ports = NodeLoad.HostPorts(task.Endpoint).ToArray();
@@ -75,19 +75,6 @@ internal sealed class NodeFilters
     private void Add(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, string> describe) => _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: false));
 
     private void AddTaken(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, string> describe) => _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: true));
-
-    private static IReadOnlyList<Constraint> Constraints(Wire.TaskSpec spec)
-    {
-        try
-        {
-            return spec.Placement is { } placement ? Constraint.Parse(placement.Constraints) : [];
-        }
-        catch (FormatException)
-        {
-            // The API refuses malformed constraints. If the state has one nevertheless, the constraints are ignored, as in stock Docker.
-            return [];
-        }
-    }
 
     private static bool Runs(Wire.Platform? node, Wire.Platform image) =>
         node is not null

@@ -64,7 +64,7 @@ public sealed class SchedulerService(DockerApi api)
             await MakeSecretAsync(StorageName + Passwords.Make()[..8], storage.Text, VolumeLabels.Repository, storage.Address, cancellation);
         var (key, storages) = ((await SecretsAsync(KeyName, cancellation))[0], await SecretsAsync(StorageName, cancellation));
         var spec = program.Lasting(["volume", "schedule", "--host", $"unix://{VolumeProgram.UsualSocket}", "--origin", storages[^1].ID, "--image", program.Image, "--docker-socket", program.Socket, "--timeout", $"{(int)patience.TotalSeconds}"],
-            program.SocketMount, "node.role==manager", await HelperServices.NeedNetworkAsync(api, cancellation), Memory);
+            program.SocketMount, Constraint.OnManager, await HelperServices.NeedNetworkAsync(api, cancellation), Memory);
         spec.TaskTemplate.ContainerSpec!.Secrets = [StackObjects.Secret(key.ID, KeyName, KeyPath), StackObjects.Secret(storages[^1].ID, storages[^1].Spec.Name, StoragePath)];
         await program.StartAsync(api, Name, spec, cancellation);
         foreach (var former in storages[..^1])

@@ -40,6 +40,17 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void A_manager_that_a_service_needs_takes_tasks()
+    {
+        var spec = Spec("m1", "w1");
+        var seen = Cluster(spec);
+        seen = seen with { Nodes = [seen.Nodes[0] with { IsNeeded = true }, seen.Nodes[1]] };
+        Assert.Empty(ClusterPlan.Changes(spec, seen));
+        Assert.Equal("active", Assert.IsType<HostChange.UpdateNode>(Assert.Single(ClusterPlan.Changes(spec, Drained(seen, "m1", "active")))).Availability);
+        Assert.Empty(ClusterPlan.Changes(spec, Drained(seen, "m1", former: null)));
+    }
+
+    [Fact]
     public void Workers_of_a_namespace_do_not_count_as_enough()
     {
         var spec = Spec("m1", "w1");

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Leader.Scheduling;
 using Xunit;
 
@@ -42,18 +43,18 @@ public sealed class ConstraintTests
     [InlineData("node.ip!=not-an-address", false)]
     [InlineData("node.color==red", false)]
     public void It_matches_as_stock_does(string expression, bool expected) =>
-        Assert.Equal(expected, Constraint.Match(Constraint.Parse([expression]), Node, Wire.NodeRole.Worker));
+        Assert.Equal(expected, Eligibility.Match(Constraint.Parse([expression]), Node, Wire.NodeRole.Worker));
 
     [Fact]
     public void The_host_of_a_manager_is_a_manager() =>
-        Assert.True(Constraint.Match(Constraint.Parse(["node.role==manager"]), Node, Wire.NodeRole.Manager));
+        Assert.True(Eligibility.Match(Constraint.Parse(["node.role==manager"]), Node, Wire.NodeRole.Manager));
 
     [Fact]
     public void A_node_that_has_not_said_what_it_is_matches_only_not_equal()
     {
         var unknown = new Wire.Node { Id = "x" };
-        Assert.False(Constraint.Match(Constraint.Parse(["node.hostname==web"]), unknown, Wire.NodeRole.Worker));
-        Assert.True(Constraint.Match(Constraint.Parse(["node.hostname!=web", "engine.labels.a!=b", "node.ip!=10.0.0.1"]), unknown, Wire.NodeRole.Worker));
+        Assert.False(Eligibility.Match(Constraint.Parse(["node.hostname==web"]), unknown, Wire.NodeRole.Worker));
+        Assert.True(Eligibility.Match(Constraint.Parse(["node.hostname!=web", "engine.labels.a!=b", "node.ip!=10.0.0.1"]), unknown, Wire.NodeRole.Worker));
     }
 
     [Theory]

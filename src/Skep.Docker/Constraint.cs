@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace Skep.Leader.Scheduling;
+namespace Skep.Docker;
 
 /// <summary>
 /// One placement constraint: <c>key == value</c> or <c>key != value</c>. Keys and values are compared without case, the names of labels with case. A missing fact
@@ -9,6 +9,8 @@ namespace Skep.Leader.Scheduling;
 /// </summary>
 public sealed partial class Constraint
 {
+    public const string OnManager = "node.role==manager";
+
     private const string NodeLabels = "node.labels.";
     private const string EngineLabels = "engine.labels.";
 
@@ -27,13 +29,25 @@ public sealed partial class Constraint
     /// <exception cref="FormatException">A constraint is malformed. The message is the same as the stock manager's.</exception>
     public static IReadOnlyList<Constraint> Parse(IEnumerable<string> expressions) => [.. expressions.Select(Parse)];
 
+    /// <summary>Those of a placement that managers have taken, or will judge. If one is malformed there are none, as in stock Docker.</summary>
+    public static IReadOnlyList<Constraint> Of(IEnumerable<string>? expressions)
+    {
+        try
+        {
+            return expressions is null ? [] : Parse(expressions);
+        }
+        catch (FormatException)
+        {
+            return [];
+        }
+    }
+
     /// <summary>True if the node satisfies all constraints.</summary>
-    /// <param name="role">The node's role for placement: the host of a manager is a manager, although its engine joined as a worker.</param>
-    public static bool Match(IReadOnlyList<Constraint> constraints, Wire.Node node, Wire.NodeRole role)
+    public static bool Match(IReadOnlyList<Constraint> constraints, in NodeTraits node)
     {
         foreach (var constraint in constraints)
         {
-            if (!constraint.Matches(node, role))
+            if (!constraint.Matches(node))
                 return false;
         }
         return true;
@@ -62,24 +76,24 @@ public sealed partial class Constraint
         return new Constraint(key, equal, value);
     }
 
-    private bool Matches(Wire.Node node, Wire.NodeRole role)
+    private bool Matches(in NodeTraits node)
     {
         if (KeyIs("node.id"))
             return Compare(node.Id);
         if (KeyIs("node.hostname"))
-            return Compare(node.Description?.Hostname);
+            return Compare(node.Hostname);
         if (KeyIs("node.ip"))
-            return MatchesAddress(node.Status?.Addr);
+            return MatchesAddress(node.Address);
         if (KeyIs("node.role"))
-            return Compare(role == Wire.NodeRole.Manager ? "manager" : "worker");
+            return Compare(node.IsManager ? "manager" : "worker");
         if (KeyIs("node.platform.os"))
-            return Compare(node.Description?.Platform?.Os);
+            return Compare(node.Os);
         if (KeyIs("node.platform.arch"))
-            return Compare(node.Description?.Platform?.Architecture);
+            return Compare(node.Architecture);
         if (KeyStarts(NodeLabels))
-            return Compare(node.Spec?.Annotations?.Labels.GetValueOrDefault(_key[NodeLabels.Length..]));
+            return Compare(node.Labels?.GetValueOrDefault(_key[NodeLabels.Length..]));
         if (KeyStarts(EngineLabels))
-            return Compare(node.Description?.Engine?.Labels.GetValueOrDefault(_key[EngineLabels.Length..]));
+            return Compare(node.EngineLabels?.GetValueOrDefault(_key[EngineLabels.Length..]));
         return false;
     }
 

@@ -1,0 +1,32 @@
+using Skep.Docker;
+
+namespace Skep.Client;
+
+/// <summary>Nodes that skep has drained, and not somebody else. See <see cref="DockerLabels.Drained"/>.</summary>
+public static class DrainedNodes
+{
+    /// <summary>Whether it is a manager that would take tasks, had skep not drained it.</summary>
+    public static bool IsSpare(Types.Node node) => node.Spec is { Role: "manager", Availability: "drain" } && node.Spec.Labels?.GetValueOrDefault(DockerLabels.Drained) == "active";
+
+    /// <summary>Gives a node its former availability.</summary>
+    public static Task UseAgainAsync(DockerApi api, string nodeId, CancellationToken cancellation) => api.UpdateAsync<Types.NodeSpec>($"/nodes/{nodeId}", spec =>
+    {
+        if (spec.Labels?.Remove(DockerLabels.Drained, out var former) == true)
+            spec.Availability = former;
+    }, cancellation);
+
+    /// <summary>Lets the managers that a constraint names take tasks.</summary>
+    /// <param name="who">What is to run there.</param>
+    /// <exception cref="CommandException">Somebody has drained or paused them all.</exception>
+    public static async Task NeedAsync(DockerApi api, string constraint, string who, Action<string> say, CancellationToken cancellation)
+    {
+        var managers = (await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"))).Where(node => Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(node))).OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
+        if (managers is [{ Description.Hostname: var first }, ..] && !managers.Exists(node => IsSpare(node) || node.Spec.Availability == "active"))
+            throw new CommandException($"{who} needs a task on a manager, and {first} takes none: docker node update --availability active {first}. If cluster.yaml gives it another availability, remove that line");
+        foreach (var node in managers.Where(IsSpare))
+        {
+            say($"{node.Description.Hostname} takes tasks again, since {who} needs one on a manager");
+            await UseAgainAsync(api, node.ID, cancellation);
+        }
+    }
+}

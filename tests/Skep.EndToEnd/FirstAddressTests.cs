@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Net;
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>From three whole machines to https, although skep up has drained the manager.</summary>
+[Trait("Category", "long")]
+public sealed class FirstAddressTests
+{
+    [Fact]
+    public async Task One_command_after_skep_up_serves_https()
+    {
+        Machines.SkipUnlessPossible();
+        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
+        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
+        await using var machines = await Machines.Up(3, hasEngines: true);
+        string[] names = ["m1", "m2", "m3"];
+        (await machines.Lab(["image", .. names])).OrFail();
+        using var authority = new TestAuthority(machines.Address("m254"), machines.Address("m2")).Prepare();
+        await authority.StartAsync();
+        await ShellAsync($"skep up --accept-new-hosts --managers 1 root@{machines.Address("m[1:3]")}");
+        // The lab has no routing mesh, by which the store's program would travel.
+        var image = (await ShellAsync($"for m in {string.Join(' ', names.Select(machines.Address))}; do skep monitor image | ssh root@$m docker load -q; done")).Split("image: ")[^1].Trim();
+        Assert.Contains("m1 takes tasks again", await ShellAsync($"skep image up --every-node --image {image}"));
+        Assert.Contains("drain", await ShellAsync("skep apply --yes >&2; docker node inspect m1 --format {{.Spec.Availability}}"));
+
+        await File.WriteAllTextAsync($"{machines.Home}/compose.yaml", """
+            name: site
+            services:
+              app:
+                image: box:1
+                command: sh -c 'mkdir -p /www; echo hello >/www/index.html; exec httpd -f -p 8000 -h /www'
+                x-ports: ["app.example.test:8000/https"]
+            """);
+        var clock = Stopwatch.StartNew();
+        Assert.Contains("use     m1", await ShellAsync($"skep deploy --yes --authority {authority.Acme}"));
+        foreach (var name in names)
+        {
+            using var client = await authority.ClientAsync(new IPEndPoint(IPAddress.Parse(machines.Address(name)), 0));
+            await Eventually.SeeAsync("the page by https", 180, () => EdgeTests.AskAsync(client, "/"), answer => answer == HttpStatusCode.OK);
+        }
+        Console.WriteLine($"    measured: from skep deploy to https at three machines: {clock.Elapsed.TotalSeconds:0} s");
+        Assert.Contains("Nothing would change", await ShellAsync("skep apply --dry-run"));
+        Assert.DoesNotContain("--availability drain", await ShellAsync("skep doctor || true"));
+
+        async Task<string> ShellAsync(string script) =>
+            (await machines.Operator("env", $"SSL_CERT_FILE={authority.Trust["SSL_CERT_FILE"]} sh -fec 'PATH={compose.Out.Trim()}:{Path.GetDirectoryName(SkepTool.Program)}:$PATH; {script}'")).OrFail().Out;
+    }
+}
