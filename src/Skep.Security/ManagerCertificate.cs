@@ -44,7 +44,7 @@ public sealed class ManagerCertificate
     public CertificateLife Life => new(Certificate.NotBefore, Certificate.NotAfter);
 
     /// <summary>Whether the certificate is past half of its lifetime, or is not valid yet. Engines use the same rule.</summary>
-    public bool IsRenewalDue(DateTimeOffset now) => now < Certificate.NotBefore || now > Certificate.NotBefore + ((Certificate.NotAfter - Certificate.NotBefore) / 2);
+    public bool IsRenewalDue(DateTimeOffset now) => now < Certificate.NotBefore || now > Certificate.NotBefore + ((Certificate.NotAfter - Certificate.NotBefore) * ManagerCertificateRenewal.Earliest);
 
     /// <summary>Signs a new manager's certificate with the cluster's root, and stores it.</summary>
     public static ManagerCertificate Create(string directory, ManagerKeys keys, RootCertificateAuthority root, NodeIdentity identity, TimeSpan lifetime, DateTimeOffset now)

@@ -13,7 +13,7 @@ namespace Skep.Security;
 public sealed class ManagerCertificateRenewal(
     ManagerCertificate certificate, ulong raftId, IManager manager, CertificateSigner signer, TimeProvider time, Random random, ILogger<ManagerCertificateRenewal> logger)
 {
-    private const double Earliest = 0.5;
+    internal const double Earliest = 0.5;
     private const double Latest = 0.8;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);

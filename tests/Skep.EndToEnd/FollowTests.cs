@@ -36,7 +36,9 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         Assert.Equal(202, (int)(await forge.PostAsync(hook, null, TestContext.Current.CancellationToken)).StatusCode);
         await SeeAsync("skep history --kind repository", "shop_web does not get ready");
         await Cluster.WaitForReplicas("shop_web", "1/1");
-        await SeeAsync("skep why || true", "push a commit that mends it");
+        const string Page = "curl -s --unix-socket ${DOCKER_HOST#unix://} http://docker/skep/view";
+        await SeeAsync(Page, "push a commit that mends it");
+        await SeeAsync($"{Page}/stacks", "shop follows");
         await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
     }
 

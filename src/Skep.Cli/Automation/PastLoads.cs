@@ -15,32 +15,24 @@ internal sealed class PastLoads(DockerApi api, string service, Uri? prometheus, 
         if (target.Kind == LoadKind.Queue)
             throw new CommandException("a queue tells only its present length. If a Prometheus has its past, add: queue= query=QUERY prometheus=ADDRESS");
         using var figures = new HttpFigures(TimeSpan.FromSeconds(60));
-        var past = (prometheus ?? target.Address) is { } address ? await figures.PastAsync(address, QueryOf(target), MinuteOf(from), DateTimeOffset.UtcNow, cancellation) : await LoggedAsync(target.Kind, cancellation);
+        var past = (prometheus ?? target.Address) is { } address ? await figures.PastAsync(address, target.QueryOf(service), MinuteOf(from), DateTimeOffset.UtcNow, cancellation) : await LoggedAsync(target, cancellation);
         return past.Count > 0 ? past : throw new CommandException($"nothing is known of the past of {service} by {target.Kind.ToString().ToLowerInvariant()}. 'skep monitor up --prometheus' keeps it from now on; name that Prometheus with --prometheus");
     }
 
     private static DateTimeOffset MinuteOf(DateTimeOffset time) => time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMinute));
 
-    private string QueryOf(LoadTarget target) => target.Kind switch
+    private async Task<Dictionary<DateTimeOffset, double>> LoggedAsync(LoadTarget target, CancellationToken cancellation)
     {
-        LoadKind.Cpu => $$"""sum(rate(skep_container_cpu_seconds_total{service="{{service}}"}[2m]))""",
-        LoadKind.Memory => $$"""sum(skep_container_memory_bytes{service="{{service}}"})""",
-        LoadKind.Requests => $$"""sum(rate(skep_edge_requests_total{service="{{service}}"}[2m]))""",
-        _ => target.Question,
-    };
-
-    private async Task<Dictionary<DateTimeOffset, double>> LoggedAsync(LoadKind kind, CancellationToken cancellation)
-    {
-        var (teller, points) = (kind == LoadKind.Requests ? RequestNotes.Service : UsageNotes.Service, new List<(DateTimeOffset At, string Of, double Value)>());
+        var (teller, points) = (target.Kind == LoadKind.Requests ? RequestNotes.Service : UsageNotes.Service, new List<(DateTimeOffset At, string Of, double Value)>());
         var tasks = (await api.ListAsync<Types.Service>("/services", cancellation, ("name", teller))).Count == 0 ? []
             : await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", teller), ("desired-state", "running"));
         foreach (var task in tasks.Where(task => task.Status.State == "running"))
         {
             await using var log = await api.FollowAsync($"/tasks/{task.ID}/logs?stdout=1&timestamps=1&details=1&since={from.ToUnixTimeSeconds()}", cancellation);
             var lines = await LogStream.ReadAsync(log, hasTimes: true, cancellation).Select(line => (At: DateTimeOffset.Parse(line.Time!, CultureInfo.InvariantCulture), Text: Encoding.UTF8.GetString(line.Text.Span).TrimEnd())).ToListAsync(cancellation);
-            points.AddRange(kind == LoadKind.Requests
+            points.AddRange(target.Kind == LoadKind.Requests
                 ? lines.SelectMany(line => RequestNotes.Read(line.Text).Where(rate => rate.Service == service).Select(rate => (line.At, "", rate.Rate)))
-                : UsageNotes.Read(task.NodeID, lines).SelectMany(minute => minute.Tasks.Where(one => one.Service == service).Select(one => (minute.At, one.Task, kind == LoadKind.Cpu ? one.Usage.Cores : one.Usage.Memory))));
+                : UsageNotes.Read(task.NodeID, lines).SelectMany(minute => minute.Tasks.Where(one => one.Service == service).Select(one => (minute.At, one.Task, target.In(new(one.Usage.Cores, one.Usage.Memory))))));
         }
         return points.GroupBy(point => MinuteOf(point.At)).ToDictionary(minute => minute.Key, minute => minute.GroupBy(point => point.Of).Sum(one => one.Max(point => point.Value)));
     }

@@ -29,7 +29,7 @@ internal static class AccessCommand
         var days = new Option<int>("--days") { Description = "How long the certificate is valid", DefaultValueFactory = _ => 365 };
         var host = new Option<string?>("--address") { Description = "The name or address by which NAME reaches the managers (default: that of the first manager)", HelpName = "host" };
         var pem = new Option<string?>("--pem") { Description = "Write ca.pem, cert.pem and key.pem into this folder instead, for DOCKER_CERT_PATH", HelpName = "folder" };
-        var role = new Option<string?>("--role") { Description = "admin, operator, developer, viewer or log-viewer (default: developer in a namespace, else what NAME was before, else admin)" };
+        var role = new Option<string?>("--role") { Description = $"One of {Permit.RoleNames} (default: developer in a namespace, else what NAME was before, else admin)" };
         var space = new Option<string?>("--namespace") { Description = "The only namespace that NAME sees" };
         var byToken = new Option<bool>("--token") { Description = "A token instead of a certificate: for the team's page, and for scripts" };
         var command = new Command("grant", """

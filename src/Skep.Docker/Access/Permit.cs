@@ -26,6 +26,8 @@ public sealed partial record Permit
 
     public static Permit All { get; } = new(Role.Admin, "");
 
+    public static string RoleNames => string.Join(", ", s_roles);
+
     public Role Role { get; }
 
     /// <summary>Empty for the whole cluster.</summary>
@@ -39,7 +41,7 @@ public sealed partial record Permit
     {
         var found = (Role)Array.IndexOf(s_roles, role ?? (space is null ? "admin" : "developer"));
         if (found < 0)
-            throw new FormatException($"there is no role '{role}'. The roles are {string.Join(", ", s_roles)}");
+            throw new FormatException($"there is no role '{role}'. The roles are {RoleNames}");
         if (space is not null && !Name().IsMatch(space))
             throw new FormatException($"'{space}' is no name of a namespace");
         return found == Role.Developer && space is null ? throw new FormatException("a developer needs a namespace") : new(found, space ?? "");

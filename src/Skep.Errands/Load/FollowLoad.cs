@@ -77,7 +77,7 @@ public sealed class FollowLoad(ILoadSource source, TimeProvider time) : IErrand
             var used = await figures.Usage.Value;
             var tasks = run.Store.Read(state => state.Tasks.OfService(service.Id).Where(task => task is { IsWanted: true, State: Wire.TaskState.Running }).Select(task => task.Id).ToList());
             return tasks.Exists(used.ContainsKey) || service.Spec.Replicated.Replicas == 0
-                ? new(target, tasks.Select(used.GetValueOrDefault).Sum(amount => target.Kind == LoadKind.Cpu ? amount.Cores : amount.Memory), tasks.TrueForAll(used.ContainsKey))
+                ? new(target, tasks.Select(used.GetValueOrDefault).Sum(target.In), tasks.TrueForAll(used.ContainsKey))
                 : throw new ErrandException("no agent tells what its tasks use (skep monitor up)");
         }
         catch (ErrandException e)

@@ -5,30 +5,6 @@ using Skep.Wire;
 
 namespace Skep.Leader.Scaling;
 
-public enum LoadKind
-{
-    Cpu,
-    Memory,
-    Requests,
-    Query,
-    Queue,
-}
-
-/// <summary>One figure that the replicas follow.</summary>
-/// <param name="PerReplica">How much of it one replica is to take.</param>
-/// <param name="Address">Of the Prometheus or the queue.</param>
-/// <param name="Question">The query, or the field of the queue's answer.</param>
-public sealed record LoadTarget(LoadKind Kind, double PerReplica, Uri? Address = null, string Question = "")
-{
-    public string Describe(double total) => FormattableString.Invariant(Kind switch
-    {
-        LoadKind.Cpu => (FormattableString)$"its tasks used {total:0.##} CPUs, and each is to use {PerReplica:0.###}",
-        LoadKind.Memory => $"its tasks used {total / (1 << 20):0} MiB, and each is to use {PerReplica / (1 << 20):0}",
-        LoadKind.Requests => $"{total:0.#} requests came a second, and each replica is to take {PerReplica:0.##}",
-        _ => $"the {(Kind == LoadKind.Query ? "query gave" : "queue had")} {total:0.##}, and each replica is to take {PerReplica:0.##}",
-    });
-}
-
 /// <summary>How the replicas of a service follow its load, as its labels say.</summary>
 /// <param name="DownAfter">For so long fewer replicas must have been enough.</param>
 public sealed record ScalePolicy(int Least, int Most, TimeSpan DownAfter, IReadOnlyList<LoadTarget> Targets)
