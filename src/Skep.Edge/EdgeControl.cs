@@ -31,6 +31,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30), MaxResponseContentBufferSize = LongestAnswer };
     private readonly CertificateStore _store = new(api, key);
     private readonly ServiceEvents _events = new(api);
+    private readonly StartingEdges _edges = new(api);
     private volatile StoredCertificates _stored = new([], [], []);
     private volatile IReadOnlyList<string> _secureHosts = [];
     private EdgeNews _news = new("", [], []);
@@ -52,7 +53,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
     private async Task LookAsync(CertificateKeeper keeper, CancellationToken cancellation)
     {
         var (faults, hasBox) = (new HashSet<string>(), false);
-        for (var isSilent = false; ; await _events.WaitAsync(keeper.IsBusy ? ShortPause : Pause, cancellation))
+        for (var isSilent = false; ; await _events.WaitAsync(keeper.IsBusy || _edges.AreAwaited ? ShortPause : Pause, cancellation))
         {
             try
             {
@@ -73,7 +74,9 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                     _news = news;
                     Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                 }
-                await keeper.RunAsync(_secureHosts, _stored, cancellation);
+                await _edges.LookAsync(cancellation);
+                if (!_edges.AreAwaited)
+                    await keeper.RunAsync(_secureHosts, _stored, cancellation);
                 isSilent = false;
             }
             catch (CommandException e)
@@ -103,6 +106,8 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
             http.Response.StatusCode = StatusCodes.Status404NotFound;
             return;
         }
+        if (http.Request.Query["after"] is [{ Length: > 0 }])
+            _edges.Note(http.Connection.RemoteIpAddress);
         var changed = _changed.Task;
         if (_news.Version.Length == 0 || http.Request.Query["after"] == _news.Version)
             await Task.WhenAny(changed, Task.Delay(LongestWait, http.RequestAborted));

@@ -5,6 +5,8 @@ public static class EdgeNames
 {
     public const string Stack = "skep-edge";
 
+    public const string Edge = $"{Stack}_edge";
+
     /// <summary>The service that reads labels and gets certificates, and the network on which it talks with the edges.</summary>
     public const string Control = $"{Stack}_control";
 
@@ -12,7 +14,7 @@ public static class EdgeNames
     public const string Network = $"{Stack}_services";
 
     /// <summary>Whether a service shows that there are edges. Without them, labels of routes are for somebody else.</summary>
-    public static bool IsEdges(string service) => service is Control or $"{Stack}_edge";
+    public static bool IsEdges(string service) => service is Control or Edge;
 
     /// <summary>The stack with the control of a namespace's edges. It stands outside of the namespace.</summary>
     public static string ControlStackOf(string space) => $"{Stack}-{space}";

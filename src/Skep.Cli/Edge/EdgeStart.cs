@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Skep.Client;
 using Skep.Compose;
-using Skep.Docker;
 using Skep.Edge;
 using Skep.Edge.Certificates;
 using Skep.Images;
@@ -12,9 +11,6 @@ namespace Skep.Cli.Edge;
 internal sealed class EdgeStart
 {
     public const string UsualSocket = "/var/run/docker.sock";
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
     private readonly AuthorityOptions _authority = new();
 
@@ -49,12 +45,5 @@ internal sealed class EdgeStart
         await new EdgeStack(api).ControlHomeAsync(cancellation);
         var (roots, (program, credentials)) = (ReadRoots(), await store.NeedProgramAsync(cancellation));
         await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, _authority.Of(arguments), roots, UsualSocket, HasAccessLog: false), output.WriteLine, cancellation);
-        // An authority that finds no edge at a name is asked again only after a minute. Nodes that are slower than this are not waited for.
-        for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Patience; await Task.Delay(Pause, cancellation))
-        {
-            var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation, ("label", $"{DockerLabels.Stack}={EdgeStack.Name}"));
-            if (services.All(service => service.ServiceStatus is { RunningTasks: > 0 } status && status.RunningTasks >= status.DesiredTasks))
-                return;
-        }
     }
 }
