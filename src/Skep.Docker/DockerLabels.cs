@@ -21,6 +21,9 @@ public static class DockerLabels
     /// <summary>Skep's own, "true" on a service that runs on the nodes of namespaces too.</summary>
     public const string Everywhere = "skep.everywhere";
 
+    /// <summary>Skep's own, on a global service whose tasks on managers are needed, so that skep drains none.</summary>
+    public const string OnManagers = "skep.on-managers";
+
     /// <summary>The namespace that has a node, as admins see it; null for a common one. Those who live in a namespace see null for all their nodes.</summary>
     public static string? NamespaceOf(Types.Node node) => node.Spec.Labels?.GetValueOrDefault(Namespace);
 }

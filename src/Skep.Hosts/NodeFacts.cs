@@ -35,7 +35,7 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
 
     public static IReadOnlyList<NodeFacts> From(IReadOnlyList<Types.Node> nodes, IEnumerable<Types.Service> services)
     {
-        var needed = NodeTraits.NeededManagers(nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.TaskTemplate.Placement?.Constraints));
+        var needed = NodeTraits.NeededManagers(nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.Labels?.ContainsKey(DockerLabels.OnManagers) == true ? [Constraint.OnManager] : service.Spec.TaskTemplate.Placement?.Constraints));
         return [.. nodes.Select(node => From(node) with { IsNeeded = needed.Any(manager => manager.Id == node.ID) })];
     }
 

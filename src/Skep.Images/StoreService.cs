@@ -82,8 +82,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
             options = options with { IsEverywhere = true };
         if (options is { IsEverywhere: true, Image: null })
             throw new CommandException("without a routing mesh, nodes do not get the store's program from each other: 'skep monitor image | docker load' on each node, and name it here with --image");
-        if (present is null && (options.Image is null || options.IsEverywhere))
-            await DrainedNodes.NeedAsync(api, $"node.id=={node}", "the image store", say, cancellation);
+        if (options.IsEverywhere || (present is null && options.Image is null))
+            await DrainedNodes.NeedAsync(api, options.IsEverywhere ? Docker.Constraint.OnManager : $"node.id=={node}", "the image store", say, cancellation);
         var key = await NeedKeyAsync(cancellation);
         var program = options.Image ?? await LoadProgramAsync(info, cancellation);
         var spec = new StoreSpec(program, (await KeyConfigAsync(cancellation))!.ID, await NetworkAsync(cancellation), options);

@@ -27,7 +27,7 @@ internal sealed class StoreSpec(string program, string key, string network, Stor
     public Types.ServiceSpec ToSpec(string? node = null) => new()
     {
         Name = StoreService.FullName,
-        Labels = Labels,
+        Labels = options.IsEverywhere ? new(Labels) { [DockerLabels.OnManagers] = "true" } : Labels,
         TaskTemplate = new()
         {
             ContainerSpec = new()

@@ -21,10 +21,20 @@ public sealed class FirstAddressTests
         using var authority = new TestAuthority(machines.Address("m254"), machines.Address("m2")).Prepare();
         await authority.StartAsync();
         await ShellAsync($"skep up --accept-new-hosts --managers 1 root@{machines.Address("m[1:3]")}");
+        await File.WriteAllTextAsync($"{machines.Home}/tool.yaml", """
+            name: tool
+            services:
+              ui: { image: "box:1", command: sleep 1d, stop_signal: KILL, volumes: ["data:/data"], deploy: { placement: { constraints: [node.role == manager] } } }
+            volumes: { data: {} }
+            """);
+        Assert.Contains("use     m1", await ShellAsync("skep deploy --yes -f tool.yaml"));
+        await ManagerStaysInUseAsync();
+        await ShellAsync("docker service rm tool_ui; skep apply --yes");
+
         // The lab has no routing mesh, by which the store's program would travel.
         var image = (await ShellAsync($"for m in {string.Join(' ', names.Select(machines.Address))}; do skep monitor image | ssh root@$m docker load -q; done")).Split("image: ")[^1].Trim();
         Assert.Contains("m1 takes tasks again", await ShellAsync($"skep image up --every-node --image {image}"));
-        Assert.Contains("drain", await ShellAsync("skep apply --yes >&2; docker node inspect m1 --format {{.Spec.Availability}}"));
+        await ManagerStaysInUseAsync();
 
         await File.WriteAllTextAsync($"{machines.Home}/compose.yaml", """
             name: site
@@ -35,15 +45,20 @@ public sealed class FirstAddressTests
                 x-ports: ["app.example.test:8000/https"]
             """);
         var clock = Stopwatch.StartNew();
-        Assert.Contains("use     m1", await ShellAsync($"skep deploy --yes --authority {authority.Acme}"));
+        await ShellAsync($"skep deploy --yes --authority {authority.Acme}");
         foreach (var name in names)
         {
             using var client = await authority.ClientAsync(new IPEndPoint(IPAddress.Parse(machines.Address(name)), 0));
             await Eventually.SeeAsync("the page by https", 180, () => EdgeTests.AskAsync(client, "/"), answer => answer == HttpStatusCode.OK);
         }
         Console.WriteLine($"    measured: from skep deploy to https at three machines: {clock.Elapsed.TotalSeconds:0} s");
-        Assert.Contains("Nothing would change", await ShellAsync("skep apply --dry-run"));
-        Assert.DoesNotContain("--availability drain", await ShellAsync("skep doctor || true"));
+        Assert.DoesNotContain("gets no certificate", await ShellAsync("docker service logs skep-edge_control"));
+
+        async Task ManagerStaysInUseAsync()
+        {
+            Assert.Contains("Nothing would change", await ShellAsync("skep apply --dry-run"));
+            Assert.DoesNotContain("--availability drain", await ShellAsync("skep doctor || true"));
+        }
 
         async Task<string> ShellAsync(string script) =>
             (await machines.Operator("env", $"SSL_CERT_FILE={authority.Trust["SSL_CERT_FILE"]} sh -fec 'PATH={compose.Out.Trim()}:{Path.GetDirectoryName(SkepTool.Program)}:$PATH; {script}'")).OrFail().Out;

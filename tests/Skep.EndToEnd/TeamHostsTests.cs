@@ -35,7 +35,7 @@ public sealed class TeamHostsTests
         Assert.Matches("alice at .*: create service web@team-a: done", (await CarolAsync($"{SkepTool.Program} history")).OrFail().Out);
         Assert.Contains("m2 is in a namespace, and got", (await machines.Skep("monitor up")).OrFail().Out);
         Assert.StartsWith("Running", (await machines.Docker("service ps skep-monitor_agent --filter node=m2 --format {{.CurrentState}}")).Out);
-        Assert.Contains("Stock cannot keep namespaces (team-a)", string.Join('\n', (await machines.Skep("return-to-stock --yes")).AllLines()));
+        Assert.Contains("Stock cannot keep namespaces (team-a)", string.Join('\n', (await machines.Skep("return-to-stock")).AllLines()));
 
         await File.WriteAllTextAsync(machines.File, plain);
         (await machines.Skep("apply --yes")).OrFail();
