@@ -39,6 +39,11 @@ public sealed class FollowedRepository
 
     public string ShortCommit => string.Concat(this[CommitLabel].Take(8));
 
+    public string Standing => $"{Name} follows {this[AddressLabel]}: {(this[FaultLabel].Length > 0 ? "the last look failed" : this[StateLabel] is [_, ..] state ? $"{ShortCommit} {state}" : "no commit yet")}";
+
+    /// <summary>What failed, or what the commit changed.</summary>
+    public string Why => this[FaultLabel] is [_, ..] fault ? fault : this[WhyLabel];
+
     /// <summary>A label; empty if there is none.</summary>
     public string this[string label] => _annotations.Label(label) ?? "";
 
@@ -57,6 +62,5 @@ public sealed class FollowedRepository
         return new() { SecretId = secret.Id, SecretVersion = secret.Meta.Version, Spec = new() { Annotations = annotations } };
     }
 
-    public string Describe() => $"{Name} follows {this[AddressLabel]}: " + (this[FaultLabel] is [_, ..] fault ? fault
-        : this[StateLabel] is [_, ..] state ? $"{ShortCommit} {state}{(this[WhyLabel] is [_, ..] why ? $" ({why})" : "")}" : "no commit yet");
+    public string Describe() => Why.Length == 0 ? Standing : $"{Standing} ({Why.TrimEnd('.')})";
 }

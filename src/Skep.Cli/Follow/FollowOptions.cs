@@ -93,7 +93,7 @@ internal sealed class FollowOptions
             await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
             var followed = (await ListAsync(api, cancellation)).FirstOrDefault(other => other.Name == name) ?? throw new CommandException($"{name} is followed no longer");
             if (followed[FaultLabel].Length > 0 || followed[StateLabel] == Failed)
-                throw new CommandException($"{followed.Describe().TrimEnd('.')}. The managers keep following it, until: skep deploy --unfollow {name}");
+                throw new CommandException($"{followed.Describe()}. The managers keep following it, until: skep deploy --unfollow {name}");
             if (followed.Describe() != told)
                 output.WriteLine(told = followed.Describe());
             if (followed[StateLabel] == Deployed)

@@ -39,6 +39,6 @@ internal static class AutomationWords
         .. from followed in state.Secrets.Values.Select(secret => FollowedRepository.Of(secret.Spec?.Annotations)).OfType<FollowedRepository>().OrderBy(followed => followed.Name, StringComparer.Ordinal)
            let remedy = followed[FollowedRepository.FaultLabel].Length > 0 ? "the leader keeps trying. For another address or token, repeat skep deploy --follow"
                : followed[FollowedRepository.StateLabel] == FollowedRepository.Failed ? "push a commit that mends it. `skep history --kind repository` has the earlier ones" : ""
-           select new Trouble(remedy.Length > 0 ? "warning" : "good", "repository", followed.Name, followed.Name, $"{followed.Describe().TrimEnd('.')}.", remedy),
+           select new Trouble(remedy.Length > 0 ? "warning" : "good", "repository", followed.Name, followed.Name, $"{followed.Standing}.\n  {followed.Why}".TrimEnd(), remedy),
     ];
 }
