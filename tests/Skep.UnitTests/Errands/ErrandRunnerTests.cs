@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using Skep.Leader;
 using Skep.Leader.Errands;
 using Skep.State;
@@ -14,10 +14,10 @@ namespace Skep.UnitTests.Errands;
 
 public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
 {
-    private readonly FakeTimeProvider _time = new();
+    private readonly NotedTime _time = new(DateTimeOffset.UtcNow);
     private readonly StateStore _store = new();
     private readonly RecordingLogger _log = new();
-    private readonly List<TimeSpan> _runs = [];
+    private readonly ConcurrentQueue<TimeSpan> _runs = [];
     private readonly ManagerService _service;
     private Func<ErrandRun, Task<TimeSpan>> _do = _ => Task.FromResult(TimeSpan.FromHours(1));
 
@@ -41,6 +41,7 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
         await RunsAsync(1);
         _store.Apply(Batches.Of(_time.GetUtcNow(), Batches.Service("s", "img:1", 1, "web")));
         await RunsAsync(2);
+        await RestsAsync(TimeSpan.FromHours(1), times: 2);
         _time.Advance(TimeSpan.FromHours(1));
         await RunsAsync(3);
         await _service.StopLeadingAsync();
@@ -56,13 +57,17 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
         _service.StartLeading();
         for (var runs = 1; runs < 5; runs++)
         {
-            await RunsAsync(runs);
+            var pause = TimeSpan.FromSeconds(1 << (runs - 1));
+            await RestsAsync(pause);
             var status = JsonNode.Parse(await _service.SubmitAsync(new AskErrands()))![0]!;
             Assert.Equal(("fetching water", runs, "the well is dry"), ((string)status["Name"]!, (int)status["Failures"]!, (string)status["Reason"]!));
             _store.Apply(Batches.Of(_time.GetUtcNow(), Batches.Service($"s{runs}", "img:1", 1, $"web{runs}"))); // no reason to hurry
-            await Eventually.TrueAsync(() => _runs.Count > runs, () => _time.Advance(TimeSpan.FromMilliseconds(100)));
+            await Task.Delay(20);
+            Assert.Equal(runs, _runs.Count);
+            _time.Advance(pause);
+            await Eventually.TrueAsync(() => _runs.Count > runs);
         }
-        Assert.Equal([1, 2, 4, 8], _runs.Skip(1).Take(4).Zip(_runs, (next, before) => Math.Floor((next - before).TotalSeconds)));
+        Assert.Equal([0, 1, 3, 7, 15], _runs.Take(5).Select(at => at.TotalSeconds));
         await Eventually.TrueAsync(() => _service.SubmitAsync(new AskErrands()).Result.Contains("\"Failures\":0", StringComparison.Ordinal));
     }
 
@@ -77,6 +82,7 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
         };
         _service.StartLeading();
         await Eventually.TrueAsync(() => _service.SubmitAsync(new AskErrands()).Result.Contains("\"Progress\":\"half full\"", StringComparison.Ordinal));
+        await RestsAsync(TimeSpan.FromHours(1));
         _time.Advance(TimeSpan.FromHours(1));
         await Eventually.TrueAsync(() => _service.SubmitAsync(new AskErrands()).Result.Contains("\"Progress\":\"\"", StringComparison.Ordinal));
     }
@@ -84,7 +90,7 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
     [Fact]
     public async Task The_next_term_waits_for_the_run_that_was_cut_off_and_knows_its_record()
     {
-        var release = new TaskCompletionSource();
+        var (recorded, release) = (new TaskCompletionSource(), new TaskCompletionSource());
         var seen = new List<string>();
         _do = async run =>
         {
@@ -92,12 +98,13 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
             if (seen.Count > 1)
                 return TimeSpan.FromHours(1);
             await run.RecordAsync(ByteString.CopyFromUtf8("half full"));
+            recorded.SetResult();
             await release.Task;
             await Assert.ThrowsAnyAsync<Exception>(() => run.RecordAsync(ByteString.CopyFromUtf8("too late")));
             return TimeSpan.Zero;
         };
         _service.StartLeading();
-        await Eventually.TrueAsync(() => _store.Read(state => state.ErrandRecords.Count) == 1);
+        await Eventually.TrueAsync(() => recorded.Task.IsCompleted && _store.Read(state => state.ErrandRecords.Count) == 1);
         await _service.StopLeadingAsync();
         _service.StartLeading();
         await Task.Delay(50);
@@ -125,7 +132,7 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
 
     public Task<TimeSpan> RunAsync(ErrandRun run)
     {
-        _runs.Add(_time.GetUtcNow() - _time.Start);
+        _runs.Enqueue(_time.GetUtcNow() - _time.Start);
         return _do(run);
     }
 
@@ -140,4 +147,7 @@ public sealed class ErrandRunnerTests : IErrand, IAsyncDisposable
     }
 
     private Task RunsAsync(int count) => Eventually.TrueAsync(() => _runs.Count == count);
+
+    /// <summary>A run has ended when its timer is set. Time that passes before does not count for it.</summary>
+    private Task RestsAsync(TimeSpan pause, int times = 1) => Eventually.EqualAsync(times, () => _time.Waits.Count(due => due == pause));
 }

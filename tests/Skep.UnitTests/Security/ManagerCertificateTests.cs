@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Runtime.Versioning;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using Skep.Leader;
 using Skep.Security;
 using Skep.Security.Keys;
@@ -211,19 +209,6 @@ public sealed class ManagerCertificateTests : IDisposable
         Assert.Equal(certificate.Certificate.SerialNumber, ManagerCertificate.Load(Folder, unlockKey).Certificate.SerialNumber);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
-    }
-
-    /// <summary>A clock that knows what was waited for.</summary>
-    private sealed class NotedTime(DateTimeOffset start) : FakeTimeProvider(start)
-    {
-        public ConcurrentQueue<TimeSpan> Waits { get; } = [];
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            Waits.Enqueue(dueTime);
-            return timer;
-        }
     }
 
     private sealed class LaggingManager(IManager manager) : IManager
