@@ -73,12 +73,6 @@ public sealed class StackObjects(DockerApi api, string stack)
     /// <summary>What gives a container a secret as a file that only root reads.</summary>
     public static Types.SecretReference Secret(string id, string name, string path) => new() { SecretID = id, SecretName = name, File = new() { Name = Path.GetFileName(path), UID = "0", GID = "0", Mode = 0b100_000_000 } };
 
-    public async Task RemoveNetworkAsync(string name, CancellationToken cancellation)
-    {
-        if ((await ListAsync<Types.NetworkResource>("/networks", cancellation)).FirstOrDefault(network => network.Name == FullName(name)) is { } there)
-            await RemoveUnusedNetworkAsync(there.Id, cancellation);
-    }
-
     private Task<IReadOnlyList<T>> ListAsync<T>(string path, CancellationToken cancellation) => api.ListAsync<T>(path, cancellation, ("label", $"{DockerLabels.Stack}={stack}"));
 
     private async Task<Types.Service?> FindServiceAsync(string name, CancellationToken cancellation) => (await ServicesAsync(cancellation)).FirstOrDefault(service => service.Spec.Name == FullName(name));

@@ -37,13 +37,11 @@ internal sealed class HelperLock(DockerApi api)
         }
     }
 
-    /// <returns>False if it was never taken, or has gone to somebody else with the end of the helpers.</returns>
-    public async Task<bool> ReleaseAsync()
+    /// <summary>Does nothing if it was never taken, or has gone to somebody else with the end of the helpers.</summary>
+    public async Task ReleaseAsync()
     {
-        var isOurs = _ours is not null && (await KeyAsync(CancellationToken.None))?.ID == _ours;
-        if (isOurs)
+        if (_ours is not null && (await KeyAsync(CancellationToken.None))?.ID == _ours)
             await RemoveAsync(CancellationToken.None);
-        return isOurs;
     }
 
     /// <summary>Waits until nobody works with helpers, and removes those that were left.</summary>

@@ -23,8 +23,6 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
 {
     private const string Network = "helpers";
 
-    private static readonly TimeSpan NetworkPatience = TimeSpan.FromSeconds(20);
-
     private readonly StackObjects _objects = VolumeProgram.Objects(api);
     private readonly HelperLock _lock = new(api);
 
@@ -40,36 +38,27 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
         var network = await NeedNetworkAsync(api, cancellation);
         var name = _objects.FullName(led.Name);
         await PutAsync(led, secret, network, cancellation);
-        // From outside, a container on the manager's node passes the bytes on, so this works wherever the Docker API is reached.
-        var way = program.IsInside ? await HelperPrograms.ReachAsync(name, cancellation) : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none", "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
-        Leader leader;
-        try
-        {
-            leader = await HelperPrograms.LeadAsync(key, way, cancellation);
-        }
-        catch (IOException e) when (e.InnerException is CommandException reason)
-        {
-            throw reason;
-        }
+        var leader = await LeadAsync(key, name, mayRepeat: true, cancellation);
         if (other is not null)
             await PutAsync(other with { Arguments = [.. other.Arguments, "--to", name] }, secret, network, cancellation);
         return leader;
     }
 
-    public async ValueTask DisposeAsync()
+    /// <remarks>The network stays. Engines let go of theirs some time later, and take no other one of that name until then.</remarks>
+    public async ValueTask DisposeAsync() => await _lock.ReleaseAsync();
+
+    /// <param name="mayRepeat">An engine gives up on a network after 20 s, and the helper waits long enough for one more try.</param>
+    private async Task<Leader> LeadAsync(HelperKey key, string name, bool mayRepeat, CancellationToken cancellation)
     {
-        if (!await _lock.ReleaseAsync())
-            return;
-        using var limit = new CancellationTokenSource(NetworkPatience);
+        // From outside, a container on the manager's node passes the bytes on, so this works wherever the Docker API is reached.
+        var way = program.IsInside ? await HelperPrograms.ReachAsync(name, cancellation) : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none", "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
         try
         {
-            // The scheduler and storage on a node stay on it.
-            if (!(await _objects.ServicesAsync(limit.Token)).Any(service => service.Spec.TaskTemplate.Networks is { Count: > 0 }))
-                await _objects.RemoveNetworkAsync(Network, limit.Token);
+            return await HelperPrograms.LeadAsync(key, way, cancellation);
         }
-        catch (Exception e) when (e is CommandException or OperationCanceledException)
+        catch (IOException e) when (e.InnerException is CommandException reason)
         {
-            // A node that was lost keeps it in use. The next command takes it as it is.
+            return mayRepeat ? await LeadAsync(key, name, mayRepeat: false, cancellation) : throw reason;
         }
     }
 
