@@ -22,6 +22,10 @@ internal sealed record Helper(string Name, Types.Node Node, IReadOnlyList<string
 internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram program) : IAsyncDisposable
 {
     private const string Network = "helpers";
+    private const string Label = "skep.volume.helper";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly StackObjects _objects = VolumeProgram.Objects(api);
     private readonly HelperLock _lock = new(api);
@@ -34,6 +38,8 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     public async Task<Leader> StartAsync(Helper led, Helper? other, CancellationToken cancellation)
     {
         using var key = HelperKey.Make();
+        if (!program.IsInside)
+            await AwaitFormerAsync(cancellation);
         var secret = await _lock.TakeAsync(key, cancellation);
         var network = await NeedNetworkAsync(api, cancellation);
         var name = _objects.FullName(led.Name);
@@ -44,8 +50,15 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
         return leader;
     }
 
-    /// <remarks>The network stays. Engines let go of theirs some time later, and take no other one of that name until then.</remarks>
     public async ValueTask DisposeAsync() => await _lock.ReleaseAsync();
+
+    /// <summary>An engine removes a helper's container seconds after its end, and the network with it, even while another container is joining that.</summary>
+    private async Task AwaitFormerAsync(CancellationToken cancellation)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        while (TimeProvider.System.GetElapsedTime(began) < Patience && (await api.ListAsync<Types.IdResponse>("/containers/json?all=1", cancellation, ("label", Label))).Count > 0)
+            await Task.Delay(Pause, cancellation);
+    }
 
     /// <param name="mayRepeat">An engine gives up on a network after 20 s, and the helper waits long enough for one more try.</param>
     private async Task<Leader> LeadAsync(HelperKey key, string name, bool mayRepeat, CancellationToken cancellation)
@@ -67,6 +80,7 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     {
         var spec = program.Once(helper.Arguments, [.. helper.Mounts], new() { Replicated = new() { Replicas = 1 } }, [$"node.id=={helper.Node.ID}"]);
         spec.TaskTemplate.ContainerSpec!.Secrets = [StackObjects.Secret(key, HelperLock.KeyName, HelperKey.Path), .. helper.Secrets];
+        spec.TaskTemplate.ContainerSpec.Labels = new() { [Label] = "true" };
         spec.TaskTemplate.Networks = [new() { Target = network }];
         await program.StartAsync(api, helper.Name, spec, cancellation);
     }
