@@ -29,7 +29,7 @@ public sealed class OneThreadTests
     }
 
     private static IEnumerable<string> Sources(string part) =>
-        Directory.GetFiles(Path.Combine(Root(), "src", part), "*.cs", SearchOption.AllDirectories).Where(path => !path.Contains("/obj/", StringComparison.Ordinal));
+        Directory.GetFiles(Path.Combine(Root(), "src", "Manager", part), "*.cs", SearchOption.AllDirectories).Where(path => !path.Contains("/obj/", StringComparison.Ordinal));
 
     private static string Root()
     {

@@ -34,7 +34,7 @@ public sealed partial class BackgroundWorkTests
         var found =
             from file in Directory.EnumerateFiles(source, "*.cs", SearchOption.AllDirectories)
             let path = Path.GetRelativePath(source, file)
-            where !path.Contains("/obj/", StringComparison.Ordinal) && !Commands.Contains(path.Split('/')[0]) && !Others.ContainsKey(Path.GetFileName(file))
+            where !path.Contains("/obj/", StringComparison.Ordinal) && !Commands.Contains(path.Split('/')[1]) && !Others.ContainsKey(Path.GetFileName(file))
             from line in File.ReadLines(file)
             where Forgotten().IsMatch(line.Split("//")[0])
             select $"{path}: {line.Trim()}";

@@ -71,7 +71,7 @@ public sealed class ReferencesTests
     [InlineData("Skep.Leader")]
     public void A_pure_part_reads_no_clock_and_makes_no_chance(string part)
     {
-        var source = Path.Combine(SourceRoot(), "src", part);
+        var source = Path.Combine(SourceRoot(), "src", "Manager", part);
         var forbidden = new[] { "DateTime.Now", "DateTime.UtcNow", "DateTimeOffset.Now", "DateTimeOffset.UtcNow", "Guid.NewGuid", "Stopwatch", "Environment.TickCount", "Random.Shared", "Thread.Sleep", "Task.Delay(" };
         var found =
             from file in Directory.EnumerateFiles(source, "*.cs", SearchOption.AllDirectories)
@@ -91,7 +91,7 @@ public sealed class ReferencesTests
     [InlineData("Skep.Manager")]
     public void What_the_simulation_runs_stays_on_its_thread(string part)
     {
-        var source = Path.Combine(SourceRoot(), "src", part);
+        var source = Path.Combine(SourceRoot(), "src", "Manager", part);
         var forbidden = new[] { "ConfigureAwait(", "Task.Run(", "SemaphoreSlim" };
         var found =
             from file in Directory.EnumerateFiles(source, "*.cs", SearchOption.AllDirectories)
@@ -108,7 +108,8 @@ public sealed class ReferencesTests
     public void Namespaces_are_folders()
     {
         var strays =
-            from folder in new[] { "src", "tests" }
+            // The folders directly below src group projects, and are no part of a namespace.
+            from folder in Directory.GetDirectories(Path.Combine(SourceRoot(), "src")).Append("tests")
             from file in Directory.EnumerateFiles(Path.Combine(SourceRoot(), folder), "*.cs", SearchOption.AllDirectories)
             let place = Path.GetRelativePath(Path.Combine(SourceRoot(), folder), Path.GetDirectoryName(file)!).Replace(Path.DirectorySeparatorChar, '.')
             where !place.Contains(".obj", StringComparison.Ordinal) && place != "Shared"
