@@ -1,4 +1,4 @@
-# Alert rules for a Skep cluster, for Prometheus 2.42 and later. docs/metrics.md explains the metrics. The scrape jobs must be called skep-managers and skep-agents.
+# Alert rules for a Skep cluster, for Prometheus 2.42 and later. docs/reference/metrics.md explains the metrics. The scrape jobs must be called skep-managers and skep-agents.
 # Every manager tells of the whole cluster, so "max without (instance)" takes the answer that is right as long as one manager knows it.
 # Each alert says what it means (description) and what helps (remedy).
 groups:
@@ -157,7 +157,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} tasks find no node ({{ $labels.reason }})"
-          description: No node can take them. docs/metrics.md explains the reasons.
+          description: No node can take them. docs/reference/metrics.md explains the reasons.
           remedy: "'docker service ps --no-trunc' shows the whole reason. Add nodes, free resources, or change the service's constraints."
       - alert: SkepTasksFlap
         expr: max without (instance) (increase(skep_service_tasks_failed_total[10m])) > 5

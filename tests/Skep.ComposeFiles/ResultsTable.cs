@@ -3,14 +3,14 @@ using System.Text;
 
 namespace Skep.ComposeFiles;
 
-/// <summary>The tables at the end of docs/deploy.md, which a run of all projects makes anew.</summary>
+/// <summary>The tables at the end of docs/internals/compose-tests.md, which a run of all projects makes anew.</summary>
 internal static class ResultsTable
 {
     private const string Begin = "<!-- compose: what follows is written by ./test compose -->\n";
 
     public static void Write(IReadOnlyList<Result> results, IReadOnlyList<(string What, string Value)> figures)
     {
-        var page = Path.Combine(Hosts.Repository, "docs/deploy.md");
+        var page = Path.Combine(Hosts.Repository, "docs/internals/compose-tests.md");
         var text = File.ReadAllText(page);
         var at = text.IndexOf(Begin, StringComparison.Ordinal);
         File.WriteAllText(page, (at < 0 ? text.TrimEnd() + "\n\n" + Begin : text[..(at + Begin.Length)]) + Table(results, figures));

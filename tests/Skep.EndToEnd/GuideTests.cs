@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>A reader types everything that docs/guide.md says, with the simulated cloud in place of an account, and sees what the page shows.</summary>
+/// <summary>A reader types everything that docs/getting-started/cloud-cluster.md says, with the simulated cloud in place of an account, and sees what the page shows.</summary>
 [Trait("Category", "slow")]
 public sealed partial class GuideTests
 {
@@ -15,7 +15,7 @@ public sealed partial class GuideTests
     public async Task The_guide_leads_from_nothing_to_a_large_cluster_and_back_to_nothing()
     {
         Assert.SkipUnless(File.Exists(SkepTool.Program), $"{SkepTool.Program} is not there; run ./build first");
-        var steps = Steps(await File.ReadAllLinesAsync(Path.Combine(Hosts.Repository, "docs/guide.md"))).ToList();
+        var steps = Steps(await File.ReadAllLinesAsync(Path.Combine(Hosts.Repository, "docs/getting-started/cloud-cluster.md"))).ToList();
         var network = SimulatedCloud.NewNetwork();
         using var terminal = new Terminal();
         try
@@ -33,7 +33,7 @@ public sealed partial class GuideTests
                 result.OrFail();
                 var printed = result.Lines.Select(Form).ToList();
                 foreach (var line in step.Shown.Select(Form).Where(shown => !printed.Any(line => shown.EndsWith('…') ? line.StartsWith(shown[..^1], StringComparison.Ordinal) : line == shown)))
-                    Assert.Fail($"docs/guide.md shows a line that '{command}' does not print:\n{line}\nIt prints:\n{result.Out}");
+                    Assert.Fail($"docs/getting-started/cloud-cluster.md shows a line that '{command}' does not print:\n{line}\nIt prints:\n{result.Out}");
             }
         }
         finally

@@ -82,7 +82,7 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
             await managers.WholeAsync();
         }
         Console.WriteLine($"    measured: longest write while the leader stopped, three times: {string.Join(", ", stops.Select(longest => $"{longest:0.00} s"))}");
-        // Other labs share the processors, so one of the three may be slow. What to expect in quiet is in docs/performance.md.
+        // Other labs share the processors, so one of the three may be slow. What to expect in quiet is in docs/reference/performance.md.
         Assert.True(stops.Order().ElementAt(1) < 1, $"writes took {string.Join(", ", stops.Select(longest => $"{longest:0.0} s"))} while the leader stopped");
     }
 

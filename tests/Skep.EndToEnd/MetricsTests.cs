@@ -12,7 +12,7 @@ public sealed partial class MetricsTests
     public async Task The_page_of_metrics_lists_what_managers_serve()
     {
         await using var cluster = await WatchedCluster.UpAsync(managers: 2);
-        var page = await File.ReadAllTextAsync(Path.Combine(Hosts.Repository, "docs/metrics.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(Hosts.Repository, "docs/reference/metrics.md"));
         // What agents and edges serve is on the same page.
         var described = Name().Matches(page).Select(name => name.Value).Where(name => !name.StartsWith("skep_container_", StringComparison.Ordinal) && !name.StartsWith("skep_node_", StringComparison.Ordinal) && !name.StartsWith("skep_edge_", StringComparison.Ordinal));
         var served = await MetricsAsync(cluster.Managers[0]);

@@ -6,7 +6,7 @@ namespace Skep.Bench.Growth;
 /// <summary>The figures as tables (Markdown) and plots (SVG).</summary>
 internal sealed class GrowthReport(Grid grid, Results results)
 {
-    private const string Document = "docs/performance.md";
+    private const string Document = "docs/reference/performance.md";
     private const string Images = "docs/images";
     private const string Begin = "<!-- growth: what follows is written by bench/growth --docs -->";
     private const string End = "<!-- growth: end -->";
@@ -62,7 +62,8 @@ internal sealed class GrowthReport(Grid grid, Results results)
         var (begin, end) = (page.IndexOf(Begin, StringComparison.Ordinal), page.IndexOf(End, StringComparison.Ordinal));
         if (begin < 0 || end < begin)
             throw new InvalidDataException($"{Document} has no line '{Begin}' and after it '{End}'");
-        File.WriteAllText(Document, page[..(begin + Begin.Length)] + "\n" + Markdown() + "\n" + page[end..]);
+        var tables = Markdown().Replace("](images/", "](../images/", StringComparison.Ordinal);
+        File.WriteAllText(Document, page[..(begin + Begin.Length)] + "\n" + tables + "\n" + page[end..]);
         Directory.CreateDirectory(Images);
         WriteImages(Images);
     }

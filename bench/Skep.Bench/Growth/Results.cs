@@ -27,7 +27,7 @@ internal sealed class Results
         }
     }
 
-    /// <summary>A figure of the whole, as docs/lab.md names it.</summary>
+    /// <summary>A figure of the whole, as docs/internals/lab.md names it.</summary>
     public double? Lab(Size size, string figure) => Line(GrowthCase.Lab, size, _ => true)?[figure]?.GetValue<double>();
 
     /// <summary>The same, less what it is with one node and one task.</summary>

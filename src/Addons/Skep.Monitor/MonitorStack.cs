@@ -107,7 +107,7 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         return name;
     }
 
-    /// <summary>The agent is nobody on its host, reads a few folders there, and has no volume and no way out of its network (docs/security.md).</summary>
+    /// <summary>The agent is nobody on its host, reads a few folders there, and has no volume and no way out of its network (docs/reference/security.md).</summary>
     private static Types.ServiceSpec AgentSpec(string image, string network, string dockerRoot)
     {
         var container = Confined(image, [.. (string[])["monitor", "agent", "--peers", $"tasks.{UsageNotes.Service}"], .. dockerRoot == UsualDockerRoot ? [] : (string[])["--docker-root", dockerRoot]]);

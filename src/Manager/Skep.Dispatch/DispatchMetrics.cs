@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Dispatch;
 
-/// <summary>The dispatcher's metrics, which docs/metrics.md lists.</summary>
+/// <summary>The dispatcher's metrics, which docs/reference/metrics.md lists.</summary>
 internal static class DispatchMetrics
 {
     private static readonly Meter Meter = new("Skep.Dispatch");

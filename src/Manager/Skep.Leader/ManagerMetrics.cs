@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Leader;
 
-/// <summary>The metrics of the loop, described in docs/metrics.md.</summary>
+/// <summary>The metrics of the loop, described in docs/reference/metrics.md.</summary>
 internal static class ManagerMetrics
 {
     private static readonly Meter Meter = new("Skep.Leader");

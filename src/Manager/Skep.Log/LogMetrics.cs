@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Log;
 
-/// <summary>The log's metrics, described in docs/metrics.md. A process has only one log, so they have no labels.</summary>
+/// <summary>The log's metrics, described in docs/reference/metrics.md. A process has only one log, so they have no labels.</summary>
 internal static class LogMetrics
 {
     private static readonly Meter Meter = new("Skep.Log");

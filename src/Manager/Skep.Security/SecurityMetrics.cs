@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Security;
 
-/// <summary>The metrics of this project. docs/metrics.md lists them.</summary>
+/// <summary>The metrics of this project. docs/reference/metrics.md lists them.</summary>
 internal static class SecurityMetrics
 {
     private static readonly Meter Meter = new("Skep.Security");

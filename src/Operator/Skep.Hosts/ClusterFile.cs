@@ -78,7 +78,7 @@ public static partial class ClusterFile
     /// <summary>The text of a new file.</summary>
     public static string Write(ClusterSpec spec) => Add($"""
         # The hosts of the cluster '{spec.Name}'. Edit this file, then type: skep apply
-        # All keys are explained in docs/hosts.md. Values may name environment variables: $[VARIABLE]
+        # All keys are explained in docs/guides/hosts.md. Values may name environment variables: $[VARIABLE]
         version: {Version}
         name: {spec.Name}{(spec.HasStockManagers ? "\nstock: true" : "")}{(spec.SkepVersion is { } skep ? $"\nskep: {skep}" : "")}{(spec.EngineVersion is { } engine ? $"\nengine: \"{engine}\"" : "")}
         hosts:
@@ -229,7 +229,7 @@ public static partial class ClusterFile
         if (!int.TryParse(reader.Text(node), NumberStyles.None, CultureInfo.InvariantCulture, out var version) || version < 1)
             throw reader.Wrong(node, $"version is the number of the file's form, which is {Version} today. The version of skepd has the key skep");
         if (version > Version)
-            throw reader.Wrong(node, $"this file has the form {version}, and this skep knows only {Version}: upgrade skep on this machine (docs/install.md)");
+            throw reader.Wrong(node, $"this file has the form {version}, and this skep knows only {Version}: upgrade skep on this machine (docs/getting-started/install.md)");
     }
 
     private static MachineGroup GroupOf(YamlNode node, HostRole role, string name, Reader reader)

@@ -100,7 +100,7 @@ public sealed partial class DocsTests
     [Fact]
     public void Every_metric_is_on_its_page()
     {
-        var page = Read("docs/metrics.md");
+        var page = Read("docs/reference/metrics.md");
         var inSource = Files("src", "*Metrics.cs").SelectMany(file => MetricName().Matches(File.ReadAllText(file))).Select(match => match.Groups["name"].Value).ToHashSet();
         var onPage = Metric().Matches(page).Select(match => match.Value).ToHashSet();
         Assert.Equal(inSource.Order(StringComparer.Ordinal), onPage.Order(StringComparer.Ordinal));
@@ -109,7 +109,7 @@ public sealed partial class DocsTests
     [Fact]
     public void Alerts_and_dashboards_use_metrics_of_the_page()
     {
-        var page = Read("docs/metrics.md");
+        var page = Read("docs/reference/metrics.md");
         var unknown =
             from file in Files("deploy", "*.*")
             from Match metric in UsedMetric().Matches(File.ReadAllText(file))

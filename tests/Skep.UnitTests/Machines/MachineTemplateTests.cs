@@ -76,7 +76,7 @@ public class MachineTemplateTests
     [Fact]
     public void The_recipes_in_the_docs_are_templates()
     {
-        var recipes = Blocks("docs/machines.md").Where(block => block.StartsWith("command:", StringComparison.Ordinal)).ToList();
+        var recipes = Blocks("docs/guides/machines.md").Where(block => block.StartsWith("command:", StringComparison.Ordinal)).ToList();
         Assert.Equal(3, recipes.Count);
         foreach (var settings in recipes.Select(recipe => Open(recipe)))
             Assert.All(["create", "list", "delete", "power-on", "power-off", "resize"], key => Assert.Contains("$SKEP_", settings[key].Replace("${", "$", StringComparison.Ordinal), StringComparison.Ordinal));

@@ -24,9 +24,9 @@ public sealed class HostStagesTests
     [Fact]
     public void The_picture_in_the_docs_is_the_table()
     {
-        var page = File.ReadAllText(Path.Combine(ReferencesTests.SourceRoot(), "docs", "design.md"));
+        var page = File.ReadAllText(Path.Combine(ReferencesTests.SourceRoot(), "docs", "internals", "design.md"));
         var picture = "stateDiagram-v2\n    [*] --> None\n" + string.Concat(HostStages.Moves.Select(move => $"    {move.From} --> {move.To}: {move.By}\n"));
-        Assert.True(page.Contains(picture, StringComparison.Ordinal), $"docs/design.md should have this picture:\n{picture}");
+        Assert.True(page.Contains(picture, StringComparison.Ordinal), $"docs/internals/design.md should have this picture:\n{picture}");
     }
 
     private static HashSet<HostStage> From(HostStage begin)

@@ -39,7 +39,7 @@ public sealed partial class SurvivalTests
     [Fact]
     public void The_guide_says_what_is_true_of_its_topologies()
     {
-        var rows = File.ReadLines(Path.Combine(Architecture.ReferencesTests.SourceRoot(), "docs/guide.md")).Where(line => GuideRow().IsMatch(line)).Select(line => line.Trim('|', ' ').Split(" | ")).ToList();
+        var rows = File.ReadLines(Path.Combine(Architecture.ReferencesTests.SourceRoot(), "docs/getting-started/cloud-cluster.md")).Where(line => GuideRow().IsMatch(line)).Select(line => line.Trim('|', ' ').Split(" | ")).ToList();
         Assert.Equal(5, rows.Count);
         foreach (var row in rows)
         {

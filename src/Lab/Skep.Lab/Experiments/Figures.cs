@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Skep.Lab.Experiments;
 
-/// <summary>The outcome of an experiment. The JSON has these names in snake case. Scripts rely on them, and docs/lab.md lists them.</summary>
+/// <summary>The outcome of an experiment. The JSON has these names in snake case. Scripts rely on them, and docs/internals/lab.md lists them.</summary>
 internal sealed record Figures
 {
     public required string Experiment { get; init; }

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Skep.Leader.Errands;
 
-/// <summary>The metrics of errands, described in docs/metrics.md.</summary>
+/// <summary>The metrics of errands, described in docs/reference/metrics.md.</summary>
 internal static class ErrandMetrics
 {
     private static readonly Meter Meter = new("Skep.Leader");

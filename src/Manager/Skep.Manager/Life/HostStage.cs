@@ -25,7 +25,7 @@ public enum HostStage
     Failed,
 }
 
-/// <summary>Lists which stage may follow which, and what causes the change. docs/design.md draws the same table.</summary>
+/// <summary>Lists which stage may follow which, and what causes the change. docs/internals/design.md draws the same table.</summary>
 public static class HostStages
 {
     public static IReadOnlyList<(HostStage From, HostStage To, string By)> Moves { get; } =

@@ -50,7 +50,7 @@ internal static class ClusterCommand
     {
         var name = new Argument<string>("NAME") { Description = "The name of the cluster" };
         var driver = new Option<string>("--driver") { Description = $"Who makes the machines: {string.Join(", ", MachineDrivers.Names)}", Required = true };
-        var define = new Option<string[]>("--define") { Description = "A setting of the driver (docs/machines.md has them all)", HelpName = "key=value" };
+        var define = new Option<string[]>("--define") { Description = "A setting of the driver (docs/guides/machines.md has them all)", HelpName = "key=value" };
         var save = new Option<bool>("--save-secrets") { Description = "Write tokens into the template too. Without it they are taken from the environment each time" };
         return new Command("new", """
             Make a template, and choose it.

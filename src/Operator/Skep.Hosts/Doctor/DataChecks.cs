@@ -15,7 +15,7 @@ internal static class DataChecks
         var volumes = cluster.Services.SelectMany(service => service.Volumes).Distinct().ToList();
         var never = volumes.Where(volume => !backups.ContainsKey(volume)).ToList();
         if (never.Count > 0)
-            yield return new Finding(Severity.Advice, "data", $"nothing saves {Checks.Some(never)}: with {(never.Count == 1 ? "its node, the data is lost" : "their nodes, the data is lost")}", $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://..., or regularly: skep volume up, and 'x-backup: daily' in the Compose file (see docs/volumes.md)");
+            yield return new Finding(Severity.Advice, "data", $"nothing saves {Checks.Some(never)}: with {(never.Count == 1 ? "its node, the data is lost" : "their nodes, the data is lost")}", $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://..., or regularly: skep volume up, and 'x-backup: daily' in the Compose file (see docs/guides/volumes.md)");
         foreach (var backup in backups.Values.Where(backup => volumes.Contains(backup.Volume)).OrderBy(backup => backup.Volume, StringComparer.Ordinal))
         {
             foreach (var (text, command) in backup.Faults(NodeOf(seen, cluster.Services.First(service => service.Volumes.Contains(backup.Volume)))?.Hostname, seen.Now))

@@ -5,7 +5,7 @@ using Skep.Leader.Certificates;
 namespace Skep.Api.Swarm.Figures;
 
 /// <summary>
-/// The metrics of the whole cluster, which every manager has, and which docs/metrics.md describes. There are none while this host is no manager. They are asked for one
+/// The metrics of the whole cluster, which every manager has, and which docs/reference/metrics.md describes. There are none while this host is no manager. They are asked for one
 /// after the other, so what they show is looked up once for all.
 /// </summary>
 public sealed class ClusterMetrics : IDisposable
