@@ -21,8 +21,7 @@ internal sealed partial class ManPage(Command command, string call, int section,
     /// <param name="moreSections">Sections of this page alone. They are roff already.</param>
     public string ToRoff(string moreSections)
     {
-        var description = Description().Match(command.Description!);
-        var text = description.Groups["text"].Value + description.Groups["more"].Value;
+        var (text, examples) = CommandHelp.SplitDescription(command);
         var page = new StringBuilder()
             .Append(CultureInfo.InvariantCulture, $".TH {Escape(Name.ToUpperInvariant())} {section} {Date:yyyy-MM-dd} \"Skep {ApiHost.ProductVersion}\" \"Skep\"\n")
             // Commands and options are easier to read and to copy without stretched gaps and hyphenated words.
@@ -31,9 +30,9 @@ internal sealed partial class ManPage(Command command, string call, int section,
             .Append(CultureInfo.InvariantCulture, $".SH SYNOPSIS\n{string.Join("\n.br\n", Synopsis())}\n")
             .Append(CultureInfo.InvariantCulture, $".SH DESCRIPTION\n{Escape(text).Replace("\n\n", "\n.PP\n")}\n");
         AppendList(page, "ARGUMENTS", command.Arguments, argument => (Italic(argument.Name), Escape(argument.Description!)));
-        AppendList(page, "OPTIONS", OptionsOf(command), option => (Form(option), Escape(option.Description + Default(option))));
+        AppendList(page, "OPTIONS", OptionsOf(command), option => (Form(option), Escape(CommandHelp.Describe(option))));
         AppendList(page, "COMMANDS", command.Subcommands, sub => ($"{Bold($"{Name}-{sub.Name}")}(1)", Summary(sub)));
-        if (description.Groups["examples"] is { Success: true, Value: var examples })
+        if (examples.Length > 0)
             page.Append(CultureInfo.InvariantCulture, $".SH EXAMPLES\n.nf\n{Examples(examples)}\n.fi\n");
         page.Append(moreSections);
         return page.Append(CultureInfo.InvariantCulture, $".SH SEE ALSO\n{string.Join(",\n", seeAlso.Select(Reference))}\n").ToString();
@@ -48,7 +47,7 @@ internal sealed partial class ManPage(Command command, string call, int section,
 
     private IEnumerable<string> Synopsis()
     {
-        if (command.Action is not null || command.Subcommands.Count == 0)
+        if (CommandHelp.IsRunnable(command))
         {
             var required = command.Options.Where(option => option.Required).Select(Form);
             var arguments = command.Arguments.Select(argument => argument.Arity.MinimumNumberOfValues == 0 ? $"[{Italic(argument.Name)}]" : Italic(argument.Name));
@@ -65,18 +64,11 @@ internal sealed partial class ManPage(Command command, string call, int section,
     /// <summary>How an option is written: <c>-H, --host HOST</c>.</summary>
     private static string Form(Option option)
     {
-        // The library also knows Windows' ways to ask for help.
-        var names = option.Aliases.Where(alias => alias is not ("-?" or "/?" or "/h")).Append(option.Name).OrderBy(name => name.Length);
-        var form = string.Join(", ", names.Select(Bold));
-        return IsFlag(option) ? form : $"{form} {Italic((option.HelpName ?? option.Name.TrimStart('-')).ToUpperInvariant())}";
+        var form = string.Join(", ", CommandHelp.Names(option).Select(Bold));
+        return CommandHelp.ValueName(option) is { } value ? $"{form} {Italic(value)}" : form;
     }
 
-    private static bool IsFlag(Option option) => option.Arity.MinimumNumberOfValues == 0;
-
-    private static string Default(Option option) => option.HasDefaultValue && !IsFlag(option) ? string.Create(CultureInfo.InvariantCulture, $" (default: {option.GetDefaultValue()})") : "";
-
-    /// <summary>The first statement of the command's description, on one line.</summary>
-    private static string Summary(Command command) => Escape(Statement().Match(command.Description!).Value.Replace('\n', ' '));
+    private static string Summary(Command command) => Escape(CommandHelp.Summary(command));
 
     private static string Examples(string examples)
     {
@@ -107,13 +99,6 @@ internal sealed partial class ManPage(Command command, string call, int section,
 
     [GeneratedRegex(@"^\.|[\\\-'`^~]", RegexOptions.Multiline)]
     private static partial Regex Special();
-
-    /// <summary>The examples end where a paragraph is not indented.</summary>
-    [GeneratedRegex(@"^(?<text>.*?)(\s*\bExamples?:\s(?<examples>.*?)(?<more>\n\n(?! ).*)?)?$", RegexOptions.Singleline)]
-    private static partial Regex Description();
-
-    [GeneratedRegex(@"^.*?(?=[.:;]\s|[.:;]?$)", RegexOptions.Singleline)]
-    private static partial Regex Statement();
 
     [GeneratedRegex("^  ", RegexOptions.Multiline)]
     private static partial Regex Indent();

@@ -3,19 +3,20 @@ using Skep.Cli;
 using Skep.ManPages;
 
 // Skep.ManPages FOLDER writes the manual pages of skepd, skep and each of skep's commands. They are made from what --help says.
-if (args is not [var folder])
+// Skep.ManPages --markdown FILE writes the same texts as the CLI reference of the manual.
+if (args is ["--markdown", var file])
 {
-    Console.Error.WriteLine("usage: Skep.ManPages FOLDER");
+    File.WriteAllText(file, CliReference.ToMarkdown());
+    return 0;
+}
+if (args is not [var folder] || folder.StartsWith('-'))
+{
+    Console.Error.WriteLine("usage: Skep.ManPages FOLDER | --markdown FILE");
     return 2;
 }
 Directory.CreateDirectory(folder);
 
-var skepd = new Skep.Daemon.CommandLine().Root;
-// skepd's examples are no part of its description: it prints them behind the help that the library makes.
-using var help = new StringWriter();
-skepd.Parse("--help").Invoke(new InvocationConfiguration { Output = help });
-skepd.Description += "\n\n" + help.ToString()[help.ToString().IndexOf("Examples:", StringComparison.Ordinal)..].TrimEnd();
-Write(new ManPage(skepd, "skepd", 8, ["skep(1)", "dockerd(8)"]), """
+Write(new ManPage(CommandHelp.Skepd(), "skepd", 8, ["skep(1)", "dockerd(8)"]), """
     .SH SIGNALS
     On SIGHUP, skepd reads its settings again. A new log level and new TLS files hold at once, other settings after a restart.
     SIGTERM ends it.

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using Skep.Cli;
 using Skep.Daemon;
+using Skep.ManPages;
 using Xunit;
 
 namespace Skep.UnitTests.Architecture;
@@ -13,8 +14,12 @@ public sealed partial class DocsTests
 
     private static readonly Lazy<string> Source = new(() => string.Join('\n', Files("src", "*.cs").Concat(Files("src", "*.proto")).Concat(Files("tests", "*.cs")).Concat(Directory.EnumerateFiles(Root, "*.props")).Concat(Files("src", "*.props")).Select(File.ReadAllText)));
 
-    public static TheoryData<string> Pages =>
-        [.. Directory.EnumerateFiles(Root, "*.md").Concat(Files("docs", "*.md")).Concat(Files("tests", "*.md")).Concat(Files("lab", "*.md")).Select(file => Path.GetRelativePath(Root, file)).Order(StringComparer.Ordinal)];
+    private static readonly string[] PageFolders = ["docs", "examples", "lab", "tests"];
+
+    public static TheoryData<string> Pages => [.. AllPages()];
+
+    /// <summary>Without the CLI reference, whose usage lines and examples have placeholders and the user's files.</summary>
+    public static TheoryData<string> WrittenPages => [.. AllPages().Where(page => page != CliReference.Page)];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -32,12 +37,14 @@ public sealed partial class DocsTests
     }
 
     [Theory]
-    [MemberData(nameof(Pages))]
+    [MemberData(nameof(WrittenPages))]
     public void Files_and_scripts_are_there(string page)
     {
         var missing =
             from code in CodeOf(page)
             from Match name in FileName().Matches(code)
+            // The source of a mount in a Compose example is the reader's file.
+            where !code[(name.Index + name.Length)..].StartsWith(":/", StringComparison.Ordinal)
             let file = name.Value.TrimEnd('.', '/')
             // What a build makes is not there before it.
             where !file.Contains("/bin/", StringComparison.Ordinal) && !Exists(file)
@@ -69,7 +76,7 @@ public sealed partial class DocsTests
     }
 
     [Theory]
-    [MemberData(nameof(Pages))]
+    [MemberData(nameof(WrittenPages))]
     public void Commands_of_skep_and_their_options_exist(string page) =>
         Assert.Empty(CodeOf(page).SelectMany(code => SkepCall().Matches(code)).Select(call => FlawOf(call.Groups["words"].Value)).OfType<string>());
 
@@ -86,6 +93,16 @@ public sealed partial class DocsTests
             where !Regex.IsMatch(help.ToString(), $@"(?<![\w-]){option.Value}(?![\w-])")
             select $"{option.Value} in '{call.Value}'";
         Assert.Empty(unknown);
+    }
+
+    [Fact]
+    public void The_readme_links_to_every_page_of_the_manual()
+    {
+        var linked = Link().Matches(Read("README.md")).Select(link => link.Groups["target"].Value).ToHashSet();
+        var unlinked = AllPages()
+            .Where(page => page.StartsWith("docs/", StringComparison.Ordinal))
+            .Where(page => !linked.Contains(page) && !linked.Contains(Path.GetDirectoryName(page)!));
+        Assert.Empty(unlinked);
     }
 
     [Theory]
@@ -154,6 +171,12 @@ public sealed partial class DocsTests
         return null;
     }
 
+    private static IEnumerable<string> AllPages() =>
+        Directory.EnumerateFiles(Root, "*.md")
+            .Concat(PageFolders.SelectMany(folder => Files(folder, "*.md")))
+            .Select(file => Path.GetRelativePath(Root, file))
+            .Order(StringComparer.Ordinal);
+
     private static string Read(string page) => File.ReadAllText(Path.Combine(Root, page));
 
     /// <summary>What stands in backticks, and the lines of code blocks.</summary>
@@ -187,7 +210,7 @@ public sealed partial class DocsTests
     private static IEnumerable<string> Files(string folder, string pattern) =>
         Directory.EnumerateFiles(Path.Combine(Root, folder), pattern, SearchOption.AllDirectories).Where(file => !Built().IsMatch(Path.GetRelativePath(Root, file)));
 
-    [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)")]
+    [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)|<img src=""(?<target>[^""]+)""")]
     private static partial Regex Link();
 
     [GeneratedRegex("`(?<code>[^`]+)`")]
