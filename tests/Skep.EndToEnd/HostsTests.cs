@@ -10,6 +10,7 @@ namespace Skep.EndToEnd;
 public sealed class HostsTests
 {
     [Fact]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task Five_hosts_become_a_cluster_by_one_command_and_are_upgraded_and_changed_by_others()
     {
         Machines.SkipUnlessPossible();
@@ -64,7 +65,7 @@ public sealed class HostsTests
         Console.WriteLine($"    measured: three managers upgraded live: {reader.Reads} reads, {reader.Failed} failed; {writes} writes, the longest {longest:0.00} s");
         Assert.Equal(0, reader.Failed);
         // On a quiet machine it is under 1 s (docs/reference/performance.md); the limit is for machines that do other things too.
-        Assert.True(longest < 4, $"a write took {longest:0.0} s");
+        SpeedLimit.Record("longest write during the upgrade", longest, limit: 4);
         foreach (var machine in new[] { "m1", "m2", "m3" })
             Assert.Contains("9.9.9", (await machines.Lab("exec", machine, "skepd", "--version")).Out, StringComparison.Ordinal);
         Assert.Contains("skep: \"9.9.9\"", await File.ReadAllTextAsync(machines.File), StringComparison.Ordinal);

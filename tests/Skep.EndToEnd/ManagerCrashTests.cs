@@ -10,7 +10,8 @@ namespace Skep.EndToEnd;
 public sealed class ManagerCrashTests(Cluster cluster) : ClusterTest(cluster)
 {
     [Fact]
-    public async Task Kill_9_of_skepd_harms_no_container_and_it_answers_again_within_two_seconds()
+    [Trait("Category", SpeedLimit.Category)]
+    public async Task Kill_9_of_skepd_harms_no_container_and_it_answers_again()
     {
         OnlySkepd("a stock manager dies with its engine, and its containers with it");
         await Cluster.Docker($"{Create} --name web --replicas 6 box:1 sleep 1d");
@@ -20,14 +21,7 @@ public sealed class ManagerCrashTests(Cluster cluster) : ClusterTest(cluster)
         await Cluster.Hosts.Kill("h1", "skepd");
         await areMissing;
         Assert.Equal(containers, await All());
-        var seconds = await StartUntilItAnswers();
-        // A machine that does other things too may need another try to show what skepd can do.
-        for (var tries = 1; seconds >= 2 && tries < 4; tries++)
-        {
-            await Cluster.Hosts.Kill("h1", "skepd");
-            seconds = await StartUntilItAnswers();
-        }
-        Assert.True(seconds < 2, $"node ls answered after {seconds:0.0} s");
+        SpeedLimit.Record("start after kill -9 to node ls", await StartUntilItAnswers(), limit: 2);
         await Cluster.EveryEngineHears();
         Assert.Equal(containers, await All());
         Assert.Equal(tasks, await Tasks());
@@ -54,7 +48,8 @@ public sealed class ManagerCrashTests(Cluster cluster) : ClusterTest(cluster)
     }
 
     [Fact]
-    public async Task Sigterm_ends_skepd_within_ten_seconds_and_a_restart_goes_on()
+    [Trait("Category", SpeedLimit.Category)]
+    public async Task Sigterm_ends_skepd_and_a_restart_goes_on()
     {
         OnlySkepd("about skepd's own end");
         await Cluster.Docker($"{Create} --name web --replicas 2 box:1 sleep 1d");
@@ -62,13 +57,14 @@ public sealed class ManagerCrashTests(Cluster cluster) : ClusterTest(cluster)
         var containers = await All();
         var clock = Stopwatch.StartNew();
         await Cluster.Hosts.Stop("h1", "skepd");
-        Assert.True(clock.Elapsed.TotalSeconds < 10, $"skepd took {clock.Elapsed.TotalSeconds:0.0} s to end");
+        SpeedLimit.Record("SIGTERM to the end of skepd", clock.Elapsed.TotalSeconds, limit: 10);
         await Cluster.Peer.Start(Cluster.Hosts);
         await Cluster.WaitForReplicas("web", "2/2");
         Assert.Equal(containers, await All());
     }
 
     [Fact]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task Idle_costs_little()
     {
         OnlySkepd("a stock manager is one process with its engine");
@@ -81,7 +77,8 @@ public sealed class ManagerCrashTests(Cluster cluster) : ClusterTest(cluster)
         var rss = double.Parse(megabytes, CultureInfo.InvariantCulture) / 1024;
         Cluster.Measure("idle CPU", percent, "% of a core");
         Cluster.Measure("idle memory", rss, "MiB");
-        Assert.True(percent < 1, $"idle skepd uses {percent:0.00} % of a core");
+        SpeedLimit.Record("idle CPU", percent, limit: 1, "% of a core");
+        Assert.True(percent < 10, $"idle skepd is in a busy loop: it uses {percent:0.00} % of a core");
         Assert.True(rss < 150, $"idle skepd uses {rss:0} MiB");
     }
 

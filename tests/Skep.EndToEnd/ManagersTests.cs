@@ -40,6 +40,7 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
     }
 
     [Fact]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task The_leader_is_killed_and_no_container_is_touched()
     {
         var leader = await managers.LeaderAsync("h1");
@@ -49,8 +50,7 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
         var before = await managers.ContainersAsync("web");
         await managers.KillAsync(leader);
         var seconds = await managers.UntilDone(others[0], "service update -d -q --label-add after=kill web");
-        Console.WriteLine($"    measured: leader killed to the next write done: {seconds:0.00} s");
-        Assert.True(seconds < 4, $"the next write took {seconds:0.0} s");
+        SpeedLimit.Record("leader killed to the next write done", seconds, limit: 4);
         await managers.Docker(others[1], "service scale -d web=8");
         await managers.WaitForReplicasAsync(others[0], "web", "8/8");
         await Eventually.SeeAsync("the dead one to be shown", 20, () => managers.StatusesAsync(others[1]), seen => seen[leader] == "Unreachable");
@@ -63,7 +63,8 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_planned_stop_of_the_leader_holds_writes_up_for_less_than_a_second()
+    [Trait("Category", SpeedLimit.Category)]
+    public async Task A_planned_stop_of_the_leader_fails_no_write()
     {
         await managers.Docker("h1", $"{Create} --name web --replicas 0 box:1 sleep 1d");
         var stops = new List<double>();
@@ -82,8 +83,7 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
             await managers.WholeAsync();
         }
         Console.WriteLine($"    measured: longest write while the leader stopped, three times: {string.Join(", ", stops.Select(longest => $"{longest:0.00} s"))}");
-        // Other labs share the processors, so one of the three may be slow. What to expect in quiet is in docs/reference/performance.md.
-        Assert.True(stops.Order().ElementAt(1) < 1, $"writes took {string.Join(", ", stops.Select(longest => $"{longest:0.0} s"))} while the leader stopped");
+        SpeedLimit.Record("longest write while the leader stopped, median of three", stops.Order().ElementAt(1), limit: 1);
     }
 
     [Fact]
@@ -168,6 +168,7 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
     }
 
     [Fact]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task The_quorum_is_not_given_away()
     {
         var leader = await managers.LeaderAsync("h1");
@@ -177,10 +178,9 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
         var refused = await managers.TryDocker(leader, $"node demote {others[1]}");
         Assert.Contains("can't remove member from the raft: this would result in a loss of quorum", refused.Err, StringComparison.Ordinal);
         await managers.KillAsync(others[1]);
-        var clock = System.Diagnostics.Stopwatch.StartNew();
         var alone = await managers.TryDocker(leader, "service ls");
         Assert.Contains("The swarm does not have a leader. It's possible that too few managers are online.", alone.Err, StringComparison.Ordinal);
-        Assert.True(clock.Elapsed.TotalSeconds < 30);
+        SpeedLimit.Record("a read without quorum is refused", alone.Elapsed.TotalSeconds, limit: 30);
         await managers.StartAsync(others[0]);
         await managers.UntilDone(leader, "service ls");
         await managers.StartAsync(others[1]);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Skep.EndToEnd.Lab;
 using Xunit;
 
@@ -60,12 +59,19 @@ public sealed class PassThroughTests(Cluster cluster) : ClusterTest(cluster)
     [Fact]
     public async Task Logs_follow_a_container_live()
     {
-        var id = (await Cluster.Docker("run -d --stop-timeout 1 box:1 sh -c 'for i in 1 2 3; do echo $i; sleep 0.5; done'")).Out.Trim();
+        // Each line is written only after the test has read the one before it.
+        const string Script = "for i in 1 2 3; do echo $i; until [ -e /read$i ]; do sleep 0.1; done; done";
+        var id = (await Cluster.Docker($"run -d --stop-timeout 1 box:1 sh -c '{Script}'")).Out.Trim();
         try
         {
-            var followed = await Cluster.Docker($"logs -f {id}");
-            Assert.Equal("1\n2\n3\n", followed.Out);
-            Assert.True(followed.Elapsed > TimeSpan.FromSeconds(0.4), "the log was not followed");
+            string[] follow = ["-H", Cluster.Peer.Socket(Cluster.Hosts), "logs", "-f", id];
+            await Command.Follow(Lab.Cluster.DockerCli, follow, TimeSpan.FromMinutes(2), async line =>
+            {
+                await Cluster.TryDocker($"exec -d {id} touch /read{line}");
+                return line == "3";
+            });
+            // This returns only if the stream ends with the container.
+            Assert.Equal("1\n2\n3\n", (await Cluster.Docker($"logs -f {id}")).Out);
         }
         finally
         {
@@ -115,6 +121,7 @@ public sealed class PassThroughTests(Cluster cluster) : ClusterTest(cluster)
 
     [Theory]
     [MemberData(nameof(Clis))]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task Each_docker_command_installed_here_works(string cli)
     {
         Assert.SkipUnless(File.Exists(cli), $"there is no {cli} here");
@@ -123,9 +130,8 @@ public sealed class PassThroughTests(Cluster cluster) : ClusterTest(cluster)
         await Ok("info");
         await Ok("node ls");
         await Ok("network create -d overlay back");
-        var clock = Stopwatch.StartNew();
         var created = await Ok("service create --no-resolve-image --stop-signal KILL --network back --name web --replicas 2 box:1 sleep 1d");
-        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30));
+        SpeedLimit.Record("service create until it has converged", created.Elapsed.TotalSeconds, limit: 30);
         Assert.Contains("verify: Service", created.Out, StringComparison.Ordinal);
         await Ok("service ls");
         await Ok("service ps web");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
 using Google.Protobuf;
@@ -89,9 +88,7 @@ public sealed class WireFuzzTests
             {
                 // It was turned away before all was said.
             }
-            var began = Stopwatch.GetTimestamp();
             Assert.Equal("x", await channel.CreateCallInvoker().AsyncUnaryCall(EchoService.Unary, null, default, "x").ResponseAsync.WaitAsync(Limit));
-            Assert.True(Stopwatch.GetElapsedTime(began) < Limit);
         }
     });
 

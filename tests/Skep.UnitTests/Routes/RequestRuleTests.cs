@@ -91,20 +91,27 @@ public sealed class RequestRuleTests
     [InlineData("(a{1000}){1000}")]
     [InlineData("^(([a-z])+.)+[A-Z]([a-z])+$")]
     [InlineData("(x+x+)+y")]
-    public void No_expression_keeps_the_edge_busy(string expression)
+    [Trait("Category", SpeedLimit.Category)]
+    public async Task No_expression_keeps_the_edge_busy(string expression)
     {
         var clock = Stopwatch.StartNew();
-        try
+        // An engine that backtracks would never finish.
+        await Task.Run(Match).WaitAsync(TimeSpan.FromMinutes(1));
+        SpeedLimit.Record($"ten long paths against {expression}", clock.Elapsed.TotalSeconds, limit: 5);
+
+        void Match()
         {
-            var rule = RequestRule.Parse($"PathRegexp(`{expression}`)");
-            for (var i = 0; i < 10; i++)
-                rule.Matches(new RequestHead("a", $"/{new string('x', 8000)}{i}", "GET"));
+            try
+            {
+                var rule = RequestRule.Parse($"PathRegexp(`{expression}`)");
+                for (var i = 0; i < 10; i++)
+                    Assert.False(rule.Matches(new RequestHead("a", $"/{new string('x', 8000)}{i}", "GET")));
+            }
+            catch (FormatException)
+            {
+                // It is refused.
+            }
         }
-        catch (FormatException)
-        {
-            // It is refused.
-        }
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(5));
     }
 
     [Fact]

@@ -163,15 +163,15 @@ public sealed class StockDirectoryTests : IDisposable
 
     [Fact]
     [Trait("Category", "slow")]
-    public void A_large_cluster_is_read_in_seconds()
+    [Trait("Category", SpeedLimit.Category)]
+    public void A_large_cluster_is_read()
     {
         LargeStockDirectory.Write(_folder, nodes: 5_000, tasks: 100_000);
         var clock = Stopwatch.StartNew();
         using var saved = new StockDirectory(_folder).Read(default).ToSaved();
         clock.Stop();
         Assert.Equal((5_000, 100_000), saved.Store.Read(state => (state.Nodes.Count, state.Tasks.Count)));
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0, 10);
-        TestContext.Current.SendDiagnosticMessage($"read in {clock.Elapsed.TotalSeconds:0.0} s");
+        SpeedLimit.Record("reading 100,000 tasks of a stock manager", clock.Elapsed.TotalSeconds, limit: 10);
     }
 
     /// <summary>Reads a damaged directory and makes a state of it; null if it is refused in one line. Any other exception fails the test.</summary>
