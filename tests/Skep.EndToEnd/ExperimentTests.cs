@@ -13,6 +13,7 @@ public sealed class ExperimentTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(100);
 
     [Fact]
+    [Trait("Category", "long")]
     public async Task One_manager_brings_all_tasks_to_run()
     {
         var figures = await RunAsync("swarm2k");
@@ -21,12 +22,15 @@ public sealed class ExperimentTests
     }
 
     [Fact]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task Three_managers_of_which_the_leader_is_killed_lose_nothing()
     {
         // Slow starts, so that the kill finds tasks that do not run yet.
         var figures = await RunAsync("swarm3k", "--start-latency", "1-4");
         Assert.Equal(3, figures["managers"]!.GetValue<int>());
-        Assert.InRange(figures["failover_s"]!.GetValue<double>(), 0.01, 30);
+        var failover = figures["failover_s"]!.GetValue<double>();
+        Assert.True(failover >= 0.01, $"a failover in {failover} s was not measured");
+        SpeedLimit.Record("failover in swarm3k", failover, limit: 30);
         Assert.InRange(figures["killed_at_running"]!.GetValue<int>(), 1, Tasks - 1);
         Assert.True(figures["writes_acknowledged"]!.GetValue<int>() > 0);
         Assert.Equal(0, figures["writes_lost"]!.GetValue<int>());

@@ -17,7 +17,7 @@ public sealed class ManagerFaultsTests
 
     [Theory]
     [InlineData(3, 30)]
-    [InlineData(5, 20)]
+    [InlineData(5, 20, Traits = ["Category", "long"])]
     public async Task Whatever_happens_to_managers_nothing_acknowledged_is_lost(int count, int seconds)
     {
         Assert.SkipWhen(LoneManagers.WhyUnavailable() is not null, LoneManagers.WhyUnavailable() ?? "");

@@ -4,11 +4,13 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>The figures on this machine: two engines, 100 containers. Loosely asserted (other work may share the cores); the figures are kept.</summary>
+/// <summary>100 containers on two engines, with the time that each step takes.</summary>
 [Trait("Category", "slow")]
+[Trait("Category", "long")]
 public sealed class ScaleTests(Cluster cluster) : ClusterTest(cluster)
 {
     [Fact]
+    [Trait("Category", SpeedLimit.Category)]
     public async Task Six_then_a_hundred_replicas_run_and_go_again()
     {
         var clock = Stopwatch.StartNew();
@@ -30,6 +32,6 @@ public sealed class ScaleTests(Cluster cluster) : ClusterTest(cluster)
         foreach (var host in new[] { "h1", "h2" })
             await Eventually.SeeAsync($"no container on {host}", 90, async () => (await Cluster.Engine(host, "ps -aq --filter label=com.docker.swarm.service.name=many")).Lines.Length, n => n == 0);
         Cluster.Measure("remove 100", clock.Elapsed.TotalSeconds, "s");
-        Assert.True(clock.Elapsed.TotalSeconds < 60, "removing 100 took more than a minute");
+        SpeedLimit.Record("remove 100 replicas", clock.Elapsed.TotalSeconds, limit: 60);
     }
 }
