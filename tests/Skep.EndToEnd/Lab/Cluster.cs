@@ -171,11 +171,16 @@ public sealed class Cluster : IAsyncLifetime
         return null;
     }
 
-    /// <summary>Keeps the daemons' logs, by lab number and host, for whoever looks into a failure.</summary>
+    /// <summary>
+    /// Keeps the daemons' logs for whoever looks into a failure. Lab numbers are reused, so each lab gets a folder
+    /// named by the time of its end, its number, and its test class if only one used it.
+    /// </summary>
     public static void KeepLogs(Hosts hosts)
     {
-        var folder = Directory.CreateDirectory(Path.Combine(Hosts.Repository, "artifacts/tests/logs"));
+        var time = DateTime.UtcNow.ToString("HHmmss.fff", CultureInfo.InvariantCulture);
+        var name = $"{time}-lab{hosts.Number}-{TestContext.Current.TestClass?.TestClassSimpleName ?? "shared"}";
+        var folder = Directory.CreateDirectory(Path.Combine(Hosts.Repository, "artifacts/tests/logs", name));
         foreach (var log in Directory.EnumerateFiles(hosts.Folder, "*d.log", SearchOption.AllDirectories).Where(f => Path.GetFileName(f) is "dockerd.log" or "skepd.log"))
-            File.Copy(log, Path.Combine(folder.FullName, $"{hosts.Number}-{Path.GetFileName(Path.GetDirectoryName(log))}-{Path.GetFileName(log)}"), overwrite: true);
+            File.Copy(log, Path.Combine(folder.FullName, $"{Path.GetFileName(Path.GetDirectoryName(log))}-{Path.GetFileName(log)}"), overwrite: true);
     }
 }
