@@ -6,7 +6,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>The managers move, start and scale tasks on real engines by themselves.</summary>
-[Trait("Category", "long")]
+[Trait("Category", "slow")]
 public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(second)
 {
     private const string OnlySkep = "stock managers do nothing by themselves";
@@ -17,21 +17,21 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     public async Task Tasks_spread_again_when_a_node_comes_back()
     {
         OnlySkepd(OnlySkep);
-        await Cluster.Docker("node update --availability drain h2");
-        (string Name, string Settings)[] services =
-        [
-            ("web", "box:1 sleep 1d"), ("auto", "--label skep.rebalance=true box:1 sleep 1d"), ("db", "--mount target=/data box:1 sleep 1d"),
-            ("homesick", "--update-monitor 20s -e NODE={{.Node.Hostname}} box:1 sh -c 'test $NODE = h1 && sleep 1d'"),
-        ];
-        foreach (var (name, settings) in services)
-        {
-            await Cluster.Docker($"{Create} --name {name} --replicas 2 {settings}");
-            await Cluster.WaitForReplicas(name, "2/2");
-        }
-        await Cluster.Docker("node update --availability active h2");
+        await StartOnOneNodeAsync(("web", "--update-monitor 1s box:1 sleep 1d"), ("db", "--mount target=/data box:1 sleep 1d"));
         Assert.Contains("db stays: its data in /data", await SkepAsync("rebalance --plan"));
         Assert.Contains("1 of 1 moved", await SkepAsync("rebalance --yes web"));
         Assert.Contains("web.2 moved from h1 to h2", await SkepAsync("why web"));
+        Assert.Single(await Cluster.Containers("h2", "web"));
+    }
+
+    [Fact]
+    [Trait("Category", "long")]
+    public async Task Labelled_services_are_rebalanced_automatically_and_a_failed_move_keeps_the_old_task()
+    {
+        OnlySkepd(OnlySkep);
+        await StartOnOneNodeAsync(
+            ("auto", "--label skep.rebalance=true box:1 sleep 1d"),
+            ("homesick", "--update-monitor 20s -e NODE={{.Node.Hostname}} box:1 sh -c 'test $NODE = h1 && sleep 1d'"));
         var before = await Cluster.Containers("h1", "homesick");
         Assert.Contains("homesick is moved no further", (await SkepTool.Try("-H", Socket, "rebalance", "-y", "homesick")).Err);
         Assert.Equal(before, await Cluster.Containers("h1", "homesick"));
@@ -56,6 +56,26 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     }
 
     [Fact]
+    public async Task Replicas_follow_the_length_of_a_queue_up_and_down()
+    {
+        OnlySkepd(OnlySkep);
+        var folder = Directory.CreateDirectory($"{Cluster.Hosts.Folder}/queue").FullName;
+        await File.WriteAllTextAsync($"{folder}/length", "25");
+        await Cluster.Hosts.Start("h2", "queue", "busybox", "httpd", "-f", "-p", "8100", "-h", folder);
+        await Cluster.Docker($"{Create} --name worker box:1 sleep 1d");
+
+        var queue = $"http://{Cluster.Hosts.Address("h2")}:8100/length";
+        await SkepAsync($"scale worker min=1 max=5 queue={queue} target=10 down-after=10s");
+        await Cluster.WaitForReplicas("worker", "3/3");
+        await HistoryAsync("worker", "the queue had 25, and each replica is to take 10");
+
+        await File.WriteAllTextAsync($"{folder}/length", "0");
+        await Cluster.WaitForReplicas("worker", "1/1");
+        await Cluster.Hosts.Stop("h2", "queue");
+    }
+
+    [Fact]
+    [Trait("Category", "long")]
     public async Task Replicas_follow_requests_from_two_to_eight_and_back_and_none_fails()
     {
         OnlySkepd(OnlySkep);
@@ -106,6 +126,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     }
 
     [Fact]
+    [Trait("Category", "long")]
     public async Task Replicas_follow_processor_memory_a_query_and_a_queue()
     {
         OnlySkepd(OnlySkep);
@@ -151,6 +172,18 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
             File.WriteAllText($"{folder}/metrics", $"waiting {waiting}\n");
             File.WriteAllText($"{folder}/busy", new string('x', waiting));
         }
+    }
+
+    /// <summary>Starts two replicas of each service on h1, and then makes h2 available.</summary>
+    private async Task StartOnOneNodeAsync(params (string Name, string Settings)[] services)
+    {
+        await Cluster.Docker("node update --availability drain h2");
+        foreach (var (name, settings) in services)
+        {
+            await Cluster.Docker($"{Create} --name {name} --replicas 2 {settings}");
+            await Cluster.WaitForReplicas(name, "2/2");
+        }
+        await Cluster.Docker("node update --availability active h2");
     }
 
     private async Task<string> SkepAsync(string line)

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>skep exec, cp, logs and port-forward, from the operator's machine to a container on a node that is no manager. A part of <see cref="HostsTests"/>, which has the machines.</summary>
+/// <summary>skep exec, cp, logs, stats and port-forward, from the operator's machine to a container on a node that is no manager. A part of <see cref="HostsTests"/>, which has the machines.</summary>
 internal static class ContainerCommands
 {
     private const string EchoPort = "7000";
@@ -24,6 +24,7 @@ internal static class ContainerCommands
         await CommandsRun(machines);
         await FilesTravel(machines);
         await LogsAreRead(machines);
+        Assert.Matches(@"(?m)^web\.1.*m5 +[\d.]+ ?%", (await machines.Skep("stats web")).OrFail().Out);
         await ConnectionsArePassedOn(machines);
         await ThePageOpensShells(machines);
 

@@ -36,9 +36,7 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
     [Fact]
     public async Task A_project_starts_in_order_changes_only_what_has_changed_and_is_put_back_when_it_breaks()
     {
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
-        _path = $"{compose.OrFail().Out.Trim()}:{Environment.GetEnvironmentVariable("PATH")}";
+        _path = await TestPrograms.PathWithComposeAsync();
         _folder.CreateSubdirectory("conf");
         Write("conf/site.conf", "first\n");
         Write("compose.yaml", Project);
@@ -78,9 +76,7 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
     [Fact]
     public async Task What_a_cluster_cannot_run_is_refused_before_anything_changes()
     {
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
-        _path = $"{compose.OrFail().Out.Trim()}:{Environment.GetEnvironmentVariable("PATH")}";
+        _path = await TestPrograms.PathWithComposeAsync();
         Write("compose.yaml", "name: vpn\nservices:\n  ok: { image: 'box:1' }\n  vpn: { image: 'box:1', devices: ['/dev/net/tun'] }\n");
         var refused = await DeployAsync();
         Assert.Equal(1, refused.ExitCode);

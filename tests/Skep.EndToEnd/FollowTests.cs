@@ -5,7 +5,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>The leader deploys what is pushed to a repository.</summary>
-[Trait("Category", "long")]
+[Trait("Category", "slow")]
 public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second), IDisposable
 {
     private const int HookPort = 9330;
@@ -39,27 +39,27 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         const string Page = "curl -s --unix-socket ${DOCKER_HOST#unix://} http://docker/skep/view";
         await SeeAsync(Page, "push a commit that mends it");
         await SeeAsync($"{Page}/stacks", "shop follows");
-        await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+        await EndAsync();
     }
 
     [Fact]
+    [Trait("Category", "long")]
     public async Task Files_of_sops_are_decrypted()
     {
-        Assert.SkipUnless((await Command.Run("sh", ["-c", "command -v sops && command -v age-keygen"], TimeSpan.FromSeconds(10))).ExitCode == 0, "sops and age are not installed");
-        await BeginAsync();
+        await BeginAsync(await TestPrograms.FromCondaAsync("go-sops", "sops"), await Monitoring.ProgramAsync("age", "age-keygen"));
         await ShellAsync("age-keygen -o ../key; echo PIN=4711 >.env; sops -e -i --age $(age-keygen -y ../key) .env");
         await PushAsync("hidden", "echo $$(cat /word) ${PIN}; sleep 1d", "sops -e -i --age $(age-keygen -y ../key) word");
         Assert.Contains("cannot be decrypted without --sops-key", await ShellAsync("! skep deploy --follow ../shop.git#main --yes 2>&1"));
         await ShellAsync("skep deploy --follow ../shop.git#main --sops-key ../key --yes");
         await SeeAsync("docker service logs --raw shop_web", "hidden 4711");
-        await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+        await EndAsync();
     }
 
     [Fact]
+    [Trait("Category", "long")]
     public async Task A_private_repository_is_read_with_a_token_and_its_forge_is_told()
     {
-        Assert.SkipUnless((await Command.Run("sh", ["-c", "command -v gitea"], TimeSpan.FromSeconds(10))).ExitCode == 0, "gitea is not installed");
-        await BeginAsync();
+        await BeginAsync(await TestPrograms.FromCondaAsync("gitea", "gitea"));
         var (forge, home) = ($"{Cluster.Hosts.Address("h2")}:3000", _folder.CreateSubdirectory("gitea").FullName);
         await File.WriteAllTextAsync($"{home}/app.ini", $"""
             I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
@@ -88,7 +88,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
             Assert.Contains("\"state\":\"success\"", await ShellAsync(status));
             await PushAsync("two", "exit 3");
             await SeeAsync($"{push}; {status}", "\"state\":\"failure\"");
-            await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+            await EndAsync();
         }
         finally
         {
@@ -96,17 +96,26 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         }
     }
 
-    /// <summary>Gives the manager docker compose, and makes the repository.</summary>
-    private async Task BeginAsync()
+    /// <summary>Gives the manager docker compose and these programs, and makes the repository.</summary>
+    private async Task BeginAsync(params string[] programs)
     {
         OnlySkepd("stock managers follow nothing");
-        var (hosts, compose) = (Cluster.Hosts, await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3)));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
-        _path = $"PATH={compose.OrFail().Out.Trim()}:{Path.GetDirectoryName(SkepTool.Program)}:{Environment.GetEnvironmentVariable("PATH")}";
+        var hosts = Cluster.Hosts;
+        var folders = programs.Prepend(SkepTool.Program).Select(Path.GetDirectoryName);
+        _path = $"PATH={string.Join(':', folders)}:{await TestPrograms.PathWithComposeAsync()}";
         await hosts.Stop("h1", "skepd");
         await hosts.Start("h1", "skepd", "env", _path, SkepdPeer.Program, "-H", Cluster.Peer.Socket(hosts), "--engine", hosts.EngineSocket("h1"), "--data-dir", $"{hosts.Folder}/h1/skep", "--hook-addr", $"{hosts.Address("h1")}:{HookPort}");
         await SeeAsync("skep status || true", "2 of 2 nodes ready");
         await ShellAsync("git init -q --bare ../shop.git; git init -q -b main");
+    }
+
+    /// <summary>Restarts the manager with its usual options, which the other tests of this cluster need.</summary>
+    private async Task EndAsync()
+    {
+        await ShellAsync("skep deploy --unfollow shop; docker stack rm shop");
+        await Cluster.Hosts.Stop("h1", "skepd");
+        await Cluster.Peer.Start(Cluster.Hosts);
+        await Cluster.EveryEngineHears();
     }
 
     private Task<string> PushAsync(string word, string command, string before = "") => ShellAsync($$"""

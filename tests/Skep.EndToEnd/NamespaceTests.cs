@@ -53,7 +53,6 @@ public sealed class NamespaceTests(SecondCluster second) : SecondClusterTest(sec
     }
 
     [Fact]
-    [Trait("Category", "long")]
     public async Task A_team_with_a_node_has_its_own_edge()
     {
         OnlySkepd("stock managers have no namespaces");
@@ -72,6 +71,9 @@ public sealed class NamespaceTests(SecondCluster second) : SecondClusterTest(sec
         (await Command.Run(SkepTool.Program, ["-H", Admin, "edge", "down", "--yes"], TimeSpan.FromMinutes(1), environment: inside)).OrFail();
         await SkepTool.Run("-H", Admin, "namespace", "move", "h2", "common", "--yes");
         await RemoveAsync("team-a");
+        // The move takes some seconds, in which the next test could not use h2.
+        await Cluster.Docker($"{Create} --name back --constraint node.hostname==h2 box:1 sleep 1d");
+        await Cluster.WaitForReplicas("back", "1/1");
     }
 
     private string SocketOf(string team) => SkepdPeer.SocketOn(Cluster.Hosts, "h1", team);
@@ -88,9 +90,7 @@ public sealed class NamespaceTests(SecondCluster second) : SecondClusterTest(sec
 
     private async Task<string> DeployAsync(string team, string project)
     {
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
-        var path = new Dictionary<string, string> { ["PATH"] = $"{compose.OrFail().Out.Trim()}:{Environment.GetEnvironmentVariable("PATH")}" };
+        var path = new Dictionary<string, string> { ["PATH"] = await TestPrograms.PathWithComposeAsync() };
         return (await Command.Run(SkepTool.Program, ["-H", SocketOf(team), "deploy", "--yes", "-f", Write(team, project)], TimeSpan.FromMinutes(3), environment: path)).OrFail().Out;
     }
 

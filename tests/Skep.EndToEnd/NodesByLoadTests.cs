@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>skep apply --watch with a simulated provider.</summary>
-[Trait("Category", "long")]
+[Trait("Category", "slow")]
 public sealed class NodesByLoadTests
 {
     [Fact]

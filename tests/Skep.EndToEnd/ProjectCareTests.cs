@@ -65,9 +65,8 @@ public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(s
 
     private async Task WithStoreAsync(Func<Task> test)
     {
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
-        _environment["PATH"] = $"{compose.OrFail().Out.Trim()}:{Path.GetDirectoryName(await Monitoring.ProgramAsync("restic", "restic"))}:{Environment.GetEnvironmentVariable("PATH")}";
+        var restic = await Monitoring.ProgramAsync("restic", "restic");
+        _environment["PATH"] = $"{Path.GetDirectoryName(restic)}:{await TestPrograms.PathWithComposeAsync()}";
         (string Host, string Socket)[] sockets = [("h1", Cluster.Peer.Socket(Hosts)), ("h2", Hosts.EngineSocket("h2"))];
         try
         {

@@ -47,6 +47,24 @@ public sealed class VolumeTests(SecondCluster second) : SecondClusterTest(second
         }
     }
 
+    [Fact]
+    public async Task Emptying_a_node_moves_its_data_and_drains_it()
+    {
+        var restic = await Monitoring.ProgramAsync("restic", "restic");
+        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image", Path.GetDirectoryName(restic));
+        await Cluster.Docker($"{Create} --name mail --constraint node.hostname==h2 --mount source=mail,target=/data box:1 sleep 1d");
+        await Cluster.WaitForReplicas("mail", "1/1");
+        await File.WriteAllTextAsync($"{Cluster.Hosts.Folder}/h2/data/volumes/mail/_data/inbox", "hello");
+
+        string[] empty = ["-H", Cluster.Peer.Socket(Cluster.Hosts), "node", "empty", "h2", "--yes", "--image", image];
+        (await Command.Run(SkepTool.Program, empty, TimeSpan.FromMinutes(3))).OrFail();
+
+        var container = Assert.Single(await Cluster.Containers("h1", "mail"));
+        Assert.Equal("hello", (await Cluster.Engine("h1", $"exec {container} cat /data/inbox")).Out);
+        Assert.Equal(["drain"], (await Cluster.Docker("node inspect h2 --format {{.Spec.Availability}}")).Lines);
+        await Cluster.Docker("node update --availability active h2");
+    }
+
     private async Task<string> PreviousAsync() => (await Cluster.Docker("service inspect rows --format '{{json .PreviousSpec}}'")).Out;
 
     private async Task<CommandResult> VolumeAsync(params string[] arguments) =>

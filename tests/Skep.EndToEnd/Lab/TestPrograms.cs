@@ -1,0 +1,29 @@
+using Xunit;
+
+namespace Skep.EndToEnd.Lab;
+
+/// <summary>Third-party programs, fetched on first use. The test is skipped if one cannot be had.</summary>
+public static class TestPrograms
+{
+    private const int Unavailable = 3;
+
+    private static readonly TimeSpan FetchTimeout = TimeSpan.FromMinutes(8);
+
+    /// <summary>A value for PATH in which skep finds docker compose.</summary>
+    public static async Task<string> PathWithComposeAsync() =>
+        $"{await FetchAsync("lab/newer-engine", "compose")}:{Environment.GetEnvironmentVariable("PATH")}";
+
+    /// <summary>The path of a program from conda-forge, for those that Debian 12 lacks.</summary>
+    public static async Task<string> FromCondaAsync(string package, string program)
+    {
+        await FetchAsync("scripts/fetch-conda-program", package, program);
+        return Path.Combine(Hosts.Repository, "artifacts/programs", package, "bin", program);
+    }
+
+    private static async Task<string> FetchAsync(string script, params string[] arguments)
+    {
+        var fetched = await Command.Run(Path.Combine(Hosts.Repository, script), arguments, FetchTimeout);
+        Assert.SkipWhen(fetched.ExitCode == Unavailable, fetched.Err.Trim());
+        return fetched.OrFail().Out.Trim();
+    }
+}
