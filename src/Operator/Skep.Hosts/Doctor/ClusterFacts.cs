@@ -12,6 +12,9 @@ public sealed record ClusterFacts
 
     public IReadOnlyList<TaskFacts> Tasks { get; init; } = [];
 
+    /// <summary>What tasks keep on their nodes; null if the services or the tasks could not be read.</summary>
+    public IReadOnlyList<LocalData>? Data { get; init; } = [];
+
     /// <summary>The overlay networks of the cluster.</summary>
     public IReadOnlyList<NetworkFacts> Networks { get; init; } = [];
 
@@ -46,6 +49,7 @@ public sealed record ClusterFacts
             Nodes = NodeFacts.From([.. nodes], services ?? []),
             Services = [.. (services ?? []).Select(ServiceFacts.From)],
             Tasks = [.. (tasks ?? []).Select(TaskFacts.From)],
+            Data = services is null || tasks is null ? null : LocalData.Find(services, tasks),
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
             RootEnd = swarm?.TLSInfo.TrustRoot is { Length: > 0 } root ? CertificateLife.FromPem(root).End : DateTimeOffset.MaxValue,

@@ -36,13 +36,13 @@ internal static class ManagerChecks
 
     public static IEnumerable<Finding> Drained(Examination seen)
     {
-        if (seen.Cluster is not { } cluster || cluster.Workers.Count(worker => worker is { IsReady: true, Availability: "active" }) < cluster.Managers.Count())
+        // Without the tasks, nobody knows what a drain would leave behind.
+        if (seen.Cluster is not { Data: { } data } cluster || cluster.Workers.Count(worker => worker is { IsReady: true, Availability: "active" }) < cluster.Managers.Count())
             return [];
         var hosts = seen.HostsOfNodes();
         // In cluster.yaml the user may have decided that a manager runs tasks too.
         return cluster.Managers.Where(manager => manager is { Availability: not "drain", IsNeeded: false } && hosts.GetValueOrDefault(manager.Id)?.Spec.Availability is null)
-            .Select(manager => new Finding(Severity.Advice, manager.Hostname, "it is a manager and runs containers too, though there are enough workers. A container that takes all memory or processors disturbs the whole cluster",
-                $"docker node update --availability drain {cluster.NameOf(manager)}", new Repair.Drain(manager.Id)));
+            .Select(manager => DrainAdvice(manager, cluster.NameOf(manager), [.. data.Where(one => one.NodeId == manager.Id)]));
     }
 
     public static IEnumerable<Finding> Snapshots(Examination seen)
@@ -61,6 +61,23 @@ internal static class ManagerChecks
         .GroupBy(way => way.Pair, way => way.Time)
         .Select(way => new Finding(Severity.Advice, way.Key, string.Create(CultureInfo.InvariantCulture, $"these managers are {way.Min().TotalMilliseconds:0} ms apart. Changes wait until a majority of the managers has them"),
             "keep a majority of the managers near each other. 'skep plan capacity --sites' compares places"));
+
+    /// <summary>A drain would restart tasks with local data on empty volumes elsewhere, so it is neither advised nor done.</summary>
+    private static Finding DrainAdvice(NodeFacts manager, string name, List<LocalData> data)
+    {
+        const string Problem = "it is a manager and runs containers too, though there are enough workers. "
+            + "A container that takes all memory or processors disturbs the whole cluster";
+        if (data.Count == 0)
+            return new Finding(Severity.Advice, manager.Hostname, Problem, $"docker node update --availability drain {name}", new Repair.Drain(manager.Id));
+
+        var unmovable = data.FindAll(one => !one.IsMovable);
+        var remedy = unmovable.Count == 0
+            ? $"skep node empty {name}, which moves the volumes with their services"
+            : $"move {List(unmovable)} by hand, which skep cannot do. Only then: skep node empty {name}";
+        return new Finding(Severity.Advice, manager.Hostname, $"{Problem}. Do not drain it, or this data stays behind: {List(data)}", remedy);
+
+        static string List(List<LocalData> data) => string.Join(", ", data.Select(one => $"{one}").Order(StringComparer.Ordinal));
+    }
 
     /// <summary>A new cluster from what one manager has is the last resort: it is named only where a majority was asked and is gone.</summary>
     private static string WakeManagers(Examination seen)
