@@ -27,6 +27,23 @@ public sealed class BackupPolicyTests
         Assert.Equal(due is not null, VolumeLabels.HasSchedule(Labels(labels)));
     }
 
+    /// <summary>Backup schedules are in UTC, whatever offset the time of the last backup was written with.</summary>
+    [Theory]
+    [InlineData("hourly", 60)]
+    [InlineData("30 1 * * *", 24 * 60)]
+    [InlineData("*/15 * * * *", 15)]
+    public void The_next_backup_is_one_period_after_the_last_for_two_years(string schedule, int minutes)
+    {
+        BackupPolicy[] policies = [Policy($"={schedule}")];
+        var last = BackupTimes.NextBackup(Record(""), policies).GetValueOrDefault();
+        for (var hours = 0; last < Made.AddYears(2); hours = (hours + 1) % 27)
+        {
+            var made = last.ToOffset(TimeSpan.FromHours(hours - 12));
+            last = last.AddMinutes(minutes);
+            Assert.Equal(last, BackupTimes.NextBackup(Record("") with { Made = made }, policies));
+        }
+    }
+
     [Fact]
     public void The_first_backup_is_tried_at_once_and_then_weekly()
     {

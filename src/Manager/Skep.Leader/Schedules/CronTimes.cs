@@ -6,7 +6,7 @@ namespace Skep.Leader.Schedules;
 /// <summary>The times that a cron expression means, in the forms that crontabs and swarm-cronjob have.</summary>
 public sealed class CronTimes
 {
-    private readonly CronExpression[] _expressions = [];
+    private readonly ZonedCron[] _expressions = [];
     private readonly TimeZoneInfo _zone;
     private readonly long _everyTicks;
 
@@ -18,7 +18,8 @@ public sealed class CronTimes
         if (fields.FirstOrDefault()?.Split('=') is ["TZ" or "CRON_TZ", var named])
             (zone, fields) = (named, fields[1..]);
         _zone = zone is null ? TimeZoneInfo.Utc : TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found) ? found
-            : throw new FormatException($"the time zone '{zone}' is not known: give one such as Europe/Berlin. Managers need the package tzdata for it");
+            : throw new FormatException($"the time zone '{zone}' is not known: give one such as Europe/Berlin. Managers need the package tzdata for it, "
+                + "and tzdata-legacy for old names such as Asia/Calcutta");
         Text = $"{string.Join(' ', fields)} ({zone ?? "UTC"})";
         if (fields is ["@every", var pause] && GoDuration.TryParse(pause, out var nanoseconds, hasDays: true))
             _everyTicks = Math.Max(1, nanoseconds / 1_000_000_000) * TimeSpan.TicksPerSecond;
@@ -30,7 +31,8 @@ public sealed class CronTimes
         if (After(DateTimeOffset.UnixEpoch) is null)
             throw new FormatException($"the schedule '{text}' names a day that never comes");
 
-        CronExpression Parse(string[] parts) => parts.Length > 0 && CronExpression.TryParse(string.Join(' ', parts), parts.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard, out var expression) ? expression
+        ZonedCron Parse(string[] parts) => parts.Length > 0 && CronExpression.TryParse(string.Join(' ', parts), parts.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard, out var expression)
+            ? new ZonedCron(expression, IsInterval(parts), _zone)
             : throw new FormatException($"the schedule '{text}' is not understood: give minute, hour, day, month and weekday, such as \"30 2 * * *\", or @hourly, @daily, \"@every 10m\"");
     }
 
@@ -39,8 +41,12 @@ public sealed class CronTimes
     /// <summary>The first time after this one; null if there is none.</summary>
     public DateTimeOffset? After(DateTimeOffset time) => _everyTicks > 0
         ? SwarmTime.FromLog(((SwarmTime.ToLog(time) / _everyTicks) + 1) * _everyTicks)
-        : _expressions.Min(expression => expression.GetNextOccurrence(time, _zone));
+        : _expressions.Min(expression => expression.After(time));
 
     /// <summary>A time as the clocks of the schedule's zone show it.</summary>
     public string Show(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, _zone).ToString("yyyy-MM-dd HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture);
+
+    private static bool IsInterval(string[] fields) => fields is [var macro]
+        ? macro.ToUpperInvariant() is "@HOURLY" or "@EVERY_MINUTE" or "@EVERY_SECOND"
+        : fields.SkipLast(3).Any(field => field.AsSpan().ContainsAny("*?-/"));
 }
