@@ -65,7 +65,8 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
             await Eventually.SeeAsync("the site", 60, () => AskAsync("site.test", "/who", "ann:open sesame"), answer => answer == "200 web");
             Assert.Equal("401 This needs a name and a password.", await AskAsync("site.test", "/who"));
             Assert.Equal("301 http://site.test/who", await AskAsync("old.test", "/who"));
-            Assert.Equal("404 There is no service with this address.", await AskAsync("other.test", "/who"));
+            Assert.Equal("503 This route is closed because its configuration is invalid.", await AskAsync("other.test", "/who"));
+            Assert.Equal("404 There is no service with this address.", await AskAsync("unknown.test", "/who"));
         }
         finally
         {

@@ -23,6 +23,7 @@ public sealed class EdgeServer : IAsyncDisposable
     internal const int MostConnections = 16_000;
 
     private const string NoService = "There is no service with this address.\n";
+    private const string ClosedRoute = "This route is closed because its configuration is invalid.\n";
 
     /// <summary>Lets answers of tasks go on where their bytes arrive, too. .NET has no other way to say so, and reads it with the first socket.</summary>
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
@@ -133,7 +134,9 @@ public sealed class EdgeServer : IAsyncDisposable
 
     private async Task ForwardAsync(HttpContext http, Route route)
     {
-        if (route.Port == 0)
+        if (route.IsClosed)
+            await SayAsync(http.Response, (StatusCodes.Status503ServiceUnavailable, ClosedRoute));
+        else if (route.Port == 0)
             await SayAsync(http.Response, (StatusCodes.Status404NotFound, NoService));
         else if (!await _forwarder.SendAsync(http, route))
             await SayAsync(http.Response, (StatusCodes.Status503ServiceUnavailable, "The service does not run just now.\n"));

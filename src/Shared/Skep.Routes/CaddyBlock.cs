@@ -32,7 +32,20 @@ internal sealed partial record CaddyBlock(string Owner, string Name, IReadOnlyLi
     private static List<string> ArgumentsOf(string value, string service)
     {
         var text = Upstreams().Replace(value, match => $"{(match.Groups["scheme"].Success ? match.Groups["scheme"].Value : "http")}://{service}:{(match.Groups["port"].Success ? match.Groups["port"].Value : "80")}");
-        return [.. Words().Matches(text).Select(word => word.Groups[1].Success ? Regex.Unescape(word.Groups[1].Value) : word.Groups[2].Success ? word.Groups[2].Value : word.Value)];
+        return [.. Words().Matches(text).Select(word => word.Groups[1].Success ? Unescape(word.Groups[1].Value) : word.Groups[2].Success ? word.Groups[2].Value : word.Value)];
+    }
+
+    /// <summary>An unknown escape stays as it is, as in a Caddyfile. It must not fail the routes of all services.</summary>
+    private static string Unescape(string text)
+    {
+        try
+        {
+            return Regex.Unescape(text);
+        }
+        catch (ArgumentException)
+        {
+            return text;
+        }
     }
 
     [GeneratedRegex($@"^{Root}(_[0-9]+)?(\..+)?$", RegexOptions.CultureInvariant)]

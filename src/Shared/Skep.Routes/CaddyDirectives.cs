@@ -6,6 +6,9 @@ namespace Skep.Routes;
 /// <param name="services">The names that may be asked.</param>
 internal sealed partial class CaddyDirectives(ServiceNames services)
 {
+    /// <summary>What the routes of a handle block gain over those around it.</summary>
+    public const int HandlePriority = 1_000;
+
     private const string Known = "basic_auth, encode, forward_auth, handle, handle_path, header, import, log, redir, request_body, request_header, reverse_proxy, rewrite, route, tls and uri strip_prefix";
 
     /// <summary>The order in which Caddy does them, wherever they stand.</summary>
@@ -30,7 +33,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
                 switch (directive.Name)
                 {
                     case "handle" or "handle_path":
-                        routes.AddRange(Read(directive.Inner, part, directive.Name == "handle" ? own : [.. own, Strip(only.TrimEnd('*').TrimEnd('/'))]).Select(route => route with { Priority = route.Priority + 1_000 }));
+                        routes.AddRange(Read(directive.Inner, part, directive.Name == "handle" ? own : [.. own, Strip(only.TrimEnd('*').TrimEnd('/'))]).Select(route => route with { Priority = route.Priority + HandlePriority }));
                         break;
                     case "route":
                         routes.AddRange(Read(directive.Inner, part, own, isInOrder: true));
@@ -53,7 +56,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
         return routes.Count > 0 ? routes : throw new FormatException("it leads to no service: add the label caddy.reverse_proxy={{upstreams 8000}}");
     }
 
-    private static bool IsMatcher(CaddyBlock directive) => directive.Name.StartsWith('@');
+    public static bool IsMatcher(CaddyBlock directive) => directive.Name.StartsWith('@');
 
     private static PathChange Strip(string prefix) => PathChange.Without([prefix], StringComparison.OrdinalIgnoreCase);
 

@@ -16,18 +16,19 @@ internal static partial class CaddyLabels
         // What stands outside of sites is about Caddy itself, such as its e-mail address.
         foreach (var site in blocks.Where(block => block.Arguments.Count > 0 && !IsSnippet(block)).GroupBy(block => string.Join(' ', AddressesOf(block)), StringComparer.OrdinalIgnoreCase))
         {
+            var (owner, addresses) = (site.First().Owner, AddressesOf(site.First()).ToList());
+            var directives = site.SelectMany(block => block.Inner).ToList();
+            var accepted = 0;
             try
             {
-                var directives = site.SelectMany(block => block.Inner).SelectMany(block => Import(block, snippets, 0)).ToList();
-                routes.AddRange(AddressesOf(site.First()).SelectMany(address => ReadSite(address, directives, names)));
-            }
-            catch (CaddyFault e)
-            {
-                fault(e.Owner, $"Caddy's site {site.Key} stays closed: {e.Message}");
+                directives = [.. directives.SelectMany(block => Import(block, snippets, 0))];
+                for (; accepted < addresses.Count; accepted++)
+                    routes.AddRange(ReadSite(addresses[accepted], (rule, _) => new CaddyDirectives(names).Read(directives, rule, [])));
             }
             catch (FormatException e)
             {
-                fault(site.First().Owner, $"Caddy's site {site.Key} stays closed: {e.Message}");
+                fault((e as CaddyFault)?.Owner ?? owner, $"Caddy's site {site.Key} stays closed: {e.Message}");
+                routes.AddRange(addresses.Skip(accepted).SelectMany(address => CloseSite(owner, address, directives)));
             }
         }
         return routes;
@@ -42,7 +43,24 @@ internal static partial class CaddyLabels
         : depth < DeepestImport && block.Arguments is [var name] && snippets.Contains(name) ? snippets[name].SelectMany(snippet => snippet.Inner).SelectMany(inner => Import(inner, snippets, depth + 1))
         : throw new CaddyFault(block, "import names no snippet that stands in labels");
 
-    private static IReadOnlyList<Route> ReadSite(string address, IReadOnlyList<CaddyBlock> directives, ServiceNames services)
+    private static IReadOnlyList<Route> CloseSite(string service, string address, IReadOnlyList<CaddyBlock> directives)
+    {
+        var parts = AddressWithPath().Match(address);
+        var path = parts.Groups["path"].Value.Split('*')[0];
+        try
+        {
+            return ReadSite(parts.Groups["site"].Value, (rule, hasExactHost) =>
+                ClosedCaddySite.Routes(service, directives, path.Length > 1 ? rule.And($"{path}*") : rule, hasExactHost));
+        }
+        catch (FormatException)
+        {
+            // Its requests never arrive here: it is on another port, or has no hostname for a certificate.
+            return [];
+        }
+    }
+
+    /// <param name="read">Gives the routes for the site's rule, and is told whether its hostname is no wildcard.</param>
+    private static IReadOnlyList<Route> ReadSite(string address, Func<CaddyRule, bool, IEnumerable<Route>> read)
     {
         var match = SiteAddress().Match(address);
         if (!match.Success)
@@ -52,13 +70,17 @@ internal static partial class CaddyLabels
         if (isAny && isHttps)
             throw new FormatException("https needs a name: write http:// for all names");
         var rule = isAny ? new CaddyRule("PathPrefix(`/`)", []) : new CaddyRule($"Host(`{host}`)", [RuleMatchers.Host([host])]);
-        var routes = new CaddyDirectives(services).Read(directives, rule, []);
+        var hasExactHost = !isAny && !host.StartsWith('*');
+        var routes = read(rule, hasExactHost);
         // The more a site's name says, the earlier it counts.
-        return [.. routes.Select(route => route with { IsHttps = isHttps, Priority = route.Priority + (isAny || host.StartsWith('*') ? 0 : 10_000) })];
+        return [.. routes.Select(route => route with { IsHttps = isHttps, Priority = route.Priority + (hasExactHost ? 10_000 : 0) })];
     }
 
     [GeneratedRegex(@"^((?<scheme>https?)://)?(?<host>[A-Za-z0-9.*-]*)(:(?<port>80|443))?/?$", RegexOptions.CultureInvariant)]
     private static partial Regex SiteAddress();
+
+    [GeneratedRegex("^(?<site>([a-z]+://)?[^/]*)(?<path>.*)$", RegexOptions.CultureInvariant)]
+    private static partial Regex AddressWithPath();
 }
 
 /// <summary>A directive is not understood.</summary>

@@ -16,34 +16,49 @@ internal static partial class OwnLabels
 
     public static IEnumerable<Route> Read(RoutedService service, Action<string> fault)
     {
-        var (routes, texts) = (new List<Route>(), LabelValue.List(service.Labels.GetValueOrDefault(Ports) ?? ""));
+        var texts = LabelValue.List(service.Labels.GetValueOrDefault(Ports) ?? "");
         try
         {
             var settings = ReadSettings(service);
             if (texts.Length == 0 && settings.IsGiven)
                 throw new FormatException($"its labels {Prefix}… need an address: {Ports}=app.example.com:8000/https");
-            foreach (var text in texts)
-            {
-                try
-                {
-                    routes.Add(OfPort(service.Name, text, settings));
-                }
-                catch (FormatException e)
-                {
-                    fault(e.Message);
-                }
-            }
-            return routes is [var first, ..] ? routes.Concat(settings.Redirected.Select(name => new Route(service.Name, 0, RequestRule.Of(name, "")) { IsHttps = first.IsHttps, IsHttp = true, Steps = [LeadTo(first)] })) : routes;
+            return ReadAddresses(service.Name, texts, settings, fault);
         }
         catch (FormatException e)
         {
             fault(e.Message);
-            return [];
+            var redirected = LabelValue.List(service.Labels.GetValueOrDefault($"{Prefix}redirect") ?? "");
+            var withoutSteps = new EdgeSettings([], [.. redirected.Where(host => HostText().IsMatch(host))]);
+            return ReadAddresses(service.Name, texts, withoutSteps, _ => { }).Select(route => route with { IsClosed = true, Port = 0, Steps = [] });
         }
     }
 
     /// <summary>Services may share a name, so each has its own cookie.</summary>
     public static SessionCookie CookieOf(string service) => new($"skep-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(service)))[..8]}", SameSite: "Lax");
+
+    private static List<Route> ReadAddresses(string service, string[] texts, EdgeSettings settings, Action<string> fault)
+    {
+        var routes = new List<Route>();
+        foreach (var text in texts)
+        {
+            try
+            {
+                routes.Add(OfPort(service, text, settings));
+            }
+            catch (FormatException e)
+            {
+                fault(e.Message);
+                if (ClosedRoutes.OfAddress(service, text) is { } closed)
+                    routes.Add(closed);
+            }
+        }
+        if (routes.Find(route => !route.IsClosed) is { } first)
+        {
+            routes.AddRange(settings.Redirected.Select(name =>
+                new Route(service, 0, RequestRule.Of(name, "")) { IsHttps = first.IsHttps, IsHttp = true, Steps = [LeadTo(first)] }));
+        }
+        return routes;
+    }
 
     private static EdgeSettings ReadSettings(RoutedService service)
     {

@@ -3,7 +3,7 @@ namespace Skep.Routes;
 /// <summary>Which requests a service gets, in Traefik's words: <c>Host(`app.example.com`) &amp;&amp; PathPrefix(`/api`)</c>.</summary>
 public sealed class RequestRule
 {
-    private const int LongestText = 4096;
+    internal const int LongestText = 4096;
 
     private readonly RulePart _all;
 
@@ -17,6 +17,8 @@ public sealed class RequestRule
 
     /// <summary>The names that it asks for.</summary>
     public IReadOnlyList<string> Hosts { get; }
+
+    internal RulePart Root => _all;
 
     /// <summary>Whether requests for other names never fit.</summary>
     internal bool IsForHosts => _all.IsForHosts;

@@ -24,6 +24,15 @@ public sealed record Route(string Service, int Port, RequestRule Rule)
         init => _priority = value;
     }
 
+    /// <summary>Whether its labels were rejected. It then keeps its requests from broader routes, and answers them with 503.</summary>
+    public bool IsClosed { get; init; }
+
+    /// <summary>Whether the hostnames or protocols of a closed route are a guess, for which no certificate is ordered.</summary>
+    internal bool IsGuessed { get; init; }
+
+    /// <summary>Whether the rule of a closed route was unreadable. See <see cref="ClosedRoutes.GuessRule"/>.</summary>
+    internal bool HasGuessedRule { get; init; }
+
     /// <summary>What happens to requests on the way, in this order.</summary>
     public IReadOnlyList<RouteStep> Steps { get; init; } = [];
 

@@ -13,7 +13,7 @@ public static class RouteLabels
     /// <summary>Whether a label is about routes, be it those of another service.</summary>
     public static bool Matter(string label) => OwnLabels.Matter(label) || TraefikLabels.Matter(label) || CaddyBlock.Matter(label);
 
-    /// <summary>All routes, and what of the labels is not understood. What is not understood opens nothing.</summary>
+    /// <summary>All routes, and what of the labels is not understood. What is not understood becomes a closed route.</summary>
     internal static (IReadOnlyList<Route> Routes, IReadOnlyList<string> Faults) Of(IReadOnlyList<RoutedService> services)
     {
         var (routes, faults, names) = (new List<Route>(), new List<string>(), new ServiceNames(services));
@@ -24,6 +24,6 @@ public static class RouteLabels
             routes.AddRange(traefik.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
         }
         routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add($"{service}: {fault}")));
-        return (routes, faults);
+        return (ClosedRoutes.Confine(routes), faults);
     }
 }

@@ -14,16 +14,17 @@ public sealed class RouteTable
     public RouteTable(IEnumerable<RoutedService> services)
     {
         var (routes, faults) = RouteLabels.Of([.. services.OrderBy(service => service.Name, StringComparer.Ordinal)]);
-        Routes = [.. routes.OrderByDescending(route => route.Priority)];
+        var all = routes.OrderByDescending(route => route.Priority).ToList();
+        Routes = [.. all.Where(route => !route.IsClosed)];
         Faults = faults;
-        SecureHosts = [.. Routes.Where(route => route.IsHttps).SelectMany(route => route.Rule.Hosts).Select(host => host.ToLowerInvariant()).Distinct()];
-        AsksDetails = Routes.Any(route => route.Rule.AsksDetails);
-        _others = [.. Routes.Where(route => !route.Rule.IsForHosts)];
-        _byHost = Routes.Where(route => route.Rule.IsForHosts).SelectMany(route => route.Rule.Hosts.Select(host => (Host: host, Route: route))).GroupBy(one => one.Host, one => one.Route, StringComparer.OrdinalIgnoreCase)
+        SecureHosts = [.. all.Where(route => route is { IsHttps: true, IsGuessed: false }).SelectMany(route => route.Rule.Hosts).Select(host => host.ToLowerInvariant()).Distinct()];
+        AsksDetails = all.Any(route => route.Rule.AsksDetails);
+        _others = [.. all.Where(route => !route.Rule.IsForHosts)];
+        _byHost = all.Where(route => route.Rule.IsForHosts).SelectMany(route => route.Rule.Hosts.Select(host => (Host: host, Route: route))).GroupBy(one => one.Host, one => one.Route, StringComparer.OrdinalIgnoreCase)
             .ToFrozenDictionary(host => host.Key, host => host.Concat(_others).OrderByDescending(route => route.Priority).ToArray(), StringComparer.OrdinalIgnoreCase);
     }
 
-    /// <summary>Those that count first come first.</summary>
+    /// <summary>Those that count first come first. Closed routes are not listed: only <see cref="Find"/> returns them.</summary>
     public IReadOnlyList<Route> Routes { get; }
 
     /// <summary>What is not understood, in sentences that begin with the service.</summary>

@@ -1,12 +1,14 @@
 namespace Skep.Routes;
 
 /// <summary>Reads a rule from left to right. <c>&amp;&amp;</c> binds closer than <c>||</c>.</summary>
-internal sealed class RuleReader(string text)
+/// <param name="isLenient">Whether a matcher that is not understood gets the value that lets the most requests match.</param>
+internal sealed class RuleReader(string text, bool isLenient = false)
 {
     private const int DeepestNesting = 50;
 
     private int _at;
     private int _depth;
+    private bool _isNegated;
 
     public RulePart ReadAll()
     {
@@ -40,6 +42,7 @@ internal sealed class RuleReader(string text)
         var isNot = false;
         while (Takes("!"))
             isNot = !isNot;
+        _isNegated ^= isNot;
         RulePart one;
         if (Takes("("))
         {
@@ -50,6 +53,7 @@ internal sealed class RuleReader(string text)
         {
             one = ReadMatcher();
         }
+        _isNegated ^= isNot;
         return isNot ? one.Not() : one;
     }
 
@@ -67,7 +71,15 @@ internal sealed class RuleReader(string text)
             values.Add(ReadValue());
         while (Takes(","));
         Need(")");
-        return RuleMatchers.Of(name, values);
+        try
+        {
+            return RuleMatchers.Of(name, values);
+        }
+        catch (FormatException) when (isLenient)
+        {
+            var matches = !_isNegated;
+            return RulePart.Of((in RequestHead _) => matches);
+        }
     }
 
     private string ReadValue()

@@ -37,13 +37,16 @@ internal sealed partial class TraefikLabels
             fault(other.Contains("frontend", StringComparison.OrdinalIgnoreCase) ? $"{other} is a label of Traefik 1: write traefik.http.routers.{service.Name}.rule=Host(`app.example.com`)" : $"{other} is about TCP or UDP, which have no names to be led by: publish the port instead (docker service update --publish-add)");
         foreach (var router in routers)
         {
+            var settings = router.ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.OrdinalIgnoreCase);
             try
             {
-                routes.Add(ReadRouter(service.Name, router.Key.Name, router.ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.OrdinalIgnoreCase)));
+                routes.Add(ReadRouter(service.Name, router.Key.Name, settings));
             }
             catch (FormatException e)
             {
                 fault($"Traefik's router {router.Key.Name} stays closed: {e.Message}");
+                if (settings.GetValueOrDefault("rule") is { Length: > 0 } rule)
+                    routes.Add(WithPriority(ClosedRouter(service.Name, rule, settings), settings));
             }
         }
         return routes;
@@ -65,7 +68,36 @@ internal sealed partial class TraefikLabels
             IsHttp = isHttp,
             Steps = [.. LabelValue.List(settings.GetValueOrDefault("middlewares") ?? "").SelectMany(name => _middlewares.Read(service, name))],
         };
-        return settings.TryGetValue("priority", out var text) && int.TryParse(text, CultureInfo.InvariantCulture, out var priority) && priority != 0 ? route with { Priority = priority } : route;
+        return WithPriority(route, settings);
+    }
+
+    private static Route WithPriority(Route route, Dictionary<string, string> settings) =>
+        int.TryParse(settings.GetValueOrDefault("priority"), CultureInfo.InvariantCulture, out var priority) && priority != 0
+            ? route with { Priority = priority }
+            : route;
+
+    /// <summary>Keeps what can be read of a rejected router, and assumes the widest meaning for the rest.</summary>
+    private static Route ClosedRouter(string service, string rule, Dictionary<string, string> settings)
+    {
+        Route route;
+        try
+        {
+            route = ClosedRoutes.Of(service, RequestRule.Parse(rule), isHttp: true, isHttps: true);
+        }
+        catch (FormatException)
+        {
+            route = ClosedRoutes.Of(service, ClosedRoutes.GuessRule(rule), isHttp: true, isHttps: true);
+            route = route with { IsGuessed = true, HasGuessedRule = true };
+        }
+        try
+        {
+            var (isHttp, isHttps) = PointsOf(settings);
+            return route with { IsHttp = isHttp, IsHttps = isHttps };
+        }
+        catch (FormatException)
+        {
+            return route with { IsGuessed = true };
+        }
     }
 
     /// <summary>Whether requests come by http and by https. Names of entry points are free, and there are two here.</summary>

@@ -22,12 +22,19 @@ internal sealed class SampleEdge(string[] labels) : IAsyncDisposable
 
     public int TaskPort => _ports.Task;
 
+    /// <summary>Whether some of the labels are meant to be rejected.</summary>
+    public bool HasFaults { get; init; }
+
     public IPAddress[] Tasks { get; set; } = [IPAddress.Parse("127.0.0.2"), IPAddress.Parse("127.0.0.3")];
 
     public async Task StartAsync(CancellationToken cancellation)
     {
         var service = new RoutedService("web", labels.Select(label => label.Replace("PORT", $"{_ports.Task}", StringComparison.Ordinal)).Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]));
-        Assert.Empty(new RouteTable([service]).Faults);
+        var faults = new RouteTable([service]).Faults;
+        if (HasFaults)
+            Assert.NotEmpty(faults);
+        else
+            Assert.Empty(faults);
         await ServeAsync(IPAddress.Loopback, _ports.Control, async http =>
         {
             if (http.Request.Query["after"] == "1")
