@@ -38,6 +38,17 @@ public sealed class HijackTests
     }
 
     [Fact]
+    public async Task Repeated_headers_of_a_build_session_stay_separate_lines()
+    {
+        const string methods = "X-Docker-Expose-Session-Grpc-Method: /moby.filesync.v1.FileSync/DiffCopy\r\n"
+            + "X-Docker-Expose-Session-Grpc-Method: /grpc.health.v1.Health/Check\r\n";
+        await using var api = await ApiFixture.StartAsync((head, stream) => FakeEngine.SendAsync(stream, Upgraded + head));
+        using var raw = await api.ConnectAsync();
+        await FakeEngine.SendAsync(raw, $"POST /session HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n{methods}\r\n");
+        Assert.Contains(methods, await FakeEngine.ReadToEndAsync(raw).WaitAsync(Limit), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_request_with_a_body_can_become_a_stream_as_exec_start_does()
     {
         await using var api = await ApiFixture.StartAsync(async (head, stream) =>

@@ -83,8 +83,9 @@ internal sealed class HijackForwarder(EngineAddress address, ILogger<HijackForwa
         foreach (var (name, values) in http.Request.Headers)
         {
             if (HopByHop.Contains(name, StringComparer.OrdinalIgnoreCase)) continue;
-            if (!request.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values))
-                request.Content?.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values);
+            var lines = AsSeparateLines(name, values);
+            if (!request.Headers.TryAddWithoutValidation(name, lines))
+                request.Content?.Headers.TryAddWithoutValidation(name, lines);
         }
         if (http.Request.Headers.Upgrade.Count > 0)
         {
@@ -93,6 +94,13 @@ internal sealed class HijackForwarder(EngineAddress address, ILogger<HijackForwa
         }
         return request;
     }
+
+    /// <summary>
+    /// A BuildKit session repeats a header for each gRPC method that the client offers, and the engine takes each line
+    /// as one method. HttpClient would join them with commas, but it writes an unvalidated value as it is. Clients
+    /// cannot add lines this way: Kestrel refuses line breaks in the headers that it receives.
+    /// </summary>
+    private static string AsSeparateLines(string name, IEnumerable<string?> values) => string.Join($"\r\n{name}: ", values);
 
     private static async Task<byte[]> ReadBodyAsync(HttpRequest request)
     {
