@@ -16,6 +16,9 @@ internal sealed class DigitalOceanApi(string url, string token, HttpMessageHandl
         HttpStatusCode.Forbidden => $"DigitalOcean forbids it ({said}): the access token needs the rights to read, create, update and delete droplets, to create tags, and to read ssh keys",
         HttpStatusCode.UnprocessableEntity when said.Contains("droplet limit", StringComparison.OrdinalIgnoreCase) =>
             $"DigitalOcean makes no more machines for this account ({said}): destroy some, or ask for more at https://cloud.digitalocean.com/account/team/droplet_limit_increase",
+        HttpStatusCode.UnprocessableEntity when said.Contains("image", StringComparison.OrdinalIgnoreCase) =>
+            $"DigitalOcean refuses the image ({said}): it withdraws old ones, so change the setting 'image'. "
+            + "'doctl compute image list-distribution' lists the current ones",
         _ => $"DigitalOcean refuses it: {said}",
     };
 }

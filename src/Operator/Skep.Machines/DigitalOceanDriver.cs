@@ -12,7 +12,7 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
     [
         new("access-token") { IsSecret = true },
         new("region", "nyc3"),
-        new("image", "debian-12-x64"),
+        new("image", "debian-13-x64"),
         new("size", "s-1vcpu-2gb"),
         new("ssh_user", "root"),
         new("ssh_port"),

@@ -77,7 +77,7 @@ public class DigitalOceanDriverTests
         using var driver = Open(cloud);
         await driver.CreateAsync(Order(1) with { Region = "sgp1" }, default);
         var machine = (await Eventually.SeeAsync("an active machine", 30, () => driver.ListAsync(Tag, default), machines => machines is [{ State: MachineState.Active }])).Single();
-        Assert.Equal(("10.0.0.1", "sgp1", "s-1vcpu-2gb", "debian-12-x64"), (machine.Address, machine.Region, machine.Size, machine.Image));
+        Assert.Equal(("10.0.0.1", "sgp1", "s-1vcpu-2gb", "debian-13-x64"), (machine.Address, machine.Region, machine.Size, machine.Image));
         await driver.PowerAsync(machine, on: false, default);
         Assert.Equal("off", cloud.Machines.Single().Status);
         await driver.ResizeAsync(machine, "s-2vcpu-4gb", default);
@@ -126,6 +126,17 @@ public class DigitalOceanDriverTests
         using var driver = Open(cloud);
         Assert.Contains("invalid region", (await Assert.ThrowsAsync<CommandException>(() => driver.CreateAsync(Order(30) with { Region = "mars1" }, default))).Message, StringComparison.Ordinal);
         Assert.Contains("'a b'", (await Assert.ThrowsAsync<CommandException>(() => driver.CreateAsync(new MachineOrder(["a b"], Tag), default))).Message, StringComparison.Ordinal);
+        Assert.Empty(cloud.Machines);
+    }
+
+    [Fact]
+    public async Task An_image_that_was_withdrawn_is_refused_with_the_setting_to_change()
+    {
+        await using var cloud = Cloud(Quick);
+        using var driver = Open(cloud);
+        var order = Order(1) with { Image = "debian-12-x64" };
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => driver.CreateAsync(order, default));
+        Assert.Contains("the setting 'image'", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(cloud.Machines);
     }
 

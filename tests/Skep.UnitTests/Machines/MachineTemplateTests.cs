@@ -25,7 +25,7 @@ public class MachineTemplateTests
     public void What_nobody_has_set_has_a_default()
     {
         var settings = Open(Belts);
-        Assert.Equal(("debian-12-x64", "s-1vcpu-2gb", "root"), (settings["image"], settings["size"], settings["ssh_user"]));
+        Assert.Equal(("debian-13-x64", "s-1vcpu-2gb", "root"), (settings["image"], settings["size"], settings["ssh_user"]));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class DigitalOceanStub : IAsyncDisposable
     private const int BrokenConnection = 0;
 
     private static readonly string[] Regions = ["ams3", "blr1", "fra1", "lon1", "nyc1", "nyc2", "nyc3", "sfo2", "sfo3", "sgp1", "syd1", "tor1"];
-    private static readonly string[] Images = ["debian-12-x64", "debian-13-x64", "ubuntu-22-04-x64", "ubuntu-24-04-x64"];
+    private static readonly string[] Images = ["debian-13-x64", "ubuntu-22-04-x64", "ubuntu-24-04-x64"];
 
     private readonly CloudOptions _options;
     private readonly string _token;

@@ -15,7 +15,7 @@ internal static class ClusterCommand
 
         Examples:
           skep cluster new swarm2k --driver digitalocean --define region=sgp1 --define size=s-2vcpu-4gb
-          skep cluster update image=debian-12-x64
+          skep cluster update image=debian-13-x64
           skep cluster ls
         """) { New(), List(), Config(), Update() };
 
