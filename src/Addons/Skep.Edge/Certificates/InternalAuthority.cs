@@ -47,7 +47,9 @@ internal sealed class InternalAuthority(string root, string key)
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1")], critical: false));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
-        using var certificate = request.Create(issuer, now - Tolerance, new[] { now + Life, issuer.NotAfter }.Min(), RandomNumberGenerator.GetBytes(SerialBytes));
+        // The CA may have been made after the caller read the time.
+        var notBefore = new[] { now - Tolerance, issuer.NotBefore }.Max();
+        using var certificate = request.Create(issuer, notBefore, new[] { now + Life, issuer.NotAfter }.Min(), RandomNumberGenerator.GetBytes(SerialBytes));
         return $"{certificate.ExportCertificatePem()}\n{own.ExportPkcs8PrivateKeyPem()}";
     }
 }

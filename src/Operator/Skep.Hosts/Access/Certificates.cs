@@ -58,7 +58,9 @@ internal static class Certificates
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([ServerAuthentication], critical: false));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(signer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         var end = now.AddDays(days);
-        using var certificate = request.Create(signer, now - ClockTolerance, end < signer.NotAfter ? end : signer.NotAfter, RandomNumberGenerator.GetBytes(16));
+        // The CA may have been made on a machine whose clock is ahead.
+        var start = new[] { now - ClockTolerance, signer.NotBefore }.Max();
+        using var certificate = request.Create(signer, start, end < signer.NotAfter ? end : signer.NotAfter, RandomNumberGenerator.GetBytes(16));
         return (certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
