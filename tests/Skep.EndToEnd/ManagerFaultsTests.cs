@@ -15,10 +15,14 @@ public sealed class ManagerFaultsTests
     private static readonly int Seed = Number("SKEP_FAULT_SEED") is { } seed ? (int)seed : Random.Shared.Next(1_000_000);
     private static readonly double? Minutes = Number("SKEP_FAULT_MINUTES");
 
-    [Theory]
-    [InlineData(3, 30)]
-    [InlineData(5, 20, Traits = ["Category", "long"])]
-    public async Task Whatever_happens_to_managers_nothing_acknowledged_is_lost(int count, int seconds)
+    [Fact]
+    public Task Whatever_happens_to_managers_nothing_acknowledged_is_lost() => RunAsync(count: 3, seconds: 30);
+
+    [Fact]
+    [Trait("Category", "long")]
+    public Task Five_managers_lose_nothing_acknowledged_either() => RunAsync(count: 5, seconds: 20);
+
+    private static async Task RunAsync(int count, int seconds)
     {
         Assert.SkipWhen(LoneManagers.WhyUnavailable() is not null, LoneManagers.WhyUnavailable() ?? "");
         await using var managers = await LoneManagers.UpAsync(count, smallDisk: true);
