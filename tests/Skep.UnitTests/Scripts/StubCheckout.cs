@@ -18,7 +18,7 @@ internal sealed class StubCheckout : IDisposable
     private static readonly string[] Stubs =
     [
         "build", "package", "scripts/install-engine", "scripts/install-chromium", "scripts/fetch-axe",
-        "scripts/fetch-test-programs", "bin/dotnet", "bin/git", "bin/shellcheck",
+        "scripts/fetch-test-programs", "scripts/build-release", "bin/dotnet", "bin/git", "bin/shellcheck",
     ];
 
     /// <summary>PATH has only these and the stubs, so no script can reach the machine's own apt-get or dotnet.</summary>
