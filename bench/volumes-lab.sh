@@ -42,7 +42,7 @@ cluster() {
     # The lab has no routing mesh, so the image store's own program is loaded by hand. The rest comes from the store.
     skep monitor image >"$lab/skep.tar"
     for h in h1 h2 h3; do quietly on $h load -q -i "$lab/skep.tar"; done
-    quietly skep image up --every-node --image "$(sed 's/.*image: //' "$lab/said")"
+    quietly skep image up
 }
 
 # KIND [LINE]: the project KIND with the service KIND_db, at first on h2, and one more line in its Compose file.

@@ -49,8 +49,6 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
     [Fact]
     public async Task Labels_of_a_project_lead_requests_to_its_services()
     {
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
         var image = await Monitoring.LoadAgentAsync(Cluster.Hosts);
         var socket = Cluster.Peer.Socket(Cluster.Hosts);
         // No name here needs a certificate, so nobody is asked for one.
@@ -59,7 +57,7 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
         {
             var file = Path.Combine(_folder.FullName, "compose.yaml");
             File.WriteAllText(file, Project);
-            var deployed = await Command.Run(SkepTool.Program, ["-H", socket, "deploy", "--yes", "-f", file], TimeSpan.FromMinutes(2), environment: new Dictionary<string, string> { ["PATH"] = $"{compose.OrFail().Out.Trim()}:{Environment.GetEnvironmentVariable("PATH")}" });
+            var deployed = await Command.Run(SkepTool.Program, ["-H", socket, "deploy", "--yes", "-f", file], TimeSpan.FromMinutes(2), environment: new Dictionary<string, string> { ["PATH"] = await TestPrograms.PathWithComposeAsync() });
             Assert.Contains("note: site_other: Traefik's router other stays closed: its port is not known: add the label traefik.http.services.other.loadbalancer.server.port=8000", deployed.OrFail().Out, StringComparison.Ordinal);
             await Eventually.SeeAsync("the api", 60, () => AskAsync("site.test", "/api/who"), answer => answer == "200 api");
             await Eventually.SeeAsync("the site", 60, () => AskAsync("site.test", "/who", "ann:open sesame"), answer => answer == "200 web");

@@ -13,8 +13,7 @@ public sealed class FirstAddressTests
     public async Task One_command_after_skep_up_serves_https()
     {
         Machines.SkipUnlessPossible();
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
+        var path = await TestPrograms.PathWithComposeAsync();
         await using var machines = await Machines.Up(3, hasEngines: true);
         string[] names = ["m1", "m2", "m3"];
         (await machines.Lab(["image", .. names])).OrFail();
@@ -31,9 +30,7 @@ public sealed class FirstAddressTests
         await ManagerStaysInUseAsync();
         await ShellAsync("docker service rm tool_ui; skep apply --yes");
 
-        // The lab has no routing mesh, by which the store's program would travel.
-        var image = (await ShellAsync($"for m in {string.Join(' ', names.Select(machines.Address))}; do skep monitor image | ssh root@$m docker load -q; done")).Split("image: ")[^1].Trim();
-        Assert.Contains("m1 takes tasks again", await ShellAsync($"skep image up --every-node --image {image}"));
+        Assert.Contains("m1 takes tasks again", await ShellAsync("skep image up --every-node"));
         await ManagerStaysInUseAsync();
 
         await File.WriteAllTextAsync($"{machines.Home}/compose.yaml", """
@@ -61,6 +58,6 @@ public sealed class FirstAddressTests
         }
 
         async Task<string> ShellAsync(string script) =>
-            (await machines.Operator("env", $"SSL_CERT_FILE={authority.Trust["SSL_CERT_FILE"]} sh -fec 'PATH={compose.Out.Trim()}:{Path.GetDirectoryName(SkepTool.Program)}:$PATH; {script}'")).OrFail().Out;
+            (await machines.Operator("env", $"SSL_CERT_FILE={authority.Trust["SSL_CERT_FILE"]} sh -fec 'PATH={machines.Home}/bin:{Path.GetDirectoryName(SkepTool.Program)}:{path}; {script}'")).OrFail().Out;
     }
 }

@@ -24,10 +24,8 @@ public sealed class ImageTests(SecondCluster second) : SecondClusterTest(second)
     [Fact]
     public async Task What_a_project_builds_runs_on_every_node_and_only_new_layers_travel()
     {
-        var compose = await Command.Run($"{Hosts.Repository}/lab/newer-engine", ["compose"], TimeSpan.FromMinutes(3));
-        Assert.SkipWhen(compose.ExitCode == 3, compose.Err.Trim());
         // The user's own engine is that of h2, and the manager's is that of h1.
-        _environment = new() { ["PATH"] = $"{compose.OrFail().Out.Trim()}:{Environment.GetEnvironmentVariable("PATH")}", ["DOCKER_HOST"] = Cluster.Hosts.EngineSocket("h2") };
+        _environment = new() { ["PATH"] = await TestPrograms.PathWithComposeAsync(), ["DOCKER_HOST"] = Cluster.Hosts.EngineSocket("h2") };
         Write("Dockerfile", "FROM box:1\nCOPY page /page\nCMD [\"sh\", \"-c\", \"cat /page; sleep 1d\"]\n");
         Write("page", "first\n");
         Write("compose.yaml", Project);

@@ -16,12 +16,12 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
     public async Task Agents_tell_of_nodes_and_containers_and_all_of_it_goes_again()
     {
         var image = await LoadImagesAsync();
-        await ImageHandsItselfOutAsync(image);
+        await LeaveImageToRegistryAsync(image);
         await Cluster.Docker($"{Create} --name busy --replicas 2 --limit-memory 64M --placement-pref spread=node.hostname box:1 sh -c 'while :; do :; done'");
         try
         {
-            // The lab's kernel has no routing mesh, by which the image would travel, and each engine has a data folder of its own.
-            var up = await SkepTool.Run("-H", Socket, "monitor", "up", "--image", image, "--docker-root", $"{Hosts.Folder}/{{{{.Node.Hostname}}}}/data", "--prometheus", PrometheusImage, "--publish");
+            // Each engine has a data folder of its own.
+            var up = await SkepTool.Run("-H", Socket, "monitor", "up", "--docker-root", $"{Hosts.Folder}/{{{{.Node.Hostname}}}}/data", "--prometheus", PrometheusImage, "--publish");
             Assert.Contains("agents run on 2 of 2 nodes", up.Out, StringComparison.Ordinal);
 
             var prometheus = await Eventually.SeeAsync("the address of Prometheus", 60, async () => (await SkepTool.Run("-H", Socket, "monitor")).Lines.SingleOrDefault(line => line.StartsWith("skep-monitor_prometheus", StringComparison.Ordinal))?.Split(' ')[^1], address => address?.StartsWith("http://", StringComparison.Ordinal) == true);
@@ -34,6 +34,8 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
         finally
         {
             await SkepTool.Run("-H", Socket, "monitor", "down");
+            await Cluster.Docker("stack rm skep-images");
+            await Cluster.Docker("config rm skep-images_key");
         }
         Assert.Empty((await Cluster.Docker("service ls -q --filter label=com.docker.stack.namespace=skep-monitor")).Lines);
         Assert.Empty((await Cluster.Docker("config ls -q --filter label=com.docker.stack.namespace=skep-monitor")).Lines);
@@ -42,24 +44,11 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
 
     private Hosts Hosts => Cluster.Hosts;
 
-    /// <summary>Without a registry, the nodes pull the image from a container of that same image.</summary>
-    private async Task ImageHandsItselfOutAsync(string image)
+    /// <summary>Starts the built-in registry, and takes the system image's name from h2, which must then pull it.</summary>
+    private async Task LeaveImageToRegistryAsync(string image)
     {
-        await Cluster.Docker($"run -d --name images --network host --read-only --cap-drop ALL {image} monitor serve-image");
-        using var client = new HttpClient { BaseAddress = new Uri($"http://{Hosts.Address("h1")}:9325") };
-        var answer = await Eventually.SeeAsync("the image's manifest", 30, async () =>
-        {
-            try
-            {
-                return await client.GetStringAsync("/v2/skep-monitor/manifests/latest");
-            }
-            catch (HttpRequestException)
-            {
-                return ""; // it does not listen yet
-            }
-        }, answer => answer.Length > 0);
-        Assert.Equal(2, JsonNode.Parse(answer)!["schemaVersion"]!.GetValue<int>());
-        await Cluster.Docker("rm -f images");
+        await SkepTool.Run("-H", Socket, "image", "up");
+        await Cluster.Engine("h2", $"image rm --force {image}");
     }
 
     private static async Task<int> QueryAsync(HttpClient client, string query)

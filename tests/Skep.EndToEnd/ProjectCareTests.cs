@@ -65,8 +65,7 @@ public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(s
 
     private async Task WithStoreAsync(Func<Task> test)
     {
-        var restic = await Monitoring.ProgramAsync("restic", "restic");
-        _environment["PATH"] = $"{Path.GetDirectoryName(restic)}:{await TestPrograms.PathWithComposeAsync()}";
+        _environment["PATH"] = await TestPrograms.PathWithComposeAsync();
         (string Host, string Socket)[] sockets = [("h1", Cluster.Peer.Socket(Hosts)), ("h2", Hosts.EngineSocket("h2"))];
         try
         {

@@ -20,8 +20,7 @@ public sealed class ScheduledBackupTests(SecondCluster second) : SecondClusterTe
     public async Task A_volume_is_backed_up_on_schedule_and_recovered_when_its_node_is_lost()
     {
         _environment["PATH"] = await TestPrograms.PathWithComposeAsync();
-        var restic = await Monitoring.ProgramAsync("restic", "restic");
-        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image", Path.GetDirectoryName(restic));
+        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image");
         await DeployAsync(schedule: "0 0 29 2 *");
         await File.WriteAllTextAsync(NoteOn("h2"), "backed up");
         await SkepAsync("volume", "up", "--to", _folder.CreateSubdirectory("storage").FullName,

@@ -18,8 +18,7 @@ public sealed class VolumeTests(SecondCluster second) : SecondClusterTest(second
     [Fact]
     public async Task A_service_moves_with_its_data_and_gets_it_back_from_a_backup()
     {
-        var restic = await Monitoring.ProgramAsync("restic", "restic");
-        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image", Path.GetDirectoryName(restic));
+        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image");
         await Cluster.Docker($"{Create} --name rows --constraint node.hostname==h1 --mount type=volume,source=rows,target=/data box:1 sh -c '{Writer}'");
         try
         {
@@ -50,8 +49,7 @@ public sealed class VolumeTests(SecondCluster second) : SecondClusterTest(second
     [Fact]
     public async Task Emptying_a_node_moves_its_data_and_drains_it()
     {
-        var restic = await Monitoring.ProgramAsync("restic", "restic");
-        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image", Path.GetDirectoryName(restic));
+        var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image");
         await Cluster.Docker($"{Create} --name mail --constraint node.hostname==h2 --mount source=mail,target=/data box:1 sleep 1d");
         await Cluster.WaitForReplicas("mail", "1/1");
         await File.WriteAllTextAsync($"{Cluster.Hosts.Folder}/h2/data/volumes/mail/_data/inbox", "hello");

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Skep.Edge.Certificates;
-using Skep.Monitor.Agent;
 using Skep.Routes;
 using Skep.Web;
 

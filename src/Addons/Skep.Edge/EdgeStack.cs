@@ -1,18 +1,17 @@
 using Skep.Docker;
 using Skep.Edge.Certificates;
-using Skep.Monitor;
 using Skep.Routes;
+using Skep.Stacks;
 
 namespace Skep.Edge;
 
 /// <summary>How the edge is set up.</summary>
 /// <param name="Image">The program of both services.</param>
-/// <param name="Credentials">With which nodes pull it; null if they need none.</param>
 /// <param name="Authority">Gives the names their certificates.</param>
-/// <param name="Roots">The certificates of authorities that the control trusts, as PEM: the program's image has none.</param>
+/// <param name="Roots">The certificates of authorities that the control trusts, as PEM; null for those of the image.</param>
 /// <param name="Socket">Where a manager's Docker API is on its host.</param>
 /// <param name="HasAccessLog">Whether the edges write a line for each request.</param>
-public sealed record EdgeOptions(string Image, RegistryCredentials? Credentials, Authority Authority, string Roots, string Socket, bool HasAccessLog)
+public sealed record EdgeOptions(ServiceImage Image, Authority Authority, string? Roots, string Socket, bool HasAccessLog)
 {
     /// <summary>The nodes that have an edge, in docker's words; none for all.</summary>
     public IReadOnlyList<string> Constraints { get; init; } = [];
@@ -53,29 +52,29 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         var services = await _objects.NeedNetworkAsync("services", new() { Attachable = true }, cancellation);
         var inner = await _objects.NeedNetworkAsync("control", new(), cancellation);
         var key = StackObjects.Secret(await NeedKeyAsync(cancellation), KeyName, KeyPath);
-        var control = Program(options.Image, StackObjects.Secret(key.SecretID, Wire.FullName.Of(KeyName, space), KeyPath), ["edge", "control", "--authority", options.Authority.Directory == Authority.Inside ? KeptCertificate.Internal : options.Authority.Directory.AbsoluteUri, .. options.Authority.Email is { } email ? (string[])["--email", email] : []]);
+        var control = Program(options.Image.Name, StackObjects.Secret(key.SecretID, Wire.FullName.Of(KeyName, space), KeyPath), ["edge", "control", "--authority", options.Authority.Directory == Authority.Inside ? KeptCertificate.Internal : options.Authority.Directory.AbsoluteUri, .. options.Authority.Email is { } email ? (string[])["--email", email] : []]);
         control.Mounts = [new() { Type = "bind", Source = options.Socket, Target = "/var/run/docker.sock" }];
-        control.Configs = [await outside.NeedConfigAsync(RootsPath, options.Roots, cancellation)];
-        control.Env = [$"SSL_CERT_FILE={RootsPath}", .. space.Length > 0 ? (string[])[$"SKEP_NAMESPACE={space}"] : []];
+        control.Configs = options.Roots is null ? [] : [await outside.NeedConfigAsync(RootsPath, options.Roots, cancellation)];
+        control.Env = [.. options.Roots is null ? [] : (string[])[$"SSL_CERT_FILE={RootsPath}"], .. space.Length > 0 ? (string[])[$"SKEP_NAMESPACE={space}"] : []];
         await outside.PutServiceAsync(Control, new()
         {
             TaskTemplate = new()
             {
                 ContainerSpec = control,
                 Resources = new() { Limits = new() { MemoryBytes = ControlMemory } },
-                Placement = new() { Constraints = [Constraint.OnManager] },
+                Placement = new() { Constraints = [Constraint.OnManager], Platforms = options.Image.Platforms },
                 Networks = [new() { Target = inner, Aliases = space.Length > 0 ? [EdgeNames.Control] : null }],
             },
             Mode = new() { Replicated = new() { Replicas = 1 } },
             EndpointSpec = new() { Mode = "dnsrr" },
-        }, cancellation, options.Credentials);
+        }, cancellation, options.Image.Credentials);
         await _objects.PutServiceAsync(Edge, new()
         {
             TaskTemplate = new()
             {
-                ContainerSpec = Program(options.Image, key, ["edge", "serve", "--control", $"http://tasks.{_objects.FullName(Control)}:{EdgeControl.Port}", .. options.HasAccessLog ? (string[])["--access-log"] : []]),
+                ContainerSpec = Program(options.Image.Name, key, ["edge", "serve", "--control", $"http://tasks.{_objects.FullName(Control)}:{EdgeControl.Port}", .. options.HasAccessLog ? (string[])["--access-log"] : []]),
                 Resources = new() { Limits = new() { MemoryBytes = EdgeMemory, NanoCPUs = space.Length > 0 ? TeamEdgeCpus : 0 } },
-                Placement = new() { Constraints = [.. options.Constraints] },
+                Placement = new() { Constraints = [.. options.Constraints], Platforms = options.Image.Platforms },
                 Networks = [new() { Target = services }, new() { Target = inner }],
             },
             Mode = new() { Global = new() },
@@ -85,7 +84,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
                 // On the host itself, applications see who really asks.
                 Ports = [new() { TargetPort = HttpPort, PublishedPort = 80, PublishMode = "host" }, new() { TargetPort = HttpsPort, PublishedPort = 443, PublishMode = "host" }],
             },
-        }, cancellation, space.Length > 0 ? null : options.Credentials);
+        }, cancellation, space.Length > 0 ? null : options.Image.Credentials);
     }
 
     /// <summary>Removes both services. The certificates stay, since authorities give only so many.</summary>

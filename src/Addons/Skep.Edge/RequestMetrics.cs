@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
-using Skep.Monitor.Agent;
+using Skep.Web;
 
 namespace Skep.Edge;
 
@@ -21,7 +21,7 @@ public sealed class RequestMetrics(AccessLog? log)
     private readonly ConcurrentDictionary<string, Counts> _services = new();
 
     /// <summary>Serves the figures to Prometheus.</summary>
-    public Task ServeAsync(int port, CancellationToken cancellation) => AgentServer.ServeAsync(port, path => path == "/metrics" ? (MetricsText.Type, Encoding.UTF8.GetBytes(Export())) : null, cancellation);
+    public Task ServeAsync(int port, CancellationToken cancellation) => MetricsServer.ServeAsync(port, path => path == "/metrics" ? (MetricsText.Type, Encoding.UTF8.GetBytes(Export())) : null, cancellation);
 
     /// <param name="began">The timestamp of its begin.</param>
     internal void Add(HttpContext http, string service, long began)

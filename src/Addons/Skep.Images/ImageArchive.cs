@@ -25,11 +25,11 @@ public sealed class ImageArchive : IDisposable
     /// <summary>Settings and layers.</summary>
     public IReadOnlyList<ImagePart> Parts { get; private set; } = [];
 
-    /// <param name="path">The file, which goes with this object.</param>
+    /// <param name="isTemporary">Whether the file is deleted with this object.</param>
     /// <exception cref="InvalidDataException">This is not what docker save writes, or it holds several images.</exception>
-    public static async Task<ImageArchive> OpenAsync(string path, CancellationToken cancellation)
+    public static async Task<ImageArchive> OpenAsync(string path, CancellationToken cancellation, bool isTemporary = true)
     {
-        var archive = new ImageArchive(new FileStream(path, new FileStreamOptions { Options = FileOptions.DeleteOnClose }));
+        var archive = new ImageArchive(new FileStream(path, new FileStreamOptions { Options = isTemporary ? FileOptions.DeleteOnClose : FileOptions.None }));
         try
         {
             await archive.ReadAsync(cancellation);
@@ -89,18 +89,7 @@ public sealed class ImageArchive : IDisposable
             return;
         }
         Images = [.. images.Select(image => image.Manifest)];
-        Root = Manifest.Of(new JsonObject
-        {
-            ["schemaVersion"] = 2,
-            ["mediaType"] = Manifest.IndexType,
-            ["manifests"] = new JsonArray([.. images.Select(image => new JsonObject
-            {
-                ["mediaType"] = image.Manifest.Type,
-                ["digest"] = image.Manifest.Digest,
-                ["size"] = image.Manifest.Content.Length,
-                ["platform"] = image.Descriptor["platform"]?.DeepClone(),
-            })]),
-        });
+        Root = Manifest.IndexOf(images.Select(image => image.Manifest.Describe(image.Descriptor["platform"]?.DeepClone())));
     }
 
     private IEnumerable<(JsonObject Descriptor, Manifest Manifest)> WholeImages(Manifest index)

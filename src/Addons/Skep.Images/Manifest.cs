@@ -47,6 +47,14 @@ public sealed class Manifest(byte[] content)
 
     public static Manifest Of(JsonObject json) => new(Encoding.UTF8.GetBytes(json.ToJsonString()));
 
+    /// <param name="images">See <see cref="Describe"/>.</param>
+    public static Manifest IndexOf(IEnumerable<JsonNode> images) =>
+        Of(new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = IndexType, ["manifests"] = new JsonArray([.. images]) });
+
+    /// <summary>This image as an entry of an index.</summary>
+    public JsonObject Describe(JsonNode? platform) =>
+        new() { ["mediaType"] = Type, ["digest"] = Digest, ["size"] = content.Length, ["platform"] = platform };
+
     private static string Text(JsonObject part, string name) =>
         part[name] is JsonValue value && value.TryGetValue<string>(out var text) ? text : throw new InvalidDataException($"a part of this manifest has no {name}");
 

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json.Nodes;
 
 namespace Skep.Images;
 
@@ -34,20 +35,51 @@ public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<
     /// <summary>Sends what the store lacks of an image.</summary>
     /// <param name="isDeployed">Whether it goes when no service needs it.</param>
     /// <param name="progress">Is told how many bytes have been sent.</param>
-    public async Task<PushResult> PushAsync(ImageArchive archive, string name, string tag, bool isDeployed, IProgress<long>? progress, CancellationToken cancellation)
+    public Task<PushResult> PushAsync(ImageArchive archive, string name, string tag, bool isDeployed, IProgress<long>? progress, CancellationToken cancellation) =>
+        PushAsync(archive, archive.Root, archive.Images, name, tag, isDeployed, progress, cancellation);
+
+    /// <summary>The architectures that the index under a tag has; none if there is no such index.</summary>
+    public async Task<IReadOnlyList<string>> ArchitecturesAsync(string name, string tag, CancellationToken cancellation) =>
+        [.. (await IndexAsync(name, tag, cancellation)).Select(ArchitectureOf)];
+
+    /// <summary>
+    /// Adds an image to the index under a tag, and keeps the other architectures. A lone image gets an index too:
+    /// without one, an engine of another architecture would pull it, and replace the image that it has.
+    /// </summary>
+    public async Task AddArchitectureAsync(ImageArchive archive, string name, string tag, string architecture, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(archive);
+        var others = (await IndexAsync(name, tag, cancellation)).Where(image => ArchitectureOf(image) != architecture);
+        var added = archive.Root.Describe(new JsonObject { ["os"] = "linux", ["architecture"] = architecture });
+        var index = Manifest.IndexOf([.. others.Select(image => image.DeepClone()), added]);
+        await PushAsync(archive, index, [archive.Root], name, tag, isDeployed: true, progress: null, cancellation);
+    }
+
+    private static string ArchitectureOf(JsonObject image) => image["platform"]?["architecture"]?.GetValue<string>() ?? "";
+
+    private async Task<IEnumerable<JsonObject>> IndexAsync(string name, string tag, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"/v2/{name}/manifests/{tag}");
+        using var answer = await CallAsync(() => _client.SendAsync(request, cancellation));
+        return answer.IsSuccessStatusCode ? new Manifest(await answer.Content.ReadAsByteArrayAsync(cancellation)).Images : [];
+    }
+
+    /// <param name="root">What the tag names.</param>
+    /// <param name="images">The manifests that an index needs.</param>
+    private async Task<PushResult> PushAsync(
+        ImageArchive archive, Manifest root, IReadOnlyList<Manifest> images, string name, string tag, bool isDeployed,
+        IProgress<long>? progress, CancellationToken cancellation)
+    {
         long sent = 0;
         foreach (var part in archive.Parts)
         {
             if (!await HasAsync(name, part.Digest, cancellation))
                 await SendAsync(part.Digest, archive.Open(part), IsWorthPacking(archive.Open(part)));
         }
-        foreach (var image in archive.Images)
+        foreach (var image in images)
             await SendAsync(image.Digest, new MemoryStream(image.Content), packs: false);
-        using var manifest = new HttpRequestMessage(HttpMethod.Put, $"/v2/{name}/manifests/{tag}{(isDeployed ? "?deployed" : "")}") { Content = new ByteArrayContent(archive.Root.Content) };
+        using var manifest = new HttpRequestMessage(HttpMethod.Put, $"/v2/{name}/manifests/{tag}{(isDeployed ? "?deployed" : "")}") { Content = new ByteArrayContent(root.Content) };
         using var answer = await AskAsync(manifest, cancellation);
-        return new PushResult(archive.Root.Digest, sent, archive.Parts.Sum(part => part.Size), answer.Headers.TryGetValues(StoreServer.CopiesHeader, out var copies) ? copies.First() : "1/1");
+        return new PushResult(root.Digest, sent, archive.Parts.Sum(part => part.Size), answer.Headers.TryGetValues(StoreServer.CopiesHeader, out var copies) ? copies.First() : "1/1");
 
         async Task SendAsync(string digest, Stream content, bool packs)
         {

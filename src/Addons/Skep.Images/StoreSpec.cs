@@ -1,11 +1,11 @@
-using System.Runtime.InteropServices;
 using Skep.Docker;
+using Skep.Stacks;
 
 namespace Skep.Images;
 
 /// <summary>How a cluster keeps its images.</summary>
 /// <param name="IsEverywhere">Whether each node has a store of its own, which needs no routing mesh.</param>
-/// <param name="Image">The store's program, from a registry that all nodes reach; null to make one of this program.</param>
+/// <param name="Image">The store's program, from a registry that all nodes reach; null for the system image.</param>
 public sealed record StoreOptions(bool IsEverywhere = false, string? Image = null);
 
 /// <summary>The settings of the store's service.</summary>
@@ -14,14 +14,20 @@ public sealed record StoreOptions(bool IsEverywhere = false, string? Image = nul
 /// <param name="network">The id of the network on which stores find each other.</param>
 internal sealed class StoreSpec(string program, string key, string network, StoreOptions options)
 {
+    /// <summary>The end of <see cref="StoreService.FullName"/>.</summary>
+    public const string Name = "store";
+
     private const string KeyPath = "/run/key";
     private const string DataPath = "/data";
     private const long Memory = 256 << 20;
 
     public static Dictionary<string, string> Labels => new() { [DockerLabels.Stack] = StoreService.Stack };
 
-    /// <summary>This program's, as the kernel and engines name it.</summary>
-    public static string Processor => RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "aarch64" : "x86_64";
+    /// <summary>Whether the registry is still bound to the node that started it.</summary>
+    public static bool IsPinned(Types.Service service) => service.Spec.TaskTemplate.Placement?.Constraints is { Count: > 0 };
+
+    public static bool ChangesMode(Types.Service service, Types.ServiceSpec spec) =>
+        (service.Spec.Mode.Global is null) != (spec.Mode.Global is null);
 
     /// <param name="node">The only node that has the program yet; null if all can get it.</param>
     public Types.ServiceSpec ToSpec(string? node = null) => new()
@@ -45,7 +51,7 @@ internal sealed class StoreSpec(string program, string key, string network, Stor
             {
                 MaxReplicas = options.IsEverywhere ? 0u : 1,
                 Constraints = node is null ? null : [$"node.id=={node}"],
-                Platforms = options.Image is null ? [new() { OS = "linux", Architecture = Processor }] : null,
+                Platforms = new ServiceImage(program).Platforms,
             },
         },
         Mode = options.IsEverywhere ? new() { Global = new() } : new() { Replicated = new() { Replicas = 1 } },

@@ -1,4 +1,5 @@
 using Skep.Routes;
+using Skep.Stacks;
 using Skep.View;
 
 namespace Skep.Monitor;
@@ -6,9 +7,6 @@ namespace Skep.Monitor;
 /// <summary>What skep monitor up brings.</summary>
 public sealed record MonitorOptions
 {
-    /// <summary>The agent's image; null to make one of this program and let a service of its own hand it to the nodes.</summary>
-    public string? Image { get; init; }
-
     /// <summary>The engines' data folder; null for that of the manager's engine. Swarm's templates work in it.</summary>
     public string? DockerRoot { get; init; }
 
@@ -38,7 +36,10 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
 
     /// <summary>The end of <see cref="UsageNotes.Service"/>.</summary>
     private const string AgentService = "agent";
+
+    /// <summary>The temporary registry of 0.2.0, which an interrupted run left behind.</summary>
     private const string ImageService = "images";
+
     private const string UsualDockerRoot = "/var/lib/docker";
     private const int MostNodesOfUsualNetwork = 250;
     private const long AgentMemory = 128 << 20;
@@ -49,8 +50,9 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
 
     private readonly StackObjects _objects = new(api, Name);
 
+    /// <param name="ensureImage">Gives the agents' image, once the options are known to be right.</param>
     /// <exception cref="CommandException">Something is missing, or a task does not run after some minutes.</exception>
-    public async Task UpAsync(MonitorOptions options, CancellationToken cancellation)
+    public async Task UpAsync(MonitorOptions options, Func<Task<ServiceImage>> ensureImage, CancellationToken cancellation)
     {
         var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
@@ -58,15 +60,14 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
             throw new CommandException($"the agents of {nodes.Count} nodes need a larger network than usual: give it free addresses, for instance --subnet 10.200.0.0/16");
         // Without a way out, an agent can give what it reads only to those in this network.
         var network = await _objects.NeedNetworkAsync("agents", new() { Internal = true, IPAM = options.Subnet is null ? null : new() { Config = [new() { Subnet = options.Subnet }] } }, cancellation);
-        var image = options.Image ?? await OfferImageAsync(info, cancellation);
-        await _objects.PutServiceAsync(AgentService, AgentSpec(image, network, options.DockerRoot ?? (info.DockerRootDir.Length > 0 ? info.DockerRootDir : UsualDockerRoot)), cancellation);
+        var image = await ensureImage();
+        await _objects.RemoveServiceAsync(ImageService, cancellation);
+        await _objects.PutServiceAsync(AgentService, AgentSpec(image, network, options.DockerRoot ?? (info.DockerRootDir.Length > 0 ? info.DockerRootDir : UsualDockerRoot)), cancellation, image.Credentials);
         if (options.Prometheus is not null)
             await _objects.PutServiceAsync("prometheus", await PrometheusSpecAsync(options, network, nodes, cancellation), cancellation);
         if (options.Grafana is not null)
             await _objects.PutServiceAsync("grafana", await GrafanaSpecAsync(options, network, cancellation), cancellation);
-        await AwaitTasksAsync(cancellation);
-        if (options.Image is null)
-            await _objects.RemoveServiceAsync(ImageService, cancellation);
+        await AwaitTasksAsync(image, cancellation);
     }
 
     /// <summary>Removes all that <see cref="UpAsync"/> made, and returns the names of the services.</summary>
@@ -88,29 +89,10 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         return Files.Read("prometheus.yml").Replace("[MANAGERS]", $"[{string.Join(", ", managers)}]", StringComparison.Ordinal);
     }
 
-    /// <summary>Makes an image of this program, and lets a service hand it to the other nodes. Engines take it without TLS because it comes from their own host, through the published port.</summary>
-    private async Task<string> OfferImageAsync(Types.SystemInfo info, CancellationToken cancellation)
-    {
-        if (info.Swarm.NodeID is not { Length: > 0 } node || info.Driver.Length == 0)
-            throw new CommandException("this manager has no engine that could hand out the agent's image: give one that all nodes can pull with --image ('skep monitor image' makes it)");
-        var image = ProgramImage.OfThisProgram();
-        var name = ImageServer.NameOf(image);
-        say($"the agent's image goes to the manager: {name}");
-        await image.LoadAsync(api, name, cancellation);
-        await ProgramCopies.BringAsync(api, image, name, say, cancellation);
-        await _objects.PutServiceAsync(ImageService, new()
-        {
-            TaskTemplate = new() { ContainerSpec = Confined(image: name, "monitor", "serve-image"), Resources = Limits(AgentMemory * 2), Placement = new() { Constraints = [$"node.id=={node}"] } },
-            Mode = new() { Replicated = new() { Replicas = 1 } },
-            EndpointSpec = new() { Ports = [new() { TargetPort = ImageServer.Port, PublishedPort = ImageServer.Port }] },
-        }, cancellation);
-        return name;
-    }
-
     /// <summary>The agent is nobody on its host, reads a few folders there, and has no volume and no way out of its network (docs/reference/security.md).</summary>
-    private static Types.ServiceSpec AgentSpec(string image, string network, string dockerRoot)
+    private static Types.ServiceSpec AgentSpec(ServiceImage image, string network, string dockerRoot)
     {
-        var container = Confined(image, [.. (string[])["monitor", "agent", "--peers", $"tasks.{UsageNotes.Service}"], .. dockerRoot == UsualDockerRoot ? [] : (string[])["--docker-root", dockerRoot]]);
+        var container = Confined(image.Name, [.. (string[])["monitor", "agent", "--peers", $"tasks.{UsageNotes.Service}"], .. dockerRoot == UsualDockerRoot ? [] : (string[])["--docker-root", dockerRoot]]);
         container.User = Nobody;
         container.Hostname = "{{.Node.Hostname}}";
         container.Mounts =
@@ -128,6 +110,7 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
             {
                 ContainerSpec = container,
                 Resources = Limits(AgentMemory),
+                Placement = new() { Platforms = image.Platforms },
                 Networks = [new() { Target = network }],
                 // What it writes down is kept for some hours, whatever the engine does with other logs.
                 LogDriver = new() { Name = "local", Options = new() { ["max-size"] = "2m", ["max-file"] = "2", ["compress"] = "false" } },
@@ -187,13 +170,13 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         EndpointSpec = new() { Mode = "dnsrr", Ports = port is null ? [] : [new() { TargetPort = port.Value, PublishedPort = port.Value, PublishMode = "host" }] },
     };
 
-    private async Task AwaitTasksAsync(CancellationToken cancellation)
+    private async Task AwaitTasksAsync(ServiceImage image, CancellationToken cancellation)
     {
         var began = TimeProvider.System.GetTimestamp();
         for (var told = ""; ;)
         {
-            var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => node.Status.State == "ready" && node.Spec.Availability != "drain");
-            var services = (await StatusAsync(cancellation)).Where(service => service.Service != _objects.FullName(ImageService))
+            var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => node.Status.State == "ready" && node.Spec.Availability != "drain" && image.RunsOn(node));
+            var services = (await StatusAsync(cancellation))
                 .Select(service => (service.Service, Running: service.Tasks.Count(task => task.Status.State == "running"), Wanted: service.Service == _objects.FullName(AgentService) ? nodes : 1)).ToList();
             var text = string.Join(", ", services.Select(service => service.Service == _objects.FullName(AgentService) ? $"agents run on {service.Running} of {nodes} nodes" : $"{service.Service} {(service.Running > 0 ? "runs" : "starts")}"));
             if (text != told)

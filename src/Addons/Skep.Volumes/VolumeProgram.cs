@@ -1,4 +1,4 @@
-using Skep.Monitor;
+using Skep.Stacks;
 
 namespace Skep.Volumes;
 
@@ -20,6 +20,8 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
 
     public const string UsualSocket = "/var/run/docker.sock";
 
+    private const string CertificatesPath = "/etc/trusted-ca.pem";
+
     /// <summary>A node may have to get the image first.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
@@ -34,6 +36,9 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
 
     /// <summary>Whether this process is on the helpers' network itself.</summary>
     public bool IsInside { get; init; }
+
+    /// <summary>The CA certificates that the operator's machine trusts, as PEM. restic trusts them beside the image's.</summary>
+    public string? TrustedCertificates { get; init; }
 
     internal Types.Mount SocketMount => new() { Type = "bind", Source = Socket, Target = UsualSocket };
 
@@ -68,6 +73,12 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     internal async Task StartAsync(DockerApi api, string name, Types.ServiceSpec spec, CancellationToken cancellation)
     {
         var objects = Objects(api);
+        if (TrustedCertificates is not null)
+        {
+            var container = spec.TaskTemplate.ContainerSpec!;
+            container.Configs = [.. container.Configs ?? [], await objects.NeedConfigAsync(CertificatesPath, TrustedCertificates, cancellation)];
+            container.Env = [.. container.Env ?? [], $"SSL_CERT_FILE={CertificatesPath}"];
+        }
         // Tells the new task from earlier ones.
         spec.TaskTemplate.ForceUpdate = (ulong)Random.Shared.Next();
         await objects.PutServiceAsync(name, spec, cancellation, Credentials);

@@ -1,8 +1,18 @@
 namespace Skep.Cli;
 
-/// <summary>The authorities that this machine trusts. Images of this program have none of their own.</summary>
+/// <summary>The CAs that this machine trusts. Skep's services get them, so that private CAs work there too.</summary>
 internal static class TrustedAuthorities
 {
-    /// <returns>The file with their certificates; null if there is none.</returns>
-    public static string? Find() => new[] { Environment.GetEnvironmentVariable("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem" }.FirstOrDefault(File.Exists);
+    /// <returns>Their certificates as PEM; null if this machine has no bundle.</returns>
+    public static string? Read()
+    {
+        string?[] bundles =
+        [
+            Environment.GetEnvironmentVariable("SSL_CERT_FILE"),
+            "/etc/ssl/certs/ca-certificates.crt",
+            "/etc/pki/tls/certs/ca-bundle.crt",
+            "/etc/ssl/cert.pem",
+        ];
+        return bundles.FirstOrDefault(File.Exists) is { } bundle && File.ReadAllText(bundle) is { Length: > 0 } text ? text : null;
+    }
 }

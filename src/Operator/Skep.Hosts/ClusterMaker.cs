@@ -144,8 +144,12 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <exception cref="CommandException">There is nothing to install on managers.</exception>
     private void CheckPackages(IReadOnlyList<HostChange> changes)
     {
-        if (packages is null && changes.FirstOrDefault(change => change is HostChange.InstallSkepd) is { } install)
-            throw new CommandException($"{install.Host.Target} needs skepd, and its packages are not on this machine. Make them with ./package, and name their folder with --packages");
+        foreach (var host in changes.OfType<HostChange.InstallSkepd>().Select(install => install.Host.Target))
+        {
+            if (packages is null)
+                throw new CommandException($"{host} needs skepd, and its packages are not on this machine. Name an unpacked release archive, or the folder that ./package made, with --packages");
+            packages.FilesFor(_facts[host]);
+        }
     }
 
     /// <summary>What is done when the hosts have joined that may replace others; nothing if some of them have failed.</summary>

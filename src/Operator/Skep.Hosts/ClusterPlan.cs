@@ -140,6 +140,10 @@ public static class ClusterPlan
         var neighbours = NeighboursFor(spec.Size);
         if (spec.Size > FewHosts && facts.NeighbourLimit < neighbours)
             yield return new HostChange.RaiseNeighbourLimit(host, neighbours);
+        // Sending the image to thousands of workers would take hours. They pull it from the built-in registry.
+        var keepsImage = host.Role == HostRole.Manager || spec.Size <= FewHosts;
+        if (keepsImage && spec.SystemImage?.For(facts.Architecture) is { } image && facts.SystemImages?.Contains(image.Tag) == false)
+            yield return new HostChange.InstallSystemImage(host, image);
         // A host that is no manager any more may still have a skepd that serves TLS, and must learn who lost access.
         if ((host.Role == HostRole.Worker && facts.SkepdTls is null) || spec.HasStockManagers)
             yield break;

@@ -1,4 +1,5 @@
 using Skep.Hosts.Access;
+using Skep.Stacks;
 
 namespace Skep.Hosts;
 
@@ -46,6 +47,9 @@ public sealed record ClusterSpec
 
     /// <summary>The certificates for <see cref="Tls"/>, which are not in the file; null without TLS.</summary>
     public HostAccess? Access { get; init; }
+
+    /// <summary>The system image that hosts are to keep, which is not in the file; null to leave theirs alone.</summary>
+    public SystemImage? SystemImage { get; init; }
 
     public IReadOnlyList<Types.NamespaceSpec> Namespaces { get; init; } = [];
 

@@ -1,3 +1,5 @@
+using Skep.Stacks;
+
 namespace Skep.Hosts;
 
 /// <summary>The kinds of changes, in their order. Each phase is completed and checked before the next one begins.</summary>
@@ -5,6 +7,7 @@ public enum Phase
 {
     Engine,
     Skepd,
+    SystemImage,
     Certificates,
     Settings,
     Init,
@@ -55,6 +58,11 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     public sealed record InstallSkepd(HostSpec Host) : HostChange(Phase.Skepd, Host)
     {
         public override string Text => "install skepd";
+    }
+
+    public sealed record InstallSystemImage(HostSpec Host, SystemImageArchive Archive) : HostChange(Phase.SystemImage, Host)
+    {
+        public override string Text => $"install the system image {Archive.Tag}";
     }
 
     public sealed record Configure(HostSpec Host, Phase When) : HostChange(When, Host)

@@ -27,6 +27,7 @@ public sealed record HostFacts
             echo "settings=$(sha256sum /etc/skep/skepd.json 2>/dev/null | cut -d' ' -f1)"
             echo "manager-tls=$(cat /etc/skep/tls/mark 2>/dev/null)"
         fi
+        echo "system-images=$(ls /var/lib/skep-system-image 2>/dev/null | sed -n 's/\.tar$//p' | tr '\n' ' ' | grep . || echo none)"
         echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
         echo "addresses=$(ip -o -4 addr show scope global 2>/dev/null | awk '$2 !~ /^(docker|veth|br-)/ { sub("/.*", "", $4); print $4 }' | tr '\n' ' ')"
         echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
@@ -74,6 +75,9 @@ public sealed record HostFacts
     /// <summary>The same for the engine's API.</summary>
     public string? EngineTls { get; init; }
 
+    /// <summary>The tags of the system images that the host keeps on disk; null where it has no disk, as in a simulation.</summary>
+    public IReadOnlyList<string>? SystemImages { get; init; }
+
     /// <summary>The addresses at which other hosts may reach this one.</summary>
     public IReadOnlyList<string> Addresses { get; init; } = [];
 
@@ -100,6 +104,7 @@ public sealed record HostFacts
             SettingsHash = Value("settings") ?? "",
             SkepdTls = Value("manager-tls"),
             EngineTls = Value("engine-tls"),
+            SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
             Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
             NeighbourLimit = int.TryParse(Value("neighbours"), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null,
         };

@@ -80,11 +80,21 @@ internal static class HostScripts
         work=$(mktemp -d); trap 'rm -rf "$work"' EXIT
         tar -C "$work" -x
         ! command -v dpkg >/dev/null || dpkg --configure -a >/dev/null 2>&1 || true
-        tool=skep; ! command -v dpkg >/dev/null || ls "$work"/skep_* >/dev/null 2>&1 || tool=
-        log=$(sh "$work/install" --from "$work" skepd $tool 2>&1) || { echo "$log" | sed -n 's/^install: //p' | tail -n 1 >&2; exit 1; }
+        tool=skep; ! command -v dpkg >/dev/null || ls "$work"/skep[_-]* >/dev/null 2>&1 || tool=
+        log=$(SKEP_NO_PACKAGE_CACHE=1 sh "$work/install" --from "$work" skepd $tool 2>&1) || { echo "$log" | sed -n 's/^install: //p' | tail -n 1 >&2; exit 1; }
         for i in $(seq 60); do docker -H unix:///run/skep.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
         echo "skepd was installed and does not answer. See: journalctl -u skepd" >&2; exit 1
         """;
+
+    /// <summary>Standard input is the archive of the system image. The packages run the same script.</summary>
+    public static string InstallSystemImage
+    {
+        get
+        {
+            using var script = new StreamReader(typeof(HostScripts).Assembly.GetManifestResourceStream("install-system-image")!);
+            return script.ReadToEnd();
+        }
+    }
 
     /// <summary>Standard input is an archive of <see cref="Access.HostAccess"/>. A skepd that serves TLS already reads the new files, and others do no harm by it.</summary>
     public const string CertifySkepd = """

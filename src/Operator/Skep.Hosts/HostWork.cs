@@ -35,6 +35,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         HostChange.StartEngine => RunAsync(change, HostScripts.StartEngine, [], cancellation),
         HostChange.RaiseNeighbourLimit raise => RunAsync(change, HostScripts.RaiseNeighbourLimit, [raise.Limit.ToString(CultureInfo.InvariantCulture)], cancellation),
         HostChange.InstallSkepd => InstallSkepdAsync(change.Host.Target, facts!, cancellation),
+        HostChange.InstallSystemImage install => InstallSystemImageAsync(install, cancellation),
         HostChange.CertifySkepd => CertifySkepdAsync(change.Host, facts!, cancellation),
         HostChange.ChangeEngineTls tls => ChangeEngineTlsAsync(tls, facts!, managers, cancellation),
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
@@ -61,6 +62,12 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     {
         await using var package = await (packages ?? throw new CommandException("skepd's packages are not on this machine. Make them with ./package, and name their folder with --packages")).ForAsync(facts, cancellation);
         await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
+    }
+
+    private async Task InstallSystemImageAsync(HostChange.InstallSystemImage install, CancellationToken cancellation)
+    {
+        await using var archive = File.OpenRead(install.Archive.Path);
+        await ssh.RunAsync(install.Host.Target, HostScripts.InstallSystemImage, input: archive, cancellation: cancellation);
     }
 
     private async Task CertifySkepdAsync(HostSpec host, HostFacts facts, CancellationToken cancellation)

@@ -1,51 +1,128 @@
 using System.Formats.Tar;
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text;
+using Skep.Stacks;
 
 namespace Skep.Hosts;
 
-/// <summary>The packages that ./package made, on the operator's machine. Managers get them over ssh, and so need no Internet connection for them.</summary>
+/// <summary>
+/// Skep's packages on the operator's machine: the folder that ./package made, or an unpacked release archive.
+/// Managers get them over ssh, and so need no Internet connection for them.
+/// </summary>
 public sealed class PackageFolder
 {
     private const string Checksums = "SHA256SUMS";
-    private readonly string _path;
+    private const string Installer = "install";
+
+    /// <summary>Only an unpacked archive has this file.</summary>
+    private const string Control = "debian/skepd/control";
+
     private readonly string[] _files;
+
+    /// <summary>An unpacked archive, packed again; null for a folder of packages.</summary>
+    private readonly Lazy<byte[]>? _repacked;
 
     private PackageFolder(string path)
     {
-        _path = path;
-        _files = [.. File.ReadLines(Path.Combine(path, Checksums)).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^1])];
+        Folder = path;
+        if (File.Exists(PathOf(Checksums)))
+        {
+            _files = [.. File.ReadLines(PathOf(Checksums)).Select(line => line.Split(' ')[^1].Trim())];
+            return;
+        }
+        var control = File.ReadAllLines(PathOf(Control));
+        string? Field(string name) => control.FirstOrDefault(line => line.StartsWith($"{name}: ", StringComparison.Ordinal))?.Split(' ')[1];
+        var name = $"skep-{Field("Version")}-linux-{Field("Architecture")}";
+        _files = [$"{name}.tar.gz"];
+        _repacked = new(() => Repack(name));
     }
+
+    public string Folder { get; }
 
     /// <summary>The version of the packages; null if the folder has none of skepd.</summary>
-    public string? Version => _files.FirstOrDefault(file => file.StartsWith("skepd_", StringComparison.Ordinal))?.Split('_')[1];
+    public string? Version =>
+        _files.FirstOrDefault(file => file.StartsWith("skepd_", StringComparison.Ordinal))?.Split('_')[1]
+        ?? _files.FirstOrDefault(IsArchive)?["skep-".Length..].Split("-linux-")[0];
 
-    /// <param name="given">The folder that the user named; null to look where ./package leaves them, and in /var/cache/skep/packages.</param>
+    /// <param name="given">The folder that the user named; null for the newest packages in the default places.</param>
     /// <exception cref="CommandException">The named folder has no packages.</exception>
-    public static PackageFolder? Find(string? given)
-    {
-        if (given is not null)
-            return File.Exists(Path.Combine(given, Checksums)) ? new PackageFolder(given) : throw new CommandException($"there are no packages in {given}: it has no {Checksums}. ./package makes them");
-        string[] places = [Path.Combine(AppContext.BaseDirectory, "../packages"), "/var/cache/skep/packages"];
-        return places.FirstOrDefault(place => File.Exists(Path.Combine(place, Checksums))) is { } found ? new PackageFolder(Path.GetFullPath(found)) : null;
-    }
+    public static PackageFolder? Find(string? given) => given is null
+        ? Newest(PackagePlaces.Defaults())
+        : Newest([given]) ?? throw new CommandException(
+            $"there are no packages in {given}. Name an unpacked release archive, or a folder with {Checksums} as ./package makes it");
 
-    /// <summary>A tar archive with skepd's package for a host, the operator's tool, the checksums, and the script that installs them.</summary>
+    /// <summary>Of equal versions, the first one wins.</summary>
+    internal static PackageFolder? Newest(IEnumerable<string> places) => places
+        .Where(place => File.Exists(Path.Combine(place, Checksums)) || File.Exists(Path.Combine(place, Control)))
+        .Select(place => new PackageFolder(Path.GetFullPath(place)))
+        .OrderByDescending(folder => Versions.Parse(folder.Version ?? ""))
+        .FirstOrDefault();
+
+    /// <summary>A tar archive with skepd and skep for a host, the checksums, and the script that installs them.</summary>
     /// <exception cref="CommandException">There is no package for the host.</exception>
     public async Task<Stream> ForAsync(HostFacts host, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(host);
-        var processor = host.Architecture switch { "x86_64" => "amd64", "aarch64" => "arm64", var other => other };
-        var package = _files.FirstOrDefault(file => host.HasDebianPackages ? file.StartsWith("skepd_", StringComparison.Ordinal) && file.EndsWith($"_{processor}.deb", StringComparison.Ordinal)
-            : file.StartsWith("skep-", StringComparison.Ordinal) && file.EndsWith($"-linux-{processor}.tar.gz", StringComparison.Ordinal))
-            ?? throw new CommandException($"{_path} has no package of skepd for {host.System} on {host.Architecture}");
+        var files = FilesFor(host);
         var archive = new MemoryStream();
         await using (var tar = new TarWriter(archive, leaveOpen: true))
         {
-            // Backups by cron and whoever works on a manager need the tool there. Other distributions have both in one archive.
-            var tool = _files.Where(file => host.HasDebianPackages && file.StartsWith("skep_", StringComparison.Ordinal) && file.EndsWith($"_{processor}.deb", StringComparison.Ordinal)).Take(1);
-            foreach (var file in (string[])["install", Checksums, package, .. tool])
-                await tar.WriteEntryAsync(Path.Combine(_path, file), file, cancellation);
+            await tar.WriteEntryAsync(PathOf(Installer), Installer, cancellation);
+            if (_repacked?.Value is { } repacked)
+            {
+                var checksum = $"{Convert.ToHexStringLower(SHA256.HashData(repacked))}  {files[0]}\n";
+                await tar.WriteEntryAsync(Entry(Checksums, Encoding.ASCII.GetBytes(checksum)), cancellation);
+                await tar.WriteEntryAsync(Entry(files[0], repacked), cancellation);
+            }
+            else
+            {
+                foreach (var file in files.Prepend(Checksums))
+                    await tar.WriteEntryAsync(PathOf(file), file, cancellation);
+            }
         }
         archive.Position = 0;
         return archive;
+    }
+
+    /// <exception cref="CommandException">There is no package for the host.</exception>
+    internal IReadOnlyList<string> FilesFor(HostFacts host)
+    {
+        var architecture = SystemImage.ArchitectureOf(host.Architecture);
+        string? Deb(string name) => _files.FirstOrDefault(file =>
+            file.StartsWith($"{name}_", StringComparison.Ordinal) && file.EndsWith($"_{architecture}.deb", StringComparison.Ordinal));
+        // Backups by cron and whoever works on a manager need skep there too.
+        if (host.HasDebianPackages && Deb("skepd") is { } skepd)
+            return Deb("skep") is { } skep ? [skepd, skep] : [skepd];
+        return _files.FirstOrDefault(file => IsArchive(file) && file.EndsWith($"-linux-{architecture}.tar.gz", StringComparison.Ordinal)) is { } archive
+            ? [archive]
+            : throw new CommandException($"{Folder} has no package of skepd for {host.System} on {host.Architecture}. "
+                + $"Name the release for {architecture} with --packages");
+    }
+
+    private static bool IsArchive(string file) =>
+        file.StartsWith("skep-", StringComparison.Ordinal) && file.EndsWith(".tar.gz", StringComparison.Ordinal);
+
+    private static UstarTarEntry Entry(string name, byte[] content) =>
+        new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) };
+
+    private string PathOf(string file) => Path.Combine(Folder, file);
+
+    /// <summary>Packs only the files that the archive lists: the user may keep others in its folder.</summary>
+    private byte[] Repack(string name)
+    {
+        var files = new List<string>();
+        foreach (var package in Directory.GetDirectories(PathOf("debian")))
+        {
+            files.AddRange(Directory.GetFiles(package).Select(file => Path.GetRelativePath(Folder, file)));
+            files.AddRange(File.ReadLines($"{package}/md5sums").Select(line => line.Split("  ", 2)[^1]));
+            if (File.Exists($"{package}/conffiles"))
+                files.AddRange(File.ReadLines($"{package}/conffiles").Select(line => line.TrimStart('/')));
+        }
+        if (files.Find(file => !File.Exists(PathOf(file))) is { } missing)
+            throw new CommandException($"{PathOf(missing)} is missing. Unpack the release archive again");
+        using var packed = new MemoryStream();
+        using (var tar = new TarWriter(new GZipStream(packed, CompressionLevel.Fastest), TarEntryFormat.Gnu))
+            files.ForEach(file => tar.WriteEntry(PathOf(file), $"{name}/{file}"));
+        return packed.ToArray();
     }
 }

@@ -42,14 +42,36 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
     public IReadOnlyList<string> Managers() => [Address, .. (Context is null ? null : DockerSettings.Read<Types.ContextFile>(Context))?.Metadata.Managers?.Where(manager => manager != Address) ?? []];
 
     /// <summary>Notes in the context where the managers are, and leads it to the first one.</summary>
-    public void Lead(IReadOnlyList<string> managers)
+    public void Lead(IReadOnlyList<string> managers) => EditContext(file =>
+    {
+        file.Metadata.Managers = [.. managers];
+        file.Endpoints["docker"].Host = managers[0];
+    });
+
+    /// <summary>Notes in the context where the cluster's files are on this machine. A null path stays as it is.</summary>
+    public void Remember(string? clusterFile, string? packages) => EditContext(file =>
+    {
+        file.Metadata.ClusterFile = clusterFile is null ? file.Metadata.ClusterFile : Path.GetFullPath(clusterFile);
+        file.Metadata.Packages = packages is null ? file.Metadata.Packages : Path.GetFullPath(packages);
+    });
+
+    /// <summary>What the chosen context remembers; null if docker uses no context, or one that does not exist.</summary>
+    public static Types.ContextMetadata? CurrentMetadata()
+    {
+        try
+        {
+            return Find(host: null).Context is { } file ? DockerSettings.Read<Types.ContextFile>(file)?.Metadata : null;
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
+    }
+
+    private void EditContext(Action<Types.ContextFile> edit)
     {
         var context = DockerSettings.Read<JsonNode>(Context!)!;
-        GoDocument.Edit<Types.ContextFile>(context, file =>
-        {
-            file.Metadata.Managers = [.. managers];
-            file.Endpoints["docker"].Host = managers[0];
-        });
+        GoDocument.Edit(context, edit);
         TextFile.Write(Context!, context.ToJsonString());
     }
 

@@ -107,11 +107,11 @@ public abstract partial class ClusterPicture
             .. ClusterTroubles.Of(Managers, Nodes),
             .. ClusterTroubles.Of(Nodes, Time),
             .. FullNetworks.Of(Networks, cases.SelectMany(about => about.Groups, (about, group) => (about.Service, group)), UsersOf),
-            .. cases.SelectMany(about => ServiceTroubles.Of(about with
+            .. RegistryTroubles.Merge(cases.SelectMany(about => ServiceTroubles.Of(about with
             {
                 Obstacles = () => explained++ < MaxExplained ? about.Obstacles() : [],
                 Tasks = () => searched++ < MaxTroubles ? about.Tasks() : [],
-            })),
+            }))),
             .. _addresses.Value.Troubles,
             .. Data.Troubles,
             .. Repositories.Where(repository => repository.Severity != "good"),

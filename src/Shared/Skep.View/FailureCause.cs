@@ -24,6 +24,8 @@ internal static partial class FailureCause
         }
         if (s_imageErrors.Any(text => error.Contains(text, StringComparison.OrdinalIgnoreCase)))
         {
+            if (RegistryTroubles.CauseOf(task) is { } cause)
+                return cause;
             var before = needs.PreviousImage.Length > 0 && needs.PreviousImage != service.Image && rollback.Length > 0 ? $"{rollback} goes back to {needs.PreviousImage}; " : "";
             return (ErrorText.Short(error), $"{before}does that image exist? If its registry needs a password: `skep login {ImageName.RegistryOf(task.Image.Split('@')[0])}`");
         }

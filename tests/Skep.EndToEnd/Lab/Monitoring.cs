@@ -23,17 +23,16 @@ public static class Monitoring
     }
 
     /// <summary>Puts the agent's image on the engines of h1 and h2, or of the named hosts, as a registry would. Returns its name.</summary>
-    public static Task<string> LoadAgentAsync(Hosts hosts, params string[] names) => LoadImageAsync(hosts, "monitor image", programs: null, names);
+    public static Task<string> LoadAgentAsync(Hosts hosts, params string[] names) => LoadImageAsync(hosts, "monitor image", names);
 
     /// <param name="image">The command of skep that writes the image.</param>
-    /// <param name="programs">A folder with programs that the command needs.</param>
-    public static async Task<string> LoadImageAsync(Hosts hosts, string image, string? programs, params string[] names)
+    public static async Task<string> LoadImageAsync(Hosts hosts, string image, params string[] names)
     {
-        Assert.SkipWhen(File.Exists(SkepTool.Program + ".dll"), "skep is a quick build, of which no image can be made; run ./build skep first");
+        Assert.SkipWhen(File.Exists(SkepTool.Program + ".dll"), "skep is a quick build, which has no system image; run ./build skep first");
         var script = $"""
             set -e
             image=$(mktemp); trap 'rm -f "$image"' EXIT
-            {(programs is null ? "" : $"PATH={programs}:$PATH ")}{SkepTool.Program} {image} >"$image"
+            {SkepTool.Program} {image} >"$image"
             for engine in {string.Join(' ', (names.Length == 0 ? ["h1", "h2"] : names).Select(hosts.EngineSocket))}; do docker -H $engine load -q <"$image"; done
             """;
         return (await Command.Run("bash", ["-c", script], TimeSpan.FromMinutes(2))).OrFail().Lines[^1].Split("image: ")[1];

@@ -16,7 +16,7 @@ public sealed partial class BackgroundWorkTests
         ["RpcServer.cs"] = "a connection, whose calls are answered or refused whatever happens",
         ["RpcStream.cs"] = "a call, which is answered whatever happens",
         ["FrameOutput.cs"] = "the answers of a connection, which ends when they cannot be sent",
-        ["AgentServer.cs"] = "a request, which is answered or dropped",
+        ["MetricsServer.cs"] = "a request, which is answered or dropped",
         ["DispatcherService.cs"] = "the turn of the next stream, which waits for it itself",
         ["SendSchedule.cs"] = "the turn of the next stream, which waits for it itself",
         ["SharedBarrier.cs"] = "callers wait for it",

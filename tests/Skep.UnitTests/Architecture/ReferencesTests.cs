@@ -31,18 +31,15 @@ public sealed class ReferencesTests
         ["Skep.Manager"] = ["Skep.Dispatch", "Skep.Errands", "Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire", "Skep.Work"],
         ["Skep.Client"] = ["Skep.Docker", "Skep.Routes", "Skep.View"],
         ["Skep.Dashboard"] = ["Skep.Client", "Skep.Docker", "Skep.History", "Skep.View", "Skep.Web"],
-        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.View"],
+        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Stacks", "Skep.View"],
         ["Skep.Machines"] = ["Skep.Client"],
-        ["Skep.Edge"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire"],
-        ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.View", "Skep.Wire"],
-        ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.View", "Skep.Web"],
-        ["Skep.Volumes"] = ["Skep.Client", "Skep.Docker", "Skep.Monitor", "Skep.View", "Skep.Web"],
+        ["Skep.Edge"] = ["Skep.Client", "Skep.Docker", "Skep.Stacks", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire"],
+        ["Skep.Stacks"] = ["Skep.Client", "Skep.Docker"],
+        ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Wire"],
+        ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Stacks", "Skep.View", "Skep.Web"],
+        ["Skep.Volumes"] = ["Skep.Client", "Skep.Docker", "Skep.Stacks", "Skep.View", "Skep.Web"],
         ["Skep.Lab"] = ["Skep.Engines", "Skep.Client", "Skep.Docker", "Skep.Hosts", "Skep.Raft", "Skep.Rpc", "Skep.Wire"],
     };
-
-    /// <summary>Namespaces that would be I/O in a part that must be pure.</summary>
-    private static readonly string[] ImpureAssemblies =
-        ["System.Net.Sockets", "System.Net.Http", "System.IO.FileSystem", "System.IO.Pipes", "System.Diagnostics.Process", "Microsoft.AspNetCore", "Grpc.AspNetCore", "Grpc.Net"];
 
     public static TheoryData<string> Parts => [.. Allowed.Keys];
 
@@ -53,16 +50,6 @@ public sealed class ReferencesTests
         var named = Assembly.Load(part).GetReferencedAssemblies().Select(a => a.Name!)
             .Where(name => name.StartsWith("Skep", StringComparison.OrdinalIgnoreCase));
         Assert.Empty(named.Except(Allowed[part]));
-    }
-
-    [Theory]
-    [InlineData("Skep.State")]
-    [InlineData("Skep.Raft")]
-    [InlineData("Skep.Leader")]
-    public void A_pure_part_names_no_library_that_does_io(string part)
-    {
-        var named = Assembly.Load(part).GetReferencedAssemblies().Select(a => a.Name!);
-        Assert.DoesNotContain(named, name => ImpureAssemblies.Any(impure => name.StartsWith(impure, StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Hosts.Access;
+using Skep.Stacks;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;
@@ -255,6 +256,33 @@ public sealed class ClusterPlanTests
         var seen = Seen(spec, _ => Bare with { NeighbourLimit = 1024 });
         Assert.All(ClusterPlan.Changes(spec, seen).OfType<HostChange.RaiseNeighbourLimit>(), change => Assert.Equal(2048, change.Limit));
         Assert.Empty(ClusterPlan.Changes(spec, Seen(spec, _ => Bare)).OfType<HostChange.RaiseNeighbourLimit>());
+    }
+
+    [Fact]
+    public void Hosts_get_the_system_image_of_their_architecture_once()
+    {
+        var image = new SystemImage([new("a.tar", "1.0.0-new", "amd64"), new("b.tar", "1.0.0-new", "arm64")]);
+        var spec = Spec("m1", "w1", "w2", "w3") with { SystemImage = image };
+        var seen = Seen(spec, host => host.Host switch
+        {
+            "m1" => Bare with { SystemImages = ["0.9.0-old"] },
+            "w1" => Bare with { SystemImages = HostFacts.Parse("system-images=none").SystemImages, Architecture = "aarch64" },
+            "w2" => Bare with { SystemImages = HostFacts.Parse("system-images=0.9.0-old 1.0.0-new ").SystemImages },
+            _ => Bare with { SystemImages = [], Architecture = "riscv64" },
+        });
+        var installs = ClusterPlan.Changes(spec, seen).OfType<HostChange.InstallSystemImage>();
+        Assert.Equal([("m1", "a.tar"), ("w1", "b.tar")], installs.Select(install => (install.Host.Target.Host, install.Archive.Path)));
+    }
+
+    [Fact]
+    public void In_a_large_cluster_only_managers_get_the_system_image_over_ssh()
+    {
+        var spec = Spec(["m1", .. Enumerable.Range(1, 64).Select(number => $"w{number}")]) with
+        {
+            SystemImage = new([new("a.tar", "1.0.0-new", "amd64")]),
+        };
+        var changes = ClusterPlan.Changes(spec, Seen(spec, _ => Bare with { SystemImages = [] }));
+        Assert.Equal("m1", Assert.Single(changes.OfType<HostChange.InstallSystemImage>()).Host.Target.Host);
     }
 
     [Fact]

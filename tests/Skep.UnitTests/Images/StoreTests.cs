@@ -93,6 +93,23 @@ public sealed class StoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Architectures_that_are_pushed_one_by_one_share_an_index()
+    {
+        using var client = Client();
+        using var node = Engine(_key.ReadPassword);
+        Assert.Empty(await client.ArchitecturesAsync("skep", "1", Cancellation));
+        foreach (var architecture in (string[])["arm64", "amd64", "arm64"])
+        {
+            using var archive = await ImageArchive.OpenAsync(SampleArchive.Docker(architecture), Cancellation);
+            await client.AddArchitectureAsync(archive, "skep", "1", architecture, Cancellation);
+            var index = new Manifest(await node.GetByteArrayAsync("/v2/skep/manifests/1", Cancellation));
+            var image = index.Images.Single(image => $"{image["platform"]!["architecture"]}" == architecture);
+            Assert.Equal(archive.Root.Content, await node.GetByteArrayAsync($"/v2/skep/manifests/{image["digest"]}", Cancellation));
+        }
+        Assert.Equal(["amd64", "arm64"], await client.ArchitecturesAsync("skep", "1", Cancellation));
+    }
+
+    [Fact]
     public async Task Bad_input_is_refused()
     {
         using var writer = new HttpClient { BaseAddress = Address(0), DefaultRequestHeaders = { Authorization = _key.Writer } };

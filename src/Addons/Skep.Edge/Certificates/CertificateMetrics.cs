@@ -1,5 +1,5 @@
-using Skep.Monitor.Agent;
 using Skep.Routes;
+using Skep.Web;
 
 namespace Skep.Edge.Certificates;
 

@@ -1,3 +1,5 @@
+using Skep.Web;
+
 namespace Skep.Monitor.Agent;
 
 /// <summary>The figures of a node and of the containers of its tasks, as Prometheus reads them.</summary>

@@ -1,5 +1,5 @@
-using System.Net;
 using System.Text;
+using Skep.Web;
 
 namespace Skep.Monitor.Agent;
 
@@ -7,8 +7,6 @@ namespace Skep.Monitor.Agent;
 public static class AgentServer
 {
     public const int Port = 9324;
-
-    private const int MostAtOnce = 8;
 
     /// <param name="host">Where the host's folders are mounted.</param>
     /// <param name="dockerRoot">The engine's data folder, as the host calls it.</param>
@@ -19,72 +17,12 @@ public static class AgentServer
         // The service gives the container its node's name.
         var metrics = new AgentMetrics(host, Environment.MachineName, dockerRoot, () => clock.Offset);
         var comparing = Task.WhenAll(clock.RunAsync(cancellation), UsageLog.RunAsync(new UsageMeter(host, TimeProvider.System), Console.Out, cancellation));
-        await ServeAsync(Port, path => path switch
+        await MetricsServer.ServeAsync(Port, path => path switch
         {
             "/metrics" => (MetricsText.Type, Encoding.UTF8.GetBytes(metrics.Export())),
             "/time" => ("text/plain", Encoding.UTF8.GetBytes(ClockComparison.Now.ToString("F6", CultureInfo.InvariantCulture))),
             _ => null,
         }, cancellation);
         await comparing;
-    }
-
-    /// <summary>Serves GET requests until it is cancelled.</summary>
-    /// <param name="answer">Gives the type and the content for a path; null for 404.</param>
-    public static async Task ServeAsync(int port, Func<string, (string Type, byte[] Content)?> answer, CancellationToken cancellation)
-    {
-        using var listener = new HttpListener { Prefixes = { $"http://*:{port}/" } };
-        listener.Start();
-        await using var end = cancellation.Register(listener.Abort);
-        using var places = new SemaphoreSlim(MostAtOnce);
-        while (true)
-        {
-            HttpListenerContext request;
-            try
-            {
-                request = await listener.GetContextAsync();
-                await places.WaitAsync(cancellation);
-            }
-            catch (Exception e) when (cancellation.IsCancellationRequested && e is HttpListenerException or ObjectDisposedException or OperationCanceledException)
-            {
-                return;
-            }
-            _ = AnswerAsync(request);
-        }
-
-        async Task AnswerAsync(HttpListenerContext request)
-        {
-            await Task.Yield();
-            try
-            {
-                var (status, found) = request.Request.HttpMethod is "GET" or "HEAD" ? Answer(request.Request.Url?.AbsolutePath ?? "") : (404, null);
-                request.Response.StatusCode = status;
-                request.Response.ContentType = found?.Type;
-                request.Response.ContentLength64 = found?.Content.Length ?? 0;
-                if (found is not null && request.Request.HttpMethod == "GET")
-                    await request.Response.OutputStream.WriteAsync(found.Value.Content, cancellation);
-                request.Response.Close();
-            }
-            catch (Exception e) when (e is HttpListenerException or IOException or InvalidOperationException or OperationCanceledException)
-            {
-                request.Response.Abort(); // the caller has gone
-            }
-            finally
-            {
-                places.Release();
-            }
-        }
-
-        (int Status, (string Type, byte[] Content)? Found) Answer(string path)
-        {
-            try
-            {
-                var found = answer(path);
-                return (found is null ? 404 : 200, found);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or FormatException)
-            {
-                return (500, ("text/plain", Encoding.UTF8.GetBytes(e.Message + "\n")));
-            }
-        }
     }
 }

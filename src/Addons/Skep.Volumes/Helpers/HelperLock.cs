@@ -1,4 +1,4 @@
-using Skep.Monitor;
+using Skep.Stacks;
 
 namespace Skep.Volumes.Helpers;
 

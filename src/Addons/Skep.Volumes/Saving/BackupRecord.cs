@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Skep.Monitor;
+using Skep.Stacks;
 using Skep.View;
 using Skep.Volumes.Storage;
 

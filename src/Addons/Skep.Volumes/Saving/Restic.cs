@@ -75,7 +75,7 @@ internal sealed class Restic(string volume)
         }
         catch (Win32Exception)
         {
-            throw new IOException("the image of this program has no restic: make it on a machine that has it (skep volume image)");
+            throw new IOException("the image has no restic: leave out --image, or name a copy of Skep's system image");
         }
     }
 

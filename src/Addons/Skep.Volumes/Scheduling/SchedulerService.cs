@@ -1,4 +1,4 @@
-using Skep.Monitor;
+using Skep.Stacks;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Saving;
 using Skep.Volumes.Storage;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Edge;
@@ -30,7 +31,7 @@ internal static class EdgeCommand
 
     private static Command CreateUp(Option<string?> host)
     {
-        var image = new Option<string?>("--image") { Description = "The edge's program, from a registry that all nodes reach (default: made of this program, and kept by the cluster)" };
+        var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
         var socket = new Option<string>("--docker-socket") { Description = "Where managers have their Docker API", DefaultValueFactory = _ => EdgeStart.UsualSocket };
         var constraints = new Option<string[]>("--constraint") { Description = "Only on such nodes, as in node.labels.edge==true (default: all)" };
         var (authority, isLogged) = (new AuthorityOptions(), AccessLogOption());
@@ -42,8 +43,8 @@ internal static class EdgeCommand
             using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
             var edges = new EdgeStack(api, cluster);
             await edges.ControlHomeAsync(cancellation);
-            var (program, credentials) = arguments.GetValue(image) is { } given ? (given, null) : await new StoreService(cluster, arguments.GetValue(host), Console.WriteLine).NeedProgramAsync(cancellation);
-            await edges.UpAsync(new EdgeOptions(program, credentials, chosen, EdgeStart.ReadRoots(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, Console.WriteLine, cancellation);
+            var program = await new StoreService(cluster, arguments.GetValue(host), Console.WriteLine).EnsureImageAsync(arguments.GetValue(image), cancellation);
+            await edges.UpAsync(new EdgeOptions(program, chosen, TrustedAuthorities.Read(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, Console.WriteLine, cancellation);
             Console.WriteLine($"An edge starts on {(arguments.GetValue(constraints) is { Length: > 0 } ? "these nodes" : "every node")}. Let the names of your services lead to the nodes' addresses. See: skep routes");
         }));
         return command;

@@ -24,9 +24,6 @@ internal sealed class EdgeStart
         }
     }
 
-    /// <summary>The authorities that this machine trusts.</summary>
-    public static string ReadRoots() => File.ReadAllText(TrustedAuthorities.Find() ?? throw new CommandException("this machine has no list of trusted authorities: install ca-certificates, or name the file in SSL_CERT_FILE"));
-
     /// <summary>The options that were given, for deployments that are made later.</summary>
     public IEnumerable<string> Words(ParseResult arguments) => new[] { _authority.Directory, _authority.Email }.Where(option => arguments.GetValue(option) is not null)
         .Select(option => $"{option.Name}={arguments.GetValue(option)}").Concat(arguments.GetValue(_authority.IsStaging) ? [_authority.IsStaging.Name] : []);
@@ -43,7 +40,7 @@ internal sealed class EdgeStart
         if (!plan.StartsEdges)
             return;
         await new EdgeStack(api).ControlHomeAsync(cancellation);
-        var (roots, (program, credentials)) = (ReadRoots(), await store.NeedProgramAsync(cancellation));
-        await new EdgeStack(api).UpAsync(new EdgeOptions(program, credentials, _authority.Of(arguments), roots, UsualSocket, HasAccessLog: false), output.WriteLine, cancellation);
+        var image = await store.EnsureImageAsync(given: null, cancellation);
+        await new EdgeStack(api).UpAsync(new EdgeOptions(image, _authority.Of(arguments), TrustedAuthorities.Read(), UsualSocket, HasAccessLog: false), output.WriteLine, cancellation);
     }
 }

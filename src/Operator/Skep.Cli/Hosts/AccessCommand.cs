@@ -47,7 +47,7 @@ internal static class AccessCommand
                 throw new CommandException("--days is between 1 and 3650");
             if (arguments.GetValue(byToken) && arguments.GetValue(pem) is not null)
                 throw new CommandException("--pem is for a certificate, and --token gives none: choose one");
-            var file = arguments.GetValue(options.File)!;
+            var file = options.ExistingFile(arguments);
             var spec = ClusterFile.Parse(text, file, Environment.GetEnvironmentVariable);
             var (person, token) = (arguments.GetValue(name)!, arguments.GetValue(byToken) ? RandomNumberGenerator.GetHexString(48, lowercase: true) : null);
             var permit = PermitOf(arguments.GetValue(role), arguments.GetValue(space), PeopleOf(spec).FirstOrDefault(known => known.Name == person).Permit);
@@ -94,7 +94,7 @@ internal static class AccessCommand
             """) { name };
         return Runnable(command, (arguments, options, text, _) =>
         {
-            var spec = ClusterFile.Parse(text, arguments.GetValue(options.File)!, Environment.GetEnvironmentVariable);
+            var spec = ClusterFile.Parse(text, options.ExistingFile(arguments), Environment.GetEnvironmentVariable);
             AccessFolder.Open(AccessFolder.PathOf(spec.Name)).Revoke(arguments.GetValue(name)!);
             return (text, _ => Task.FromResult($"{arguments.GetValue(name)} has no access any more."));
         });
@@ -105,7 +105,7 @@ internal static class AccessCommand
         var options = new HostOptions();
         return new Command("ls", "Show who has access, and until when. Example: skep access ls --json") { options.File, options.Json }.Does(async (arguments, cancellation) =>
         {
-            var file = arguments.GetValue(options.File)!;
+            var file = options.ExistingFile(arguments);
             var spec = ClusterFile.Open(file);
             var people = PeopleOf(spec);
             if (arguments.GetValue(options.Json))
@@ -127,7 +127,7 @@ internal static class AccessCommand
         options.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            var file = arguments.GetValue(options.File)!;
+            var file = options.ExistingFile(arguments);
             var (text, finish) = change(arguments, options, ClusterFile.Read(file), cancellation);
             var spec = ClusterFile.Parse(text, file, Environment.GetEnvironmentVariable);
             var run = new HostRun(arguments, options, spec, file);

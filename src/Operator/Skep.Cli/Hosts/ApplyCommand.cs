@@ -23,7 +23,7 @@ internal static class ApplyCommand
         common.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            var file = arguments.GetValue(common.File)!;
+            var file = common.ExistingFile(arguments);
             var run = new HostRun(arguments, common, ClusterFile.Open(file), file);
             if (arguments.GetValue(dryRun))
                 await run.PlanAsync(cancellation);

@@ -29,7 +29,7 @@ internal static class DoctorCommand
             var findings = new List<Finding>();
             var code = await CommandException.GuardAsync(async () =>
             {
-                var file = arguments.GetValue(common.File)!;
+                var file = arguments.GetValue(host) is null ? common.ExistingFile(arguments) : arguments.GetValue(common.File)!;
                 var isNamed = arguments.GetResult(common.File) is { Implicit: false };
                 // A user who gives -H and no file means another cluster than the one in this folder.
                 var spec = isNamed || (File.Exists(file) && arguments.GetValue(host) is null) ? ClusterFile.Open(file) : null;

@@ -6,15 +6,31 @@ namespace Skep.Cli.Hosts;
 /// <summary>The options of all commands that work on hosts by ssh.</summary>
 internal sealed class HostOptions
 {
+    private bool _hasNamedFile;
+
     public Option<string> File { get; } = new("--file", "-f") { Description = "The file that describes the cluster", DefaultValueFactory = _ => Machines.ClusterHome.Here.DefaultFile };
 
     public SshOptions Ssh { get; } = new("-i");
 
-    public Option<string?> Packages { get; } = new("--packages") { Description = "The folder that ./package made (default: beside this program, or /var/cache/skep/packages)", HelpName = "folder" };
+    public Option<string?> Packages { get; } = new("--packages") { Description = "An unpacked release archive, or the folder that ./package made. The docker context remembers it (default: the packages that this skep came with)", HelpName = "folder" };
 
     public Option<bool> Json { get; } = new("--json") { Description = "One JSON object on standard output; what happens is told on standard error" };
 
     public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask before machines are made or destroyed, hosts let go or managers demoted" };
+
+    /// <summary>The file of an existing cluster: the given one, this folder's, or the one that the docker context remembers.</summary>
+    public string ExistingFile(ParseResult arguments)
+    {
+        var file = arguments.GetValue(File)!;
+        if (arguments.GetResult(File) is { Implicit: false } || System.IO.File.Exists(file))
+            return file;
+        if (DockerEndpoint.CurrentMetadata()?.ClusterFile is not { } remembered || !System.IO.File.Exists(remembered))
+            return file;
+        if (!_hasNamedFile)
+            Console.Error.WriteLine($"Using {remembered}, the file of the current docker context.");
+        _hasNamedFile = true;
+        return remembered;
+    }
 
     /// <exception cref="CommandException">The user does not agree, or nobody can be asked.</exception>
     public void Confirm(ParseResult arguments)

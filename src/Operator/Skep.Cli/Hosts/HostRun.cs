@@ -7,6 +7,7 @@ using Skep.Cli.Automation;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Hosts.Access;
+using Skep.Stacks;
 
 namespace Skep.Cli.Hosts;
 
@@ -96,6 +97,9 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         _output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Environment.NewLine}{managers} manager{(managers == 1 ? "" : "s")} and {nodes.Count - managers} worker{(nodes.Count - managers == 1 ? "" : "s")} after {_clock.Elapsed.TotalSeconds:0.0} s{(times.Length > 0 ? $": {times}" : "")}"));
         if (Reachable.Count > 0 && !KeepsContext && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
             _output.WriteLine(news);
+        // A cluster of skep's machine commands needs the other files of its folder too.
+        if (Reachable.Count > 0 && !KeepsContext)
+            DockerEndpoint.Named(spec.Name)?.Remember(Machines.ClusterHome.Here.Owns(file) ? null : file, arguments.GetValue(options.Packages));
         var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
         if (arguments.GetValue(options.Json))
             Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))) }.ToJsonString());
@@ -168,6 +172,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     private ClusterSpec With(ClusterMachines? machines, bool isDryRun) => spec with
     {
         Access = spec.Tls == TlsPlaces.None ? null : Access(isDryRun)?.ForHosts(DateTimeOffset.UtcNow),
+        SystemImage = SystemImage.Find(arguments.GetValue(options.Packages)),
         Hosts = [.. spec.Hosts, .. machines?.Hosts.Where(host => !Leaving.Contains(host.Machine!)) ?? []],
         Surplus = Leaving.Concat(machines?.Surplus.Select(machine => machine.Name) ?? []).ToHashSet(),
     };
@@ -210,6 +215,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     {
         Phase.Engine => "engines",
         Phase.Skepd or Phase.Certificates or Phase.Settings => "skepd",
+        Phase.SystemImage => "system image",
         Phase.Init => "the cluster",
         Phase.JoinManager => "managers",
         Phase.JoinWorker => "workers",

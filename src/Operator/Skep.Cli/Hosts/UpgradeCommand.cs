@@ -55,7 +55,7 @@ internal static class UpgradeCommand
         options.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            var file = arguments.GetValue(options.File)!;
+            var file = options.ExistingFile(arguments);
             var text = ClusterFile.Read(file);
             var (key, version, change) = await wanted(arguments, options, cancellation);
             string Edited(string present) => ClusterFile.Set(present, key, $"\"{version}\"");

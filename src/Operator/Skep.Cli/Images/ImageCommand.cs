@@ -26,6 +26,7 @@ internal static class ImageCommand
         command.Subcommands.Add(CreateUp(host));
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateConnect());
+        command.Subcommands.Add(CreateIpvs());
         return command;
     }
 
@@ -104,14 +105,14 @@ internal static class ImageCommand
 
     private static Command CreateUp(Option<string?> host)
     {
-        var everywhere = new Option<bool>("--every-node") { Description = "A store on each node, for kernels without IPVS, which have no routing mesh" };
-        var image = new Option<string?>("--image") { Description = "The store's program, from a registry that all nodes reach (default: made of this program)" };
-        var command = new Command("up", "Bring the store that keeps the images. skep deploy does it too, when a project needs it.") { everywhere, image };
+        var everywhere = new Option<bool>("--every-node") { Description = "Run the registry on every node, without the routing mesh (default: only if the manager's kernel has no IPVS)" };
+        var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
+        var command = new Command("up", "Start, repair or upgrade the built-in registry. skep deploy starts it too when a project needs it.") { everywhere, image };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             using var store = await new StoreService(api, arguments.GetValue(host), Console.WriteLine).UpAsync(new StoreOptions(arguments.GetValue(everywhere), arguments.GetValue(image)), cancellation);
-            Console.WriteLine("The image store runs.");
+            Console.WriteLine("The built-in registry is running.");
         }));
         return command;
     }
@@ -145,6 +146,10 @@ internal static class ImageCommand
         }, e => e is System.Net.Sockets.SocketException));
         return command;
     }
+
+    private static Command CreateIpvs() =>
+        new Command("ipvs", "Print whether the kernel has IPVS. This runs on a manager's node.") { Hidden = true }
+            .Does(_ => Console.WriteLine(File.Exists("/proc/net/ip_vs")));
 
     /// <summary>The port may lead to a store whose host has just been lost. The next connection leads to another one.</summary>
     private static async Task<Stream> OpenAsync(IPEndPoint port, CancellationToken cancellation)

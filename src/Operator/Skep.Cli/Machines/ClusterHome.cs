@@ -65,11 +65,16 @@ internal sealed class ClusterHome(string folder)
     /// <summary>Groups of machines in a cluster's file take from the template beside it what they do not say themselves.</summary>
     public IReadOnlyList<MachineGroup> Complete(IReadOnlyList<MachineGroup> groups, string file)
     {
-        if (groups.Count == 0 || Names.FirstOrDefault(name => Path.GetFullPath(FileOf(name)) == Path.GetFullPath(file)) is not { } cluster)
+        if (groups.Count == 0 || ClusterOf(file) is not { } cluster)
             return groups;
         var (driver, template) = TemplateOf(cluster);
         return [.. groups.Select(group => group.Driver != driver ? group : group with { Settings = group.Settings.Settings.Aggregate(template, (settings, own) => settings.With(own.Key, own.Value)) })];
     }
+
+    /// <summary>Whether a cluster.yaml is that of one of these clusters.</summary>
+    public bool Owns(string file) => ClusterOf(file) is not null;
+
+    private string? ClusterOf(string file) => Names.FirstOrDefault(name => Path.GetFullPath(FileOf(name)) == Path.GetFullPath(file));
 
     private static string? Read(string file, string key)
     {

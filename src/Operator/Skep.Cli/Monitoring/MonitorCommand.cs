@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Skep.Cli.Images;
 using Skep.Client;
+using Skep.Images;
 using Skep.Monitor;
 using Skep.Monitor.Agent;
 
@@ -31,7 +33,7 @@ internal static class MonitorCommand
         command.Subcommands.Add(CreatePrint(host));
         command.Subcommands.Add(CreateDown(host));
         command.Subcommands.Add(InfluxCommand.Create(host));
-        command.Subcommands.Add(CreateImage());
+        command.Subcommands.Add(SystemImageCommand.Create("monitor"));
         command.Subcommands.Add(CreateAgent());
         command.Subcommands.Add(CreateServeImage());
         return command;
@@ -39,7 +41,7 @@ internal static class MonitorCommand
 
     private static Command CreateUp(Option<string?> host)
     {
-        var image = new Option<string?>("--image") { Description = "The agent's image, from a registry that all nodes reach (default: made of this program)" };
+        var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
         var prometheus = new Option<string?>("--prometheus") { Description = $"Also Prometheus with the alert rules (default image {PrometheusImage})", Arity = ArgumentArity.ZeroOrOne, HelpName = "image" };
         var grafana = new Option<string?>("--grafana") { Description = $"Also Grafana with the dashboards (default image {GrafanaImage})", Arity = ArgumentArity.ZeroOrOne, HelpName = "image" };
         var publish = new Option<bool>("--publish") { Description = $"Open the ports {MonitorStack.PrometheusPort} and {MonitorStack.GrafanaPort} on their nodes; Prometheus asks nobody for a password" };
@@ -51,16 +53,16 @@ internal static class MonitorCommand
             """) { image, prometheus, grafana, publish, subnet, dockerRoot, port }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
+            var registry = new StoreService(api, arguments.GetValue(host), Console.WriteLine);
             await new MonitorStack(api, Console.WriteLine).UpAsync(new MonitorOptions
             {
-                Image = arguments.GetValue(image),
                 Prometheus = Asked(prometheus, PrometheusImage),
                 Grafana = Asked(grafana, GrafanaImage),
                 Publish = arguments.GetValue(publish),
                 Subnet = arguments.GetValue(subnet),
                 DockerRoot = arguments.GetValue(dockerRoot),
                 MetricsPort = arguments.GetValue(port),
-            }, cancellation);
+            }, () => registry.EnsureImageAsync(arguments.GetValue(image), cancellation), cancellation);
             await ShowAsync(api, cancellation);
 
             string? Asked(Option<string?> option, string usual) => arguments.GetResult(option) is null ? null : arguments.GetValue(option) ?? usual;
@@ -87,20 +89,6 @@ internal static class MonitorCommand
         });
     }
 
-    private static Command CreateImage()
-    {
-        return new Command("image", """
-            Write the agent's image to standard output, to put it into a registry of your own.
-
-            Example: skep monitor image | docker load
-            """).Does(async (_, _) =>
-        {
-            var image = ProgramImage.OfThisProgram();
-            await using var output = Console.OpenStandardOutput();
-            image.WriteTo(output, ImageServer.NameOf(image));
-        });
-    }
-
     private static Command CreateAgent()
     {
         var peers = new Option<string?>("--peers") { Description = "The DNS name of all agents" };
@@ -112,12 +100,9 @@ internal static class MonitorCommand
         return command;
     }
 
-    private static Command CreateServeImage()
-    {
-        var command = new Command("serve-image", "Hand the agent's image to the nodes. This runs in a container while 'skep monitor up' waits for the agents.") { Hidden = true };
-        command.SetAction((_, cancellation) => ImageServer.RunAsync(cancellation));
-        return command;
-    }
+    /// <summary>Only the temporary registry of 0.2.0 ran this, and from its own image.</summary>
+    private static Command CreateServeImage() => new Command("serve-image", "Replaced by the built-in registry.") { Hidden = true }
+        .Does(_ => throw new CommandException("nodes pull the system image from the built-in registry now. To start it: skep image up"));
 
     private static Option<int> MetricsPort() => new("--metrics-port") { Description = "The port of the managers' metrics (skepd --metrics-addr)", DefaultValueFactory = _ => new MonitorOptions().MetricsPort, HelpName = "port" };
 

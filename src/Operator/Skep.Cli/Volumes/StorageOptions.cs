@@ -1,5 +1,7 @@
 using System.Collections;
 using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Text;
 using Skep.Client;
 using Skep.Volumes;
@@ -32,7 +34,7 @@ internal sealed class StorageOptions
         if (!key.Contains("PRIVATE KEY", StringComparison.Ordinal))
             throw new CommandException($"{arguments.GetValue(SshKey)} is no private key of ssh");
         var (server, file) = (ServerIn(address), arguments.GetValue(KnownHosts) ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".ssh/known_hosts"));
-        var known = VolumeImage.OutputOf("ssh-keygen", "-F", server, "-f", file) is { Length: > 0 } found ? found : throw new CommandException($"{file} has no key of {server}, so the nodes could not trust it: connect to it once with sftp");
+        var known = KnownKeysOf(server, file) is { Length: > 0 } found ? found : throw new CommandException($"{file} has no key of {server}, so the nodes could not trust it: connect to it once with sftp");
         (storage.Settings[BackupStorage.SshKey], storage.Settings[BackupStorage.KnownHosts]) = (Convert.ToBase64String(Encoding.UTF8.GetBytes(key.TrimEnd() + "\n")), Convert.ToBase64String(Encoding.UTF8.GetBytes(known)));
         return storage;
     }
@@ -48,6 +50,21 @@ internal sealed class StorageOptions
     internal static string ServerIn(string address) => address.StartsWith("sftp://", StringComparison.Ordinal) && Uri.TryCreate(address, UriKind.Absolute, out var uri)
         ? uri.Port is -1 or 22 ? uri.IdnHost : $"[{uri.IdnHost}]:{uri.Port}"
         : address.Split(':')[1].Split('@')[^1];
+
+    /// <summary>The lines of a known_hosts file about a server. ssh-keygen also finds hashed names.</summary>
+    private static string KnownKeysOf(string server, string file)
+    {
+        var start = new ProcessStartInfo("ssh-keygen", ["-F", server, "-f", file]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        try
+        {
+            using var process = Process.Start(start)!;
+            return process.StandardOutput.ReadToEnd();
+        }
+        catch (Win32Exception)
+        {
+            throw new CommandException("ssh-keygen is missing on this machine: install openssh-client");
+        }
+    }
 
     private static async Task<Types.Node?> NodeAsync(DockerApi api, string address, CancellationToken cancellation) =>
         address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal) ? MovePlan.Find(address[BackupStorage.OnNode.Length..], await api.ListAsync<Types.Node>("/nodes", cancellation)) : null;

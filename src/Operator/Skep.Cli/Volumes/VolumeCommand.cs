@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Images;
 using Skep.Volumes;
@@ -22,7 +23,7 @@ internal static class VolumeCommand
               skep volume restore shop_data
             """);
         foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), NodeCommand.CreateEmpty(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
-            BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateVerify(host), VolumeImage.Create(), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
+            BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateVerify(host), SystemImageCommand.Create("volume"), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
             command.Subcommands.Add(one);
         return command;
     }

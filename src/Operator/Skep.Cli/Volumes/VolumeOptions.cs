@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Volumes;
 
@@ -18,7 +19,7 @@ internal sealed class VolumeOptions(Option<string?> host)
 
     public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask" };
 
-    public static Option<string?> Image() => new("--image") { Description = "The program that runs beside the data, from a registry that all nodes reach (default: made of this program, and kept by the cluster)" };
+    public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
 
     /// <summary>Gives a command these options and its work. Services that an earlier command left stopped when it was cut off are started first.</summary>
     public Command Does(Command command, Func<ParseResult, VolumeWork, CancellationToken, Task> action)

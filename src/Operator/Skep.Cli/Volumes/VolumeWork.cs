@@ -85,18 +85,19 @@ internal sealed class VolumeWork
     }
 
     public async Task<VolumeMove> MoveAsync(bool replaces, CancellationToken cancellation) =>
-        new(Api, _host, await ProgramAsync(() => _store.NeedProgramAsync(cancellation), cancellation), Pause, CredentialsAsync, Say, Progress.Show) { Replaces = replaces };
+        new(Api, _host, await ProgramAsync(cancellation), Pause, CredentialsAsync, Say, Progress.Show) { Replaces = replaces };
 
     public async Task<VolumeBackups> BackupsAsync(CancellationToken cancellation) => new(Api, _host, await SavingProgramAsync(cancellation), Pause, Progress.Show);
 
-    /// <summary>The program with restic.</summary>
-    public Task<VolumeProgram> SavingProgramAsync(CancellationToken cancellation) => ProgramAsync(() => _store.NeedImageAsync(VolumeImage.Make(), VolumeImage.Name, cancellation), cancellation);
+    /// <summary>The program for work with restic, whose storage may have a certificate of a private CA.</summary>
+    public async Task<VolumeProgram> SavingProgramAsync(CancellationToken cancellation) =>
+        await ProgramAsync(cancellation) with { TrustedCertificates = TrustedAuthorities.Read() };
 
-    private async Task<VolumeProgram> ProgramAsync(Func<Task<(string Image, RegistryCredentials Credentials)>> make, CancellationToken cancellation)
+    private async Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
     {
         if (_program is not null)
             return _program;
-        var image = Image ?? (await make()).Image;
-        return _program = new(image, ImageName.RegistryOf(image) == StoreService.Registry ? await _store.CredentialsAsync(cancellation) : null) { Socket = Socket };
+        var image = await _store.EnsureImageAsync(Image, cancellation);
+        return _program = new(image.Name, image.Credentials) { Socket = Socket };
     }
 }

@@ -30,6 +30,7 @@ namespace Skep.Docker.Json;
 [JsonSerializable(typeof(Types.ErrorResponse))]
 [JsonSerializable(typeof(Types.AuthConfig))]
 [JsonSerializable(typeof(IEnumerable<Types.ContainerSummary>))]
+[JsonSerializable(typeof(IEnumerable<Types.ImageSummary>))]
 [JsonSerializable(typeof(Types.Container))]
 [JsonSerializable(typeof(Types.ExecConfig))]
 [JsonSerializable(typeof(Types.Stats))]

@@ -46,6 +46,12 @@ public sealed class ContextMetadata
 
     /// <summary>Skep's own: where each manager is. The docker command keeps fields that it does not know.</summary>
     public List<string>? Managers { get; set; }
+
+    /// <summary>Skep's own: the path of the cluster's cluster.yaml.</summary>
+    public string? ClusterFile { get; set; }
+
+    /// <summary>Skep's own: the folder that --packages named last.</summary>
+    public string? Packages { get; set; }
 }
 
 public sealed class ContextEndpoint

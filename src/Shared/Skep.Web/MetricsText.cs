@@ -1,6 +1,7 @@
+using System.Globalization;
 using System.Text;
 
-namespace Skep.Monitor.Agent;
+namespace Skep.Web;
 
 /// <summary>Writes Prometheus' text format.</summary>
 public sealed class MetricsText

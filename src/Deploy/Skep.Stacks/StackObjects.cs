@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Skep.Docker;
 
-namespace Skep.Monitor;
+namespace Skep.Stacks;
 
 /// <summary>The services, networks and configs of one stack, made and removed by the Docker API. docker stack shows them too.</summary>
 public sealed class StackObjects(DockerApi api, string stack)

@@ -1,0 +1,65 @@
+using Skep.Docker;
+
+namespace Skep.Stacks;
+
+/// <summary>
+/// The image that the edge, the registry, the volume helpers and the monitoring agents run: skep with restic, ssh,
+/// CA certificates and time zones. This class finds its archives on the operator's machine.
+/// </summary>
+/// <param name="Archives">Those of this skep's version, the preferred ones first.</param>
+public sealed record SystemImage(IReadOnlyList<SystemImageArchive> Archives)
+{
+    public static string Version { get; } = typeof(SystemImage).Assembly.GetName().Version!.ToString(3);
+
+    /// <summary>The platforms that the image is built for, as a service's placement names them.</summary>
+    public static List<Types.Platform> Platforms =>
+        [new() { OS = "linux", Architecture = "x86_64" }, new() { OS = "linux", Architecture = "aarch64" }];
+
+    /// <summary>Looks beside this program, and in the folders with packages.</summary>
+    /// <param name="packages">The folder that the user named; null for none.</param>
+    /// <exception cref="CommandException">An archive is damaged.</exception>
+    public static SystemImage Find(string? packages = null)
+    {
+        string[] own = [AppContext.BaseDirectory, Path.Combine(AppContext.BaseDirectory, "..")];
+        return In([.. own, .. packages is null ? [] : new[] { packages }, .. PackagePlaces.Defaults()], Version);
+    }
+
+    internal static SystemImage In(IEnumerable<string> folders, string version) => new(
+    [
+        .. from folder in folders
+           from place in new[] { folder, Path.Combine(folder, "share/skep"), Path.Combine(folder, "usr/share/skep") }
+           where Directory.Exists(place)
+           from file in Directory.GetFiles(place, $"skep-system-{version}-linux-*.image.tar").Order(StringComparer.Ordinal)
+           select SystemImageArchive.Read(Path.GetFullPath(file)),
+    ]);
+
+    /// <summary>The archive for a host; null if this machine has none. One built from this skep's own sources wins.</summary>
+    /// <param name="architecture">As the kernel or an image names it.</param>
+    public SystemImageArchive? For(string architecture) => Archives
+        .Where(archive => archive.Architecture == ArchitectureOf(architecture))
+        .OrderByDescending(archive => archive.Tag == Archives[0].Tag)
+        .FirstOrDefault();
+
+    /// <summary>One archive for each architecture that this machine has the tag for.</summary>
+    public IReadOnlyList<SystemImageArchive> WithTag(string tag) =>
+        [.. Archives.Where(archive => archive.Tag == tag).DistinctBy(archive => archive.Architecture)];
+
+    public static string NameOf(string tag) => $"{BuiltInRegistry.SystemImage}:{tag}";
+
+    /// <returns>Null if the name is not that of a system image.</returns>
+    public static string? TagOf(string name) =>
+        name.StartsWith(NameOf(""), StringComparison.Ordinal) ? name[NameOf("").Length..] : null;
+
+    /// <summary>The name that images and packages use for an architecture of the kernel.</summary>
+    public static string ArchitectureOf(string machine) => machine switch
+    {
+        "x86_64" => "amd64",
+        "aarch64" => "arm64",
+        _ => machine,
+    };
+
+    /// <summary>What to tell a user whose machine has no archive for an architecture.</summary>
+    public static string Missing(string architecture) =>
+        $"this machine has no skep-system-{Version}-linux-{ArchitectureOf(architecture)}.image.tar. "
+        + $"Put that file of the release into {AppContext.BaseDirectory.TrimEnd('/')} or {PackagePlaces.Cache}";
+}

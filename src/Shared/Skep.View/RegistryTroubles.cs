@@ -1,0 +1,42 @@
+using Skep.Docker;
+
+namespace Skep.View;
+
+/// <summary>Explains tasks that cannot pull from the built-in registry. No login and no rollback helps those.</summary>
+internal static class RegistryTroubles
+{
+    private const string SystemImageRemedy =
+        "`skep apply` installs the system image on the hosts of cluster.yaml, and `skep image up` repairs the built-in "
+        + "registry. On another node: `skep monitor image | ssh NODE docker load`";
+
+    private const string OtherImageRemedy =
+        "`skep image up` repairs the built-in registry. If `skep image ls` does not list the image, `skep deploy` or "
+        + "`skep image push` sends it again";
+
+    /// <returns>Null if the task's image is from another registry.</returns>
+    public static (string Why, string Remedy)? CauseOf(TaskRow task)
+    {
+        var (image, node) = (task.Image.Split('@')[0], task.Node.Length > 0 ? task.Node : "its node");
+        if (image.StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal))
+            return ($"{node} lacks Skep's system image, and cannot pull it from the built-in registry", SystemImageRemedy);
+        if (image.StartsWith($"{BuiltInRegistry.Address}/", StringComparison.Ordinal))
+            return ($"{node} cannot pull {image} from the built-in registry", OtherImageRemedy);
+        return null;
+    }
+
+    /// <summary>While the registry itself lacks its image, it is the one cause of all failed pulls.</summary>
+    public static IEnumerable<Trouble> Merge(IEnumerable<Trouble> troubles)
+    {
+        var all = troubles.ToList();
+        var pulls = all.FindAll(trouble => trouble.Remedy is SystemImageRemedy or OtherImageRemedy);
+        if (pulls.Find(trouble => trouble.Name == BuiltInRegistry.Service) is not { } cause)
+            return all;
+        var others = pulls.Select(trouble => trouble.Name).Where(name => name != cause.Name).Distinct().ToList();
+        var merged = cause with
+        {
+            Severity = pulls.Exists(trouble => trouble.Severity == "critical") ? "critical" : cause.Severity,
+            Text = others.Count == 0 ? cause.Text : $"{cause.Text}\n    Waiting for the registry: {ServiceTroubles.Names(others)}",
+        };
+        return all.Except(pulls).Prepend(merged);
+    }
+}
