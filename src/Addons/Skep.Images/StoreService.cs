@@ -20,8 +20,15 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     private StoreSetup Setup => new(api, this, say);
 
     /// <summary>Opens the store; null if the cluster has none.</summary>
-    public async Task<StoreClient?> FindAsync(CancellationToken cancellation) =>
-        await ServiceAsync(cancellation) is { } service && await KeyAsync(cancellation) is { } key ? await OpenAsync(key, ImageOf(service), cancellation) : null;
+    /// <exception cref="CommandException">It has one, which is down.</exception>
+    public async Task<StoreClient?> FindAsync(CancellationToken cancellation)
+    {
+        if (await ServiceAsync(cancellation) is not { } service || await KeyAsync(cancellation) is not { } key)
+            return null;
+        return await RunningAsync(cancellation) > 0
+            ? await OpenAsync(key, ImageOf(service), cancellation)
+            : throw new CommandException("the built-in registry has no running task. To repair it: skep image up");
+    }
 
     /// <summary>What lets nodes pull from the store; null if the cluster has none.</summary>
     public async Task<RegistryCredentials?> CredentialsAsync(CancellationToken cancellation) =>
@@ -76,8 +83,10 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     internal async Task<StoreKey?> KeyAsync(CancellationToken cancellation) => await KeyConfigAsync(cancellation) is { } config ? new StoreKey(config.Spec.Data ?? []) : null;
 
     /// <summary>How many stores run.</summary>
-    internal async Task<int> RunningAsync(CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", FullName), ("desired-state", "running"))).Count(task => task.Status.State == "running");
+    /// <param name="node">The only node that counts; null for all.</param>
+    internal async Task<int> RunningAsync(CancellationToken cancellation, string? node = null) =>
+        (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", FullName), ("desired-state", "running")))
+            .Count(task => task.Status.State == "running" && (node is null || task.NodeID == node));
 
     /// <summary>The way leads through a container on the manager's node, so it is there wherever the Docker API is reached, and needs no open port.</summary>
     internal async Task<StoreClient> OpenAsync(StoreKey key, string image, CancellationToken cancellation)

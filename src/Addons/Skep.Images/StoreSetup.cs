@@ -48,21 +48,24 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             await (system?.CopyToHostsAsync(cancellation) ?? Task.CompletedTask);
         }
         // Only a registry that answers can take the new image before it is updated. Any other one is updated first.
-        if (present is null || StoreSpec.IsPinned(present) || StoreSpec.ChangesMode(present, spec.ToSpec()) || await registry.RunningAsync(cancellation) == 0)
+        // Without the routing mesh, only the manager's own replica can answer.
+        var isUsable = present is not null && !StoreSpec.IsPinned(present) && !StoreSpec.ChangesMode(present, spec.ToSpec());
+        var working = isUsable && await registry.RunningAsync(cancellation, options.IsEverywhere ? manager : null) > 0 ? present : null;
+        if (working is null)
         {
             // The manager is the one node that is sure to have the image. The others pull it from there.
             var pin = system is null || options.IsEverywhere ? null : manager;
             if (pin is not null)
                 await DrainedNodes.NeedAsync(api, $"node.id=={pin}", "the built-in registry", log, cancellation);
-            log($"starting the built-in registry ({StoreService.FullName})");
+            log($"starting the built-in registry ({StoreService.FullName}){(options.IsEverywhere ? " on every node" : "")}");
             await StartAsync(spec.ToSpec(pin), key, cancellation);
             if (pin is not null && !await HasIpvsAsync(image, cancellation))
             {
-                log($"the kernel of {info.Name} has no IPVS, so there is no routing mesh: the registry will run on every node");
+                log($"the kernel of {info.Name} has no IPVS, so there is no routing mesh");
                 return await UpAsync(options with { IsEverywhere = true }, cancellation, system);
             }
         }
-        else if (StoreService.ImageOf(present) != image)
+        else if (StoreService.ImageOf(working) != image)
         {
             log($"updating the built-in registry to {image}");
         }
@@ -72,7 +75,16 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             using var store = await ConnectAsync(key, image, cancellation);
             await system.PushAsync(store, cancellation);
         }
-        await RollOutAsync(spec.ToSpec(), key, cancellation);
+        try
+        {
+            await RollOutAsync(spec.ToSpec(), key, cancellation);
+        }
+        catch (CommandException e) when (working is not null && StoreService.ImageOf(working) != image)
+        {
+            log($"rolling the built-in registry back to {StoreService.ImageOf(working)}");
+            await RollOutAsync(working.Spec, key, cancellation);
+            throw new CommandException($"{e.Message}. It was rolled back");
+        }
         return await ConnectAsync(key, image, cancellation);
     }
 
@@ -103,7 +115,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         await Task.Delay(UpdateDelay, cancellation);
         var reason = await WaitAsync(replicas, awaitsUpdate: true, cancellation);
         if ((await registry.ServiceAsync(cancellation))?.UpdateStatus?.State == "paused")
-            throw new CommandException($"the update of the built-in registry is paused: {reason ?? $"a task failed. See: {Inspect}"}");
+            throw new CommandException($"the update of the built-in registry failed: {reason ?? $"a task failed. See: {Inspect}"}");
         if (reason is null)
             return;
         var running = await registry.RunningAsync(cancellation);
@@ -139,7 +151,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
                 .Where(task => task.Spec.ContainerSpec?.Image == StoreService.ImageOf(service))
                 .Where(task => !running.Exists(other => other.NodeID == task.NodeID) && (ulong)running.Count < replicas)
                 .MaxBy(task => task.CreatedAt);
-            if (failed is not null && waited > RejectionGracePeriod)
+            if (failed is not null && (waited > RejectionGracePeriod || (awaitsUpdate && service.UpdateStatus?.State == "paused")))
                 return await ExplainAsync(failed, cancellation);
             if (waited > StartTimeout)
                 return $"timed out. See: {Inspect}";

@@ -20,7 +20,7 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
 
     public const string UsualSocket = "/var/run/docker.sock";
 
-    private const string CertificatesPath = "/etc/trusted-ca.pem";
+    internal const string CertificatesPath = "/etc/trusted-ca.pem";
 
     /// <summary>A node may have to get the image first.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
@@ -37,7 +37,7 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>Whether this process is on the helpers' network itself.</summary>
     public bool IsInside { get; init; }
 
-    /// <summary>The CA certificates that the operator's machine trusts, as PEM. restic trusts them beside the image's.</summary>
+    /// <summary>CA certificates as PEM, which restic trusts beside the image's; null for none.</summary>
     public string? TrustedCertificates { get; init; }
 
     internal Types.Mount SocketMount => new() { Type = "bind", Source = Socket, Target = UsualSocket };

@@ -20,8 +20,8 @@ public sealed record SystemImage(IReadOnlyList<SystemImageArchive> Archives)
     /// <exception cref="CommandException">An archive is damaged.</exception>
     public static SystemImage Find(string? packages = null)
     {
-        string[] own = [AppContext.BaseDirectory, Path.Combine(AppContext.BaseDirectory, "..")];
-        return In([.. own, .. packages is null ? [] : new[] { packages }, .. PackagePlaces.Defaults()], Version);
+        string?[] first = [AppContext.BaseDirectory, PackagePlaces.Above("bin"), packages];
+        return In([.. first.OfType<string>(), .. PackagePlaces.Defaults()], Version);
     }
 
     internal static SystemImage In(IEnumerable<string> folders, string version) => new(
@@ -29,7 +29,8 @@ public sealed record SystemImage(IReadOnlyList<SystemImageArchive> Archives)
         .. from folder in folders
            from place in new[] { folder, Path.Combine(folder, "share/skep"), Path.Combine(folder, "usr/share/skep") }
            where Directory.Exists(place)
-           from file in Directory.GetFiles(place, $"skep-system-{version}-linux-*.image.tar").Order(StringComparer.Ordinal)
+           let files = Directory.GetFiles(place, $"skep-system-{version}-linux-*.image.tar", new EnumerationOptions { IgnoreInaccessible = true })
+           from file in files.Order(StringComparer.Ordinal)
            select SystemImageArchive.Read(Path.GetFullPath(file)),
     ]);
 

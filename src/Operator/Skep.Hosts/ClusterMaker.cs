@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Skep.Hosts.Namespaces;
+using Skep.Stacks;
 
 namespace Skep.Hosts;
 
@@ -261,6 +262,15 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         return managers;
     }
 
+    /// <summary>Whether ssh to a host logs in to the very account that runs this program.</summary>
+    public bool IsThisAccount(SshTarget host)
+    {
+        const string BootId = "/proc/sys/kernel/random/boot_id";
+        return (host.User ?? Environment.UserName) == Environment.UserName
+            && _facts.TryGetValue(host, out var facts) && facts.Hostname == System.Net.Dns.GetHostName()
+            && File.Exists(BootId) && facts.BootId == File.ReadAllText(BootId).Trim();
+    }
+
     public void Dispose() => _managers?.Dispose();
 
     /// <summary>Asks hosts for their facts. A host that is just joining a swarm, perhaps because of an interrupted run, is asked again until it has joined.</summary>
@@ -285,6 +295,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             _booting.Remove(host);
         if (isNew)
             tell(host, $"{facts.Hostname}: {facts.System}, {(facts.EngineVersion is { } engine ? $"engine {engine}" : "no engine")}{(facts.SkepVersion is { } skepd ? $", skepd {skepd}" : "")}");
+        if (isNew && facts.SystemImages is [] && spec.SystemImage is { } image && image.For(facts.Architecture) is null)
+            tell(host, $"warning: cannot install the system image: {SystemImage.Missing(facts.Architecture)}");
     }, FailUnlessBooting, cancellation);
 
     private void FailUnlessBooting(SshTarget host, string reason)

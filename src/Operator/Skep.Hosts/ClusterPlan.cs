@@ -183,7 +183,8 @@ public static class ClusterPlan
         {
             if (facts.Engine.IsActive)
             {
-                yield return new HostChange.Stuck(host, "its engine belongs to another swarm. If that is over, type there: docker swarm leave --force");
+                yield return new HostChange.Stuck(host, "its engine belongs to another swarm. If that is the cluster you mean, name its cluster.yaml with -f. "
+                    + "If that swarm is no longer in use, run on the host: docker swarm leave --force");
                 yield break;
             }
             // The first manager of a new cluster does not join it.

@@ -5,6 +5,8 @@ namespace Skep.View;
 /// <summary>Explains tasks that cannot pull from the built-in registry. No login and no rollback helps those.</summary>
 internal static class RegistryTroubles
 {
+    private const string OldAgentImage = "127.0.0.1:9325/skep-monitor:";
+
     private const string SystemImageRemedy =
         "`skep apply` installs the system image on the hosts of cluster.yaml, and `skep image up` repairs the built-in "
         + "registry. On another node: `skep monitor image | ssh NODE docker load`";
@@ -21,6 +23,8 @@ internal static class RegistryTroubles
             return ($"{node} lacks Skep's system image, and cannot pull it from the built-in registry", SystemImageRemedy);
         if (image.StartsWith($"{BuiltInRegistry.Address}/", StringComparison.Ordinal))
             return ($"{node} cannot pull {image} from the built-in registry", OtherImageRemedy);
+        if (image.StartsWith(OldAgentImage, StringComparison.Ordinal))
+            return ($"{node} lacks the agent's image of Skep 0.2, which no registry has", "`skep monitor up` replaces it");
         return null;
     }
 

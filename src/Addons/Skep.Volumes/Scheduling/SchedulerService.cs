@@ -71,6 +71,17 @@ public sealed class SchedulerService(DockerApi api)
             await api.DeleteAsync($"/secrets/{former.ID}", cancellation);
     }
 
+    /// <summary>The CA certificates that the scheduler was given, as PEM; null if there is none, or it has none.</summary>
+    public async Task<string?> TrustedCertificatesAsync(CancellationToken cancellation)
+    {
+        var objects = VolumeProgram.Objects(api);
+        var scheduler = (await objects.ServicesAsync(cancellation)).FirstOrDefault(service => service.Spec.Name == objects.FullName(Name));
+        var config = scheduler?.Spec.TaskTemplate.ContainerSpec?.Configs?.Find(config => config.File?.Name == VolumeProgram.CertificatesPath);
+        return config is null
+            ? null
+            : Encoding.UTF8.GetString((await api.ReadAsync<Types.Config>($"/configs/{config.ConfigID}", cancellation)).Spec.Data ?? []);
+    }
+
     public Task DownAsync(CancellationToken cancellation) => VolumeProgram.Objects(api).RemoveServiceAsync(Name, cancellation);
 
     private Task<string> MakeSecretAsync(string name, string content, string label, string value, CancellationToken cancellation) =>

@@ -24,12 +24,17 @@ internal sealed class HostOptions
         var file = arguments.GetValue(File)!;
         if (arguments.GetResult(File) is { Implicit: false } || System.IO.File.Exists(file))
             return file;
-        if (DockerEndpoint.CurrentMetadata()?.ClusterFile is not { } remembered || !System.IO.File.Exists(remembered))
+        if (DockerEndpoint.CurrentMetadata()?.ClusterFile is not { } remembered)
             return file;
+        var exists = System.IO.File.Exists(remembered);
         if (!_hasNamedFile)
-            Console.Error.WriteLine($"Using {remembered}, the file of the current docker context.");
+        {
+            Console.Error.WriteLine(exists
+                ? $"Using {remembered}, the file of the current docker context."
+                : $"note: {remembered}, the file of the current docker context, is gone. If it has moved: skep apply -f FILE");
+        }
         _hasNamedFile = true;
-        return remembered;
+        return exists ? remembered : file;
     }
 
     /// <exception cref="CommandException">The user does not agree, or nobody can be asked.</exception>

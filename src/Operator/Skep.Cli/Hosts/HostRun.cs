@@ -95,10 +95,12 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         var managers = nodes.Count(node => node.Role == HostRole.Manager);
         var times = string.Join(", ", maker.Times.GroupBy(time => NameOf(time.Key), time => time.Value.TotalSeconds).Where(time => time.Sum() >= 0.1).Select(time => string.Create(CultureInfo.InvariantCulture, $"{time.Key} {time.Sum():0.0} s")));
         _output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Environment.NewLine}{managers} manager{(managers == 1 ? "" : "s")} and {nodes.Count - managers} worker{(nodes.Count - managers == 1 ? "" : "s")} after {_clock.Elapsed.TotalSeconds:0.0} s{(times.Length > 0 ? $": {times}" : "")}"));
-        if (Reachable.Count > 0 && !KeepsContext && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
+        // On a manager, docker reaches the cluster already. A context that went there by ssh would call itself without end.
+        var setsContext = Reachable.Count > 0 && !KeepsContext && !Reachable.Any(maker.IsThisAccount);
+        if (setsContext && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
             _output.WriteLine(news);
         // A cluster of skep's machine commands needs the other files of its folder too.
-        if (Reachable.Count > 0 && !KeepsContext)
+        if (setsContext)
             DockerEndpoint.Named(spec.Name)?.Remember(Machines.ClusterHome.Here.Owns(file) ? null : file, arguments.GetValue(options.Packages));
         var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
         if (arguments.GetValue(options.Json))

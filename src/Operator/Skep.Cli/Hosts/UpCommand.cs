@@ -32,6 +32,11 @@ internal static class UpCommand
             var file = arguments.GetValue(common.File)!;
             var present = File.Exists(file) ? ClusterFile.Open(file) : null;
             var added = Roles(present, targets, arguments.GetValue(managers));
+            if (present is null && arguments.GetValue(managers) is null)
+            {
+                using var ssh = common.Ssh.Connect(arguments, identity: null, acceptsNewHosts: false);
+                added = await PresentRoles.KeepAsync(added, ssh, cancellation);
+            }
             var spec = present is not null ? present with { Hosts = [.. present.Hosts, .. added] }
                 : ClusterFile.Parse(ClusterFile.Write(new ClusterSpec { Name = arguments.GetValue(name)!, HasStockManagers = arguments.GetValue(stock), Hosts = added }), file, Environment.GetEnvironmentVariable);
             await new HostRun(arguments, common, spec, file)

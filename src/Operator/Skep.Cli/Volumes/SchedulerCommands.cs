@@ -28,11 +28,12 @@ internal static class SchedulerCommands
                 work.Confirm();
             }
             await DrainedNodes.NeedAsync(work.Api, Constraint.OnManager, "the scheduler of backups", work.Say, cancellation);
-            var program = await work.SavingProgramAsync(cancellation);
+            var program = await work.SavingProgramAsync(cancellation, isNewStorage: former != address);
             if (file is not null)
                 await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);
             work.Progress.Show($"{VolumeLabels.Scheduler} starts");
             await StorageOptions.PrepareAsync(work.Api, program, storage, cancellation);
+            await NodeStorage.UpgradeAsync(work.Api, program, cancellation);
             await scheduler.UpAsync(program, storage, work.Pause.Patience, cancellation);
             work.Done($"Services with 'x-backup: daily' are saved to {address}.{(file is null ? "" : $" Keep {file} outside of the cluster.")} To try it at once: skep volume backup", new() { ["storage"] = address });
         });

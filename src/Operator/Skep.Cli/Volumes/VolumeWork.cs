@@ -6,6 +6,8 @@ using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
+using Skep.Volumes.Scheduling;
+using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Volumes;
 
@@ -90,8 +92,12 @@ internal sealed class VolumeWork
     public async Task<VolumeBackups> BackupsAsync(CancellationToken cancellation) => new(Api, _host, await SavingProgramAsync(cancellation), Pause, Progress.Show);
 
     /// <summary>The program for work with restic, whose storage may have a certificate of a private CA.</summary>
-    public async Task<VolumeProgram> SavingProgramAsync(CancellationToken cancellation) =>
-        await ProgramAsync(cancellation) with { TrustedCertificates = TrustedAuthorities.Read() };
+    /// <param name="isNewStorage">Whether the CAs that were given for the former storage no longer count.</param>
+    public async Task<VolumeProgram> SavingProgramAsync(CancellationToken cancellation, bool isNewStorage = false)
+    {
+        var remembered = isNewStorage ? null : await new SchedulerService(Api).TrustedCertificatesAsync(cancellation);
+        return await ProgramAsync(cancellation) with { TrustedCertificates = CertificateBundle.Merge(remembered, TrustedAuthorities.Read()) };
+    }
 
     private async Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
     {

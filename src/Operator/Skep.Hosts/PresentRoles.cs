@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+
+namespace Skep.Hosts;
+
+/// <summary>The roles for a new cluster.yaml, where its hosts may form a cluster already.</summary>
+public static class PresentRoles
+{
+    /// <summary>Asks the hosts what they are. Those that do not answer count as new; the run that follows reports them.</summary>
+    /// <param name="hosts">With the roles that they would have in a new cluster.</param>
+    public static async Task<List<HostSpec>> KeepAsync(List<HostSpec> hosts, Ssh ssh, CancellationToken cancellation)
+    {
+        var facts = new ConcurrentDictionary<SshTarget, HostFacts>();
+        Task AskAsync(HostRole role) => HostLoop.AskAsync(
+            hosts.Where(host => host.Role == role),
+            host => host.Target,
+            async (host, stop) => facts[host.Target] = HostFacts.Parse(await ssh.RunAsync(host.Target, HostFacts.Script, cancellation: stop)),
+            (_, _) => { },
+            cancellation);
+        await AskAsync(HostRole.Manager);
+        // The thousands of workers of a new cluster need not be asked twice.
+        if (facts.Values.Any(host => host.Engine.IsActive))
+            await AskAsync(HostRole.Worker);
+        return Keep(hosts, facts);
+    }
+
+    /// <summary>Members keep their roles. New hosts become managers only while the cluster has no workers and too few managers.</summary>
+    internal static List<HostSpec> Keep(List<HostSpec> hosts, IReadOnlyDictionary<SshTarget, HostFacts> facts)
+    {
+        var members = facts.Where(host => host.Value.Engine.IsActive).ToDictionary(
+            host => host.Key,
+            host => host.Value.Skepd.IsManager || host.Value.Engine.IsManager ? HostRole.Manager : HostRole.Worker);
+        if (!members.ContainsValue(HostRole.Manager))
+            return hosts;
+        var vacancies = members.ContainsValue(HostRole.Worker) ? 0 : hosts.Count(host => host.Role == HostRole.Manager) - members.Count;
+        var newManagers = hosts.Select(host => host.Target).Where(host => !members.ContainsKey(host)).Take(vacancies).ToHashSet();
+        return
+        [
+            .. hosts.Select(host => host with
+            {
+                Role = members.GetValueOrDefault(host.Target, newManagers.Contains(host.Target) ? HostRole.Manager : HostRole.Worker),
+            }),
+        ];
+    }
+}
