@@ -40,10 +40,10 @@ public sealed partial class DocsTests
     [MemberData(nameof(WrittenPages))]
     public void Files_and_scripts_are_there(string page)
     {
+        // The source of a mount in a Compose example is the reader's file.
         var missing =
             from code in CodeOf(page)
             from Match name in FileName().Matches(code)
-            // The source of a mount in a Compose example is the reader's file.
             where !code[(name.Index + name.Length)..].StartsWith(":/", StringComparison.Ordinal)
             let file = name.Value.TrimEnd('.', '/')
             // What a build makes is not there before it.
