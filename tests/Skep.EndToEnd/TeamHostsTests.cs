@@ -33,7 +33,9 @@ public sealed class TeamHostsTests
         Assert.Equal(["web@team-a"], (await CarolAsync($"{Cluster.DockerCli} service ls --format {{{{.Name}}}}")).OrFail().Lines);
         Assert.Contains("carol is viewer", (await CarolAsync($"{Cluster.DockerCli} service rm web@team-a")).Err);
         Assert.Matches("alice at .*: create service web@team-a: done", (await CarolAsync($"{SkepTool.Program} history")).OrFail().Out);
-        Assert.Contains("m2 is in a namespace, and got", (await machines.Skep("monitor up")).OrFail().Out);
+        // As if m2 had joined by hand.
+        (await machines.Lab("exec", "m2", "sh", "-ec", "systemctl stop skep-system-image; docker image prune -af")).OrFail();
+        Assert.Matches("loading the system image .* on m2 over ssh", (await machines.Skep("monitor up")).OrFail().Out);
         Assert.StartsWith("Running", (await machines.Docker("service ps skep-monitor_agent --filter node=m2 --format {{.CurrentState}}")).Out);
         Assert.Contains("Stock cannot keep namespaces (team-a)", string.Join('\n', (await machines.Skep("return-to-stock")).AllLines()));
 
