@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Skep.Cli;
+using Skep.Cli.Help;
 
 namespace Skep.ManPages;
 
@@ -19,7 +20,11 @@ internal static partial class CliReference
             "This page is generated from the help texts of `skep` and [`skepd`](#skepd). To regenerate it:",
             Code(RegenerateCommand),
             .. Section(SkepCommand.Create(), "skep"),
-            .. Section(CommandHelp.Skepd(), "skepd"),
+            "## Old spellings",
+            "These commands of 0.2.0 and belt still work, with the same options.",
+            "| Old | Current |\n| --- | --- |"
+                + string.Concat(OldSpelling.All.Select(name => $"\n| `skep {name.Old}` | {Link($"skep {name.Current}")} |")),
+            .. Section(SkepdHelp.Command(), "skepd"),
         ];
         return string.Join("\n\n", blocks.Where(block => block.Length > 0)) + "\n";
     }
@@ -34,37 +39,16 @@ internal static partial class CliReference
         [
             $"{(isNested ? "###" : "##")} {call}",
             Prose(text),
-            Code(string.Join('\n', Usage(command, call, subcommands.Count > 0))),
+            Code(string.Join('\n', CommandHelp.Usage(command, call))),
             Table("Argument", command.Arguments.Where(argument => !argument.Hidden)
                 .Select(argument => ($"`{argument.Name}`", argument.Description ?? ""))),
             Table("Option", command.Options.Where(option => !option.Hidden)
-                .Select(option => ($"`{Form(option)}`", Describe(option)))),
+                .Select(option => ($"`{CommandHelp.Form(option)}`", Describe(option)))),
             Table("Command", subcommands.Select(sub => (Link($"{call} {sub.Name}"), CommandHelp.Summary(sub)))),
             Code(Indent().Replace(examples, "")),
             .. subcommands.SelectMany(sub => Section(sub, $"{call} {sub.Name}")),
         ];
     }
-
-    private static IEnumerable<string> Usage(Command command, string call, bool hasSubcommands)
-    {
-        if (CommandHelp.IsRunnable(command))
-        {
-            var required = command.Options.Where(option => option.Required)
-                .Select(option => $"{option.Name} {CommandHelp.ValueName(option)}");
-            yield return string.Join(' ', [call, .. required, "[OPTIONS]", .. command.Arguments.Select(Form)]);
-        }
-        if (hasSubcommands)
-            yield return $"{call} COMMAND";
-    }
-
-    private static string Form(Argument argument)
-    {
-        var name = argument.Arity.MaximumNumberOfValues > 1 ? $"{argument.Name}..." : argument.Name;
-        return argument.Arity.MinimumNumberOfValues == 0 ? $"[{name}]" : name;
-    }
-
-    private static string Form(Option option) =>
-        $"{string.Join(", ", CommandHelp.Names(option))} {CommandHelp.ValueName(option)}".TrimEnd();
 
     private static string Describe(Option option) =>
         CommandHelp.Describe(option) + (option.Recursive ? ". Also for all subcommands" : "");

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Skep.Api.Hosting;
+using Skep.Cli.Help;
 
 namespace Skep.ManPages;
 
@@ -31,7 +32,7 @@ internal sealed partial class ManPage(Command command, string call, int section,
             .Append(CultureInfo.InvariantCulture, $".SH DESCRIPTION\n{Escape(text).Replace("\n\n", "\n.PP\n")}\n");
         AppendList(page, "ARGUMENTS", command.Arguments, argument => (Italic(argument.Name), Escape(argument.Description!)));
         AppendList(page, "OPTIONS", OptionsOf(command), option => (Form(option), Escape(CommandHelp.Describe(option))));
-        AppendList(page, "COMMANDS", command.Subcommands, sub => ($"{Bold($"{Name}-{sub.Name}")}(1)", Summary(sub)));
+        AppendList(page, "COMMANDS", command.Subcommands.Where(sub => !sub.Hidden), sub => ($"{Bold($"{Name}-{sub.Name}")}(1)", Summary(sub)));
         if (examples.Length > 0)
             page.Append(CultureInfo.InvariantCulture, $".SH EXAMPLES\n.nf\n{Examples(examples)}\n.fi\n");
         page.Append(moreSections);

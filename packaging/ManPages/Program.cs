@@ -16,7 +16,7 @@ if (args is not [var folder] || folder.StartsWith('-'))
 }
 Directory.CreateDirectory(folder);
 
-Write(new ManPage(CommandHelp.Skepd(), "skepd", 8, ["skep(1)", "dockerd(8)"]), """
+Write(new ManPage(SkepdHelp.Command(), "skepd", 8, ["skep(1)", "dockerd(8)"]), """
     .SH SIGNALS
     On SIGHUP, skepd reads its settings again. A new log level and new TLS files hold at once, other settings after a restart.
     SIGTERM ends it.
@@ -41,7 +41,11 @@ return 0;
 void WriteWithCommands(Command command, string call, string[] seeAlso)
 {
     var page = new ManPage(command, call, 1, seeAlso);
-    Write(page);
+    // The page of an old spelling includes that of the current one.
+    if (command is OldSpelling old)
+        File.WriteAllText(Path.Combine(folder, $"{page.Name}.1"), $".so man1/{old.Current.Replace(' ', '-')}.1\n");
+    else
+        Write(page);
     foreach (var sub in command.Subcommands)
         WriteWithCommands(sub, $"{call} {sub.Name}", [$"{page.Name}(1)", "skepd(8)"]);
 }

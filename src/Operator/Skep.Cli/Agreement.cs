@@ -9,9 +9,9 @@ internal static class Agreement
     public static void Ask()
     {
         if (Console.IsInputRedirected)
-            throw new CommandException("nobody can be asked here. If you agree, add --yes");
-        Console.Error.Write("Go on? [y/N] ");
+            throw new CommandException("cannot ask for confirmation: stdin is not a terminal. Use --yes");
+        Console.Error.Write("Continue? [y/N] ");
         if (Console.ReadLine()?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
-            throw new CommandException("nothing was changed");
+            throw new CommandException("canceled, nothing was changed");
     }
 }

@@ -4,6 +4,7 @@ using Skep.Cli.Automation;
 using Skep.Cli.Containers;
 using Skep.Cli.Deploy;
 using Skep.Cli.Edge;
+using Skep.Cli.Help;
 using Skep.Cli.Hosts;
 using Skep.Cli.Images;
 using Skep.Cli.Machines;
@@ -22,37 +23,85 @@ internal static class SkepCommand
     public static RootCommand Create()
     {
         var root = new RootCommand("""
-            The operator's tool of Skep clusters (and of stock Swarm clusters).
+            Deploy applications to Skep and Docker Swarm clusters, and manage the clusters.
 
             Examples:
-              skep up root@10.0.0.1 root@10.0.0.2          hosts that you reach by ssh become a cluster
-              skep doctor                                  what is wrong with a cluster and its hosts, and what helps
-              skep status                                  nodes and services at a glance
-              skep exec -it web sh                         a shell in a container of web, whatever node it runs on
-              skep backup /var/backups/swarm.skep          the whole cluster in one file, while it runs
-              skep lab swarm2k                             a whole experiment with simulated engines on this machine
+              skep up root@10.0.0.1 root@10.0.0.2   create a cluster over ssh
+              skep deploy                           deploy the Compose project here
+              skep status                           show nodes and services
+              skep logs -f web                      follow the logs of a service
+              skep doctor                           find problems and their fixes
             """);
-        var host = new Option<string?>("--host", "-H") { Description = "The manager's API: unix://PATH, tcp://ADDR:PORT or ssh://USER@HOST (default: as for docker)", Recursive = true };
+        var host = new Option<string?>("--host", "-H")
+        {
+            Description = "Manager to connect to: unix://PATH, tcp://ADDR:PORT or ssh://USER@HOST "
+                + "(default: DOCKER_HOST, or the current Docker context)",
+            Recursive = true,
+        };
         root.Options.Add(host);
-        (string Purpose, IReadOnlyList<Command> Commands)[] groups =
+        (string Heading, IReadOnlyList<Command> Commands)[] groups =
         [
-            ("Make a cluster and change it:", [UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(), LoginCommand.Create(host), NameCommand.Create(host)]),
-            ("Run an application:", [DeployCommand.Create(host), RollbackCommand.Create(host), EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host)]),
-            ("Let it look after itself:", [RebalanceCommand.Create(host), ScaleCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host)]),
-            ("Exchange the managers of a stock swarm:", [ExchangeCommands.Adopt(host), ExchangeCommands.Return(host)]),
-            ("Machines of a provider:", [ClusterCommand.Create(), ClusterCommand.Use(), MachineCommands.CreateMachines(), MachineCommands.List(), MachineCommands.Address(), JoinCommands.Init(), JoinCommands.Join(), ClusterCommand.Active(), DockerCommand.Create(), DockerCommand.Env(), PowerCommands.Start(), PowerCommands.Stop(), PowerCommands.Resize(), MachineCommands.Remove()]),
-            ("See how it is:", [StatusCommand.Create(host), TopCommand.Create(host), DashboardCommand.Create(host), WhyCommand.Create(host), RoutesCommand.Create(host), NetworksCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host), MonitorCommand.Create(host)]),
-            ("Reach its containers:", [ExecCommand.Create(host), CopyCommand.Create(host), LogsCommand.Create(host), StatsCommand.Create(host), PortForwardCommand.Create(host)]),
-            ("Keep it safe:", [BackupCommand.Create(host), RestoreCommand.Create(), NodeCommand.Create(host), AccessCommand.Create(), NamespaceCommand.Create(host), ExpelCommand.Create(host)]),
-            ("Plan and try:", [PlanCommand.Create(), LabCommand.Create()]),
+            ("Applications", [
+                DeployCommand.Create(host), RollbackCommand.Create(host), LogsCommand.Create(host),
+                ExecCommand.Create(host), Service(host)]),
+            ("Inspect", [
+                StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),
+                DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),
+            ("Cluster", [
+                UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(), Cluster(host),
+                NodeCommand.Create(host), Machine(), AccessCommand.Create(), NamespaceCommand.Create(host)]),
+            ("Add-ons", [
+                EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host),
+                MonitorCommand.Create(host)]),
+            ("Experiments", [LabCommand.Create()]),
         ];
         foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()))
             root.Subcommands.Add(command);
-        foreach (var option in root.Options.OfType<HelpOption>())
-        {
-            if (option.Action is HelpAction usual)
-                option.Action = new RootHelp(usual, groups);
-        }
+        OldSpelling.AddAll(root);
+        var help = root.Options.OfType<HelpOption>().Single();
+        (help.Description, help.Action) = ("Show this help", new TerminalHelp(groups));
         return root;
     }
+
+    private static Command Service(Option<string?> host) => new("service", """
+        Autoscale services, and access their containers.
+
+        Examples:
+          skep service autoscale web min=2 max=8 cpu=70%
+          skep service port-forward db 5432
+        """)
+    {
+        ScaleCommand.Create(host), StatsCommand.Create(host), CopyCommand.Create(host), PortForwardCommand.Create(host),
+    };
+
+    private static Command Cluster(Option<string?> host) => new("cluster", """
+        Back up, restore, migrate and rebalance the cluster.
+
+        Examples:
+          skep cluster backup /var/backups/swarm.skep
+          skep cluster rebalance --dry-run
+        """)
+    {
+        NameCommand.Create(host), BackupCommand.Create(host), RestoreCommand.Create(),
+        ExchangeCommands.Adopt(host), ExchangeCommands.Return(host),
+        RebalanceCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host),
+        NetworksCommand.Create(host), PlanCommand.Create(),
+    };
+
+    private static Command Machine() => new("machine", """
+        Create and manage machines at a cloud provider. The commands act on the cluster whose template is selected.
+
+        Examples:
+          skep machine template create demo --driver digitalocean
+          skep machine create s-2vcpu-4gb mg0 node[1:3]
+          skep status --wait active=4
+          skep machine init mg0
+          skep machine join node[1:3]
+        """)
+    {
+        MachineCommands.CreateMachines(), MachineCommands.List(), MachineCommands.Remove(),
+        PowerCommands.Start(), PowerCommands.Stop(), PowerCommands.Resize(), MachineCommands.Address(),
+        JoinCommands.Init(), JoinCommands.Join(), ClusterCommand.Active(), DockerCommand.Create(), DockerCommand.Env(),
+        ClusterCommand.Create(),
+    };
 }

@@ -21,7 +21,7 @@ internal static class ScaleCommand
         var since = new Option<string>("--since") { Description = "With --dry-run: how far back, up to 7d", DefaultValueFactory = _ => "24h" };
         var prometheus = new Option<string?>("--prometheus") { Description = "With --dry-run: the Prometheus that knows the past (default: the logs of agents and edges)", HelpName = "url" };
         var json = new Option<bool>("--json") { Description = "JSON instead of text" };
-        return new Command("scale", """
+        return new Command("autoscale", """
             Let the replicas of a service follow its load. It gets more at once, and fewer when they would have been enough for five minutes.
 
             Examples:

@@ -16,22 +16,22 @@ internal static class DeployCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var files = new Option<string[]>("--file", "-f") { Description = "The Compose file; several are merged (default: as for docker compose)" };
-        var variables = new Option<string[]>("--env-file") { Description = "A file with variables (default: .env)" };
-        var profiles = new Option<string[]>("--profile") { Description = "Services of this profile too" };
-        var name = new Option<string?>("--project-name", "-p") { Description = "The project's name (default: that of the file, or of its folder)" };
-        var build = new Option<bool>("--build") { Description = "Build also images that have the name of a registry's" };
-        var plan = new Option<bool>("--plan") { Description = "Only say what would change" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
-        var json = new Option<bool>("--json") { Description = "The result as one JSON object; what happens is told on standard error" };
-        var limit = new Option<int>("--timeout") { Description = "Seconds that one service may take to get ready", DefaultValueFactory = _ => 300 };
+        var files = new Option<string[]>("--file", "-f") { Description = "Compose file. Repeat it to merge several (default: as for docker compose)" };
+        var variables = new Option<string[]>("--env-file") { Description = "File with environment variables (default: .env)" };
+        var profiles = new Option<string[]>("--profile") { Description = "Also deploy the services of this profile" };
+        var name = new Option<string?>("--project-name", "-p") { Description = "Project name (default: the Compose file's name key, or its directory)" };
+        var build = new Option<bool>("--build") { Description = "Also build images whose names refer to a registry" };
+        var plan = CommonOptions.DryRun("--plan");
+        var yes = CommonOptions.Yes();
+        var json = CommonOptions.Json();
+        var limit = CommonOptions.Seconds("--timeout", "How long to wait for each service to become ready", 300);
         var command = new Command("deploy", """
-            Run the application of a Compose file on the cluster. It says first what changes. If a service does not get ready, everything is as it
-            was before, and the reason is on the screen.
+            Deploy a Compose project. It shows the changes and asks for confirmation first. If a service does not become
+            ready, the deployment is rolled back and the reason is printed.
 
             Examples:
-              skep deploy                              the project in this folder
-              skep deploy --plan                       only say what would change
+              skep deploy              deploy the project in this directory
+              skep deploy --dry-run    show what would change
               skep deploy -f compose.yaml -f prod.yaml --yes
               skep deploy --follow https://example.com/shop.git#main
             """) { files, variables, profiles, name, build, plan, yes, json, limit };

@@ -11,10 +11,10 @@ internal static class RollbackCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var name = new Argument<string>("PROJECT") { Description = "The project's name, as 'docker stack ls' shows it" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
+        var name = new Argument<string>("PROJECT") { Description = "Project name, as shown by 'docker stack ls'" };
+        var yes = CommonOptions.Yes();
         var command = new Command("rollback", """
-            Take a project's last deployment back: the services that it changed get the settings that they had before.
+            Roll back a project's last deployment. The services that it changed return to their previous specs.
 
             Example:
               skep rollback shop

@@ -21,6 +21,7 @@ internal static class EdgeCommand
               skep edge ls
             """);
         command.Subcommands.Add(CreateUp(host));
+        command.Subcommands.Add(RoutesCommand.Create(host));
         command.Subcommands.Add(CreateList(host));
         command.Subcommands.Add(CertificateCommand.Create(host));
         command.Subcommands.Add(CreateDown(host));
@@ -73,7 +74,7 @@ internal static class EdgeCommand
             using var api = DockerApi.Connect(arguments.GetValue(host));
             Console.WriteLine("No service will be reached by its name any more.");
             if (!arguments.GetValue(yes))
-                Deploy.DeployCommand.Confirm();
+                Agreement.Ask();
             using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
             await new EdgeStack(api, cluster).DownAsync(cancellation);
         }));

@@ -12,12 +12,12 @@ namespace Skep.Cli.Follow;
 /// <summary>skep deploy --follow hands a repository to the managers, and waits for its first commit.</summary>
 internal sealed class FollowOptions
 {
-    private readonly Option<string?> _follow = new("--follow") { Description = "Let the cluster deploy this branch, now and after each push. Files are then those of the repository", HelpName = "url#branch" };
-    private readonly Option<string?> _unfollow = new("--unfollow") { Description = "Follow this one no longer. Its services stay", HelpName = "name" };
-    private readonly Option<string?> _every = new("--every") { Description = "With --follow: how often to look (default: 15s)", HelpName = "time" };
-    private readonly Option<string?> _token = new("--token-file") { Description = "With --follow: the token of a private repository", HelpName = "file" };
-    private readonly Option<string?> _sopsKey = new("--sops-key") { Description = "With --follow: the age key for files that sops has encrypted", HelpName = "file" };
-    private readonly Option<string?> _forge = new Option<string?>("--forge") { Description = "With --follow: show the state of each commit at a forge of this kind" }.AcceptOnlyFromAmong(ForgeStatus.Kinds);
+    private readonly Option<string?> _follow = new("--follow") { Description = "GitOps: have the cluster deploy this branch now and on every push. File options then refer to the repository", HelpName = "url#branch" };
+    private readonly Option<string?> _unfollow = new("--unfollow") { Description = "Stop deploying this project from Git. Its services keep running", HelpName = "name" };
+    private readonly Option<string?> _every = new("--every") { Description = "With --follow: how often to check for new commits (default: 15s)", HelpName = CommonOptions.DurationValue };
+    private readonly Option<string?> _token = new("--token-file") { Description = "With --follow: file with the access token of a private repository", HelpName = "file" };
+    private readonly Option<string?> _sopsKey = new("--sops-key") { Description = "With --follow: age key that decrypts sops-encrypted files", HelpName = "file" };
+    private readonly Option<string?> _forge = new Option<string?>("--forge") { Description = "With --follow: report commit statuses to this kind of Git host", HelpName = string.Join('|', ForgeStatus.Kinds) }.AcceptOnlyFromAmong(ForgeStatus.Kinds);
 
     public IEnumerable<Option<string?>> All => [_follow, _unfollow, _every, _token, _sopsKey, _forge];
 
@@ -76,7 +76,9 @@ internal sealed class FollowOptions
     }
 
     private static long SecondsOf(string text) =>
-        GoDuration.TryParse(text, out var nanoseconds, hasDays: true) && nanoseconds / 1_000_000_000 is >= 1 and <= 86_400 and var seconds ? seconds : throw new CommandException("--every takes a time from 1s to 1d, such as 1m");
+        Durations.TryParse(text, out var interval) && interval.TotalSeconds is >= 1 and <= 86_400
+            ? (long)interval.TotalSeconds
+            : throw new CommandException($"invalid duration '{text}' for --every: use a value from 1s to 1d, such as 90s or 5m");
 
     private static async Task<string> PlanAsync(FollowSettings settings, DeployWishes wishes, CancellationToken cancellation)
     {

@@ -23,6 +23,7 @@ internal static class ImageCommand
         command.Subcommands.Add(CreateList(host));
         command.Subcommands.Add(CreatePush(host));
         command.Subcommands.Add(CreateRemove(host));
+        command.Subcommands.Add(LoginCommand.Create(host));
         command.Subcommands.Add(CreateUp(host));
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateConnect());

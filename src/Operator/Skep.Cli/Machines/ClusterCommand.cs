@@ -9,17 +9,17 @@ namespace Skep.Cli.Machines;
 /// <summary>skep cluster keeps templates of clusters, and skep use and skep active choose among them, as belt did.</summary>
 internal static class ClusterCommand
 {
-    public static Command Create() => new("cluster", """
-        Keep the templates of clusters whose machines a provider makes: the driver, and which machines it makes if nothing else is said.
-        They stand in .skep/NAME/config.yaml; belt's folder .belt is used as it is.
+    public static Command Create() => new("template", """
+        Manage machine templates. A template belongs to one cluster, and names its provider's driver and the default
+        region, size and image. Templates are stored in .skep/NAME/config.yaml, or in belt's .belt directory if it exists.
 
         Examples:
-          skep cluster new swarm2k --driver digitalocean --define region=sgp1 --define size=s-2vcpu-4gb
-          skep cluster update image=debian-13-x64
-          skep cluster ls
-        """) { New(), List(), Config(), Update() };
+          skep machine template create swarm2k --driver digitalocean
+          skep machine template update region=sgp1 image=debian-13-x64
+          skep machine template ls
+        """) { New(), List(), Config(), Update(), Use() };
 
-    public static Command Use()
+    private static Command Use()
     {
         var name = new Argument<string?>("NAME") { Description = "The cluster", Arity = ArgumentArity.ZeroOrOne };
         return new Command("use", "Choose the cluster for the commands that follow, or show which one is chosen. Example: skep use swarm2k") { name }.Does(arguments =>
@@ -52,7 +52,7 @@ internal static class ClusterCommand
         var driver = new Option<string>("--driver") { Description = $"Who makes the machines: {string.Join(", ", MachineDrivers.Names)}", Required = true };
         var define = new Option<string[]>("--define") { Description = "A setting of the driver (docs/guides/machines.md has them all)", HelpName = "key=value" };
         var save = new Option<bool>("--save-secrets") { Description = "Write tokens into the template too. Without it they are taken from the environment each time" };
-        return new Command("new", """
+        return new Command("create", """
             Make a template, and choose it.
 
             Example:
@@ -84,7 +84,7 @@ internal static class ClusterCommand
 
     private static Command Config()
     {
-        return new Command("config", "Show the template of the chosen cluster, without its secrets. Example: skep cluster config").Does(_ =>
+        return new Command("show", "Show the template of the chosen cluster, without its secrets. Example: skep cluster config").Does(_ =>
         {
             var (driver, template) = ClusterHome.Here.TemplateOf(ClusterHome.Here.Chosen);
             Console.Write(Secrets(driver).Where(key => template.Settings.ContainsKey(key)).Aggregate(template, (shown, key) => shown.With(key, "(hidden)")).Write(driver));

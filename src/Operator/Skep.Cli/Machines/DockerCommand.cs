@@ -29,8 +29,12 @@ internal static class DockerCommand
         });
     }
 
-    /// <summary>Whether a command line is one for docker. Its options are docker's, so skep must not read them.</summary>
-    public static bool Is(string[] arguments) => arguments is [Name, not ("--help" or "-h" or "-?"), ..];
+    /// <summary>The words from "docker" on, or null for any other command. Its options are docker's, so skep must not read them.</summary>
+    public static string[]? ArgumentsIn(string[] commandLine)
+    {
+        var arguments = commandLine is ["machine", .. var rest] ? rest : commandLine;
+        return arguments is [Name, not ("--help" or "-h" or "-?"), ..] ? arguments : null;
+    }
 
     public static Task<int> RunAsync(string[] arguments, CancellationToken cancellation) => CommandException.GuardAsync(async () =>
     {

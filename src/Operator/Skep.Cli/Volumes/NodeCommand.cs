@@ -14,9 +14,9 @@ internal static class NodeCommand
         Examples:
           skep node empty w1          before maintenance
           skep node recover w1        it is lost for good
-        """) { CreateEmpty(host), CreateRecover(host) };
+        """) { CreateEmpty(host), CreateRecover(host), ExpelCommand.Create(host) };
 
-    public static Command CreateEmpty(Option<string?> host)
+    private static Command CreateEmpty(Option<string?> host)
     {
         var (node, to, replace) = (Node(), To(), MoveCommand.Replace());
         return new VolumeOptions(host).Does(new("empty", "Move all data of a node elsewhere, with the services that use it, and drain the node: for maintenance, or before it goes.") { node, to, replace }, async (arguments, work, cancellation) =>

@@ -15,7 +15,7 @@ internal static class SchedulerCommands
     {
         var (place, options) = (new StorageOptions(), new VolumeOptions(host));
         var keyFile = new Option<string?>("--key-file") { Description = "The key to all backups, which is written there unless the file has one. Needed the first time; keep it outside of the cluster", HelpName = "file" };
-        return options.Does(new("up", "Let the cluster save the volumes of services with x-backup or the label skep.backup, and try their restores. Again for another storage, or after an upgrade of skep.") { place.To, keyFile, place.SshKey, place.KnownHosts, options.Socket }, async (arguments, work, cancellation) =>
+        return options.Does(new("enable-backups", "Let the cluster save the volumes of services with x-backup or the label skep.backup, and try their restores. Again for another storage, or after an upgrade of skep.") { place.To, keyFile, place.SshKey, place.KnownHosts, options.Socket }, async (arguments, work, cancellation) =>
         {
             var scheduler = new SchedulerService(work.Api);
             var (storage, former, file, hasKey) = (await place.ReadAsync(arguments, work.Api, cancellation), await scheduler.StorageAsync(cancellation), arguments.GetValue(keyFile), await scheduler.HasKeyAsync(cancellation));
@@ -42,7 +42,7 @@ internal static class SchedulerCommands
     public static Command CreateDown(Option<string?> host)
     {
         var yes = VolumeOptions.Yes();
-        return new Command("down", "End the backups that the cluster makes itself. Those that there are stay, and can be restored.") { yes }.Does(async (arguments, cancellation) =>
+        return new Command("disable-backups", "End the backups that the cluster makes itself. Those that there are stay, and can be restored.") { yes }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             Console.WriteLine("No volume will be saved by its schedule any more.");

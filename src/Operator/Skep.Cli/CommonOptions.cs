@@ -1,0 +1,41 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Skep.Client;
+
+namespace Skep.Cli;
+
+/// <summary>The options that mean the same in every command.</summary>
+internal static class CommonOptions
+{
+    /// <summary>The placeholder that help shows for the value of a duration option.</summary>
+    public const string DurationValue = "duration";
+
+    /// <summary>The longest wait that .NET's timers accept.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
+
+    public static Option<bool> DryRun(params string[] aliases) =>
+        new("--dry-run", aliases) { Description = "Show what would happen, without changing anything" };
+
+    public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask for confirmation" };
+
+    /// <summary>With it, stdout carries only JSON. Progress goes to stderr.</summary>
+    public static Option<bool> Json() => new("--json") { Description = "Print the result as JSON" };
+
+    /// <summary>A duration, rounded up to whole seconds. A bare number is seconds.</summary>
+    public static Option<int> Seconds(string name, string description, int defaultSeconds) => new(name)
+    {
+        Description = description,
+        HelpName = DurationValue,
+        DefaultValueFactory = _ => defaultSeconds,
+        CustomParser = result => ParseSeconds(name, result),
+    };
+
+    private static int ParseSeconds(string name, ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        if (Durations.TryParse(text, out var duration))
+            return (int)Math.Ceiling(Math.Min(duration.TotalSeconds, Math.Floor(MaxWait.TotalSeconds)));
+        result.AddError(Durations.Invalid(name, text));
+        return 0;
+    }
+}
