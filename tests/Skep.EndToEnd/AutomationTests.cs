@@ -49,7 +49,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
         await HistoryAsync("old", "exit code 0\n    done");
         await SkepAsync("pause");
         await HistoryAsync("report", "but schedules are paused");
-        Assert.Contains("skep resume", await SkepAsync("status"));
+        Assert.Contains("skep cluster resume", await SkepAsync("status"));
         await SkepAsync("resume");
         Assert.Contains("Its next run is at", await SkepAsync("why old"));
         Assert.Contains("Its next run is at", await SkepAsync("why report"));

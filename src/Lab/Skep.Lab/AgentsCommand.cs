@@ -16,8 +16,8 @@ internal static class AgentsCommand
     private static readonly Option<string> Token = new("--token") { Description = "The worker token: docker swarm join-token -q worker", Required = true };
     private static readonly Option<int> Count = new("--count") { Description = "How many engines", Required = true };
     private static readonly Option<string?> Report = new("--report") { Description = "Keep the report in this JSON file, rewritten every 3 s" };
-    private static readonly Option<bool> Json = new("--json") { Description = "Print the report on standard output at the end" };
-    private static readonly Option<int> Seed = new("--seed") { Description = "Of all chance: start times, failures, deaths, slow and stuck nodes, back-off, choice of manager", DefaultValueFactory = _ => 1 };
+    private static readonly Option<bool> Json = LabOptions.Json();
+    private static readonly Option<int> Seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private static readonly Option<string> StartLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
     private static readonly Option<double> FailRate = new("--fail-rate") { Description = "Share of container starts that fail, 0 to 1" };
     private static readonly Option<double> Deaths = new("--deaths") { Description = "Nodes that lose their power, so many a minute on average: no heartbeat, no goodbye" };
@@ -25,11 +25,11 @@ internal static class AgentsCommand
     private static readonly Option<double> ReturnEmpty = new("--return-empty") { Description = "Share of the returns without the containers that ran before, 0 to 1; the others find theirs running" };
     private static readonly Option<string?> Slow = new("--slow") { Description = "SHARE:FACTOR: on so many of the nodes (0 to 1) containers take FACTOR times longer to start" };
     private static readonly Option<double> Stuck = new("--stuck") { Description = "Share of nodes, 0 to 1, whose heartbeats go on but whose tasks stay in PREPARING" };
-    private static readonly Option<double?> Duration = new("--duration") { Description = "End after so many seconds (default: at Ctrl-C or SIGTERM)" };
+    private static readonly Option<double?> Duration = LabOptions.OptionalDuration("--duration", "Stop after this time (default: on Ctrl-C or SIGTERM)");
     private static readonly Option<string> Prefix = new("--prefix") { Description = "Hostnames are PREFIX and a number", DefaultValueFactory = _ => "agent-" };
     private static readonly Option<int> JoinParallel = new("--join-parallel") { Description = "Most engines that join at a time", DefaultValueFactory = _ => 64 };
     private static readonly Option<bool> BatchStatuses = new("--batch-statuses") { Description = $"Up to {BatchedStatuses} task statuses in a call; stock engines send one" };
-    private static readonly Option<double> StatusInterval = new("--status-interval") { Description = "Seconds between lines of progress; 0: none", DefaultValueFactory = _ => 5 };
+    private static readonly Option<double> StatusInterval = LabOptions.Seconds("--status-interval", "Interval between progress lines; 0 for none", 5);
 
     public static Command Create()
     {
@@ -112,7 +112,7 @@ internal static class AgentsCommand
     /// <exception cref="CommandException">The text is neither SECONDS nor MIN-MAX.</exception>
     internal static (TimeSpan Min, TimeSpan Max) ParseSeconds(string option, string text)
     {
-        var numbers = text.Split('-').Select(Number).ToArray();
+        var numbers = text.Split('-').Select(part => Durations.TryParse(part, out var time) ? time.TotalSeconds : Number(part)).ToArray();
         if (numbers is not ([_] or [_, _]) || numbers[0] < 0 || numbers[^1] < numbers[0] || numbers[^1] > MaxSeconds)
             throw new CommandException($"{option} '{text}' is neither SECONDS nor MIN-MAX, such as 0.2-0.5");
         return (TimeSpan.FromSeconds(numbers[0]), TimeSpan.FromSeconds(numbers[^1]));

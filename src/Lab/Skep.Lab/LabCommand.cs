@@ -9,7 +9,7 @@ public static class LabCommand
 {
     public static Command Create()
     {
-        var command = new Command("lab", "Experiments on this machine. Example: skep lab swarm2k --help") { AgentsCommand.Create(), CloudCommand.Create() };
+        var command = new Command("lab", "Run scale experiments with simulated engines. Example: skep lab swarm2k --help") { AgentsCommand.Create(), CloudCommand.Create() };
         foreach (var experiment in ExperimentCommand.CreateAll())
             command.Add(experiment);
         return command;

@@ -13,17 +13,20 @@ internal static class BackupCommand
 
     public static Command Create(Option<string?> host)
     {
-        var file = new Argument<string>("FILE") { Description = "Where to put it (mode 0600; replaced only when the new one is complete)" };
-        var json = Json();
+        var file = new Argument<string>("FILE")
+        {
+            Description = "File to write (mode 0600). An existing file is replaced only by a complete backup",
+        };
+        var json = CommonOptions.Json();
         var command = new Command("backup", """
-            Write the whole cluster into FILE while it runs. Services, nodes, secrets, configs, root CA and tokens: everything that was
-            acknowledged before the call is in it. It holds the cluster's keys: keep it like one. With autolock on it is sealed with
-            the unlock key, and skep restore asks for that.
+            Back up the cluster state to a file. The backup has services, nodes, secrets, configs, the root CA and
+            tokens, but no volume data (see 'skep volume backup'). Keep it secret: it contains the cluster's keys.
+            With autolock, it is encrypted with the unlock key.
 
             Examples:
-              skep backup /var/backups/swarm.skep
-              skep -H tcp://192.0.2.10:2376 backup swarm.skep --json
-              skep backup verify /var/backups/swarm.skep
+              skep cluster backup /var/backups/swarm.skep
+              skep -H tcp://192.0.2.10:2376 cluster backup swarm.skep --json
+              skep cluster backup verify /var/backups/swarm.skep
             """) { file, json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() => RunAsync(arguments.GetValue(host), arguments.GetRequiredValue(file), arguments.GetValue(json), cancellation), BackupReport.IsDamage));
         command.Subcommands.Add(CreateVerify());
@@ -33,12 +36,12 @@ internal static class BackupCommand
     private static Command CreateVerify()
     {
         var file = new Argument<string>("FILE") { Description = "A backup" };
-        var json = Json();
+        var json = CommonOptions.Json();
         var command = new Command("verify", $"""
-            Check that no bit of a backup has changed, that this program can read it, and say what is in it. Of one that is
-            sealed, what is inside is read too when {UnlockKeyInput.Variable} is set. Changes nothing.
+            Check a backup's integrity, and show what it contains. The contents of an encrypted backup are checked too
+            if {UnlockKeyInput.Variable} is set.
 
-            Example: skep backup verify /var/backups/swarm.skep
+            Example: skep cluster backup verify /var/backups/swarm.skep
             """) { file, json };
         command.SetAction((arguments, _) => CommandException.GuardAsync(() => Verify(arguments.GetRequiredValue(file), arguments.GetValue(json)), BackupReport.IsDamage));
         return command;
@@ -81,8 +84,6 @@ internal static class BackupCommand
         BackupReport.Print("sound:", path, backup, isWhole: isReadable, asJson);
         return Task.CompletedTask;
     }
-
-    private static Option<bool> Json() => new("--json") { Description = "One JSON object instead of sentences" };
 
     /// <summary>Writes to the file, and reports the progress on standard error.</summary>
     private sealed class Progress(IFile target)

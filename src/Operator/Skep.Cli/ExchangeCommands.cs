@@ -12,36 +12,48 @@ namespace Skep.Cli;
 internal static class ExchangeCommands
 {
     public static Command Adopt(Option<string?> host) => Create(host, Direction.Adopt, "adopt", $"""
-        Let skepd manage a running stock swarm. Run it on the host of the swarm's manager, where skepd is installed beside the engine. The cluster keeps
-        its id, tokens, services, networks and secrets, no container stops, and no engine restarts. It has no manager for some seconds. If a step fails, the stock manager goes on.
-        If the swarm is locked, the unlock key is asked for, or taken from {UnlockKeyInput.Variable} or standard input.
+        Migrate a running swarm from stock managers to skepd. Run it on the manager's host, with skepd installed. The
+        cluster keeps its ID, tokens and objects, and no container or engine restarts. It has no manager for a few
+        seconds. If a step fails, the stock manager stays. The unlock key of a locked swarm is read from
+        {UnlockKeyInput.Variable}, stdin or a prompt.
 
         Examples:
-          skep adopt --dry-run
-          skep adopt
-          skep adopt --rehearse /tmp/swarm      on a copy of a manager's /var/lib/docker/swarm, on any machine
-          skep adopt --all root@m[1:3]          a swarm of three managers, from your own machine by ssh
+          skep cluster adopt --dry-run
+          skep cluster adopt
+          skep cluster adopt --rehearse /tmp/swarm      on a copy of a manager's /var/lib/docker/swarm, on any machine
+          skep cluster adopt --all root@m[1:3]          a swarm of three managers, from your own machine by ssh
         """);
 
     public static Command Return(Option<string?> host) => Create(host, Direction.Return, "return-to-stock", """
-        Let the engine manage the cluster again, without skepd. Everything that was changed since skep adopt is kept, and no container stops. The cluster has
-        no manager for some seconds. If a step fails, skepd goes on.
+        Migrate the cluster back to stock managers. All changes since the migration are kept, and no container stops.
+        The cluster has no manager for a few seconds. If a step fails, skepd stays.
 
         Examples:
-          skep return-to-stock --dry-run
-          skep return-to-stock
-          skep return-to-stock --all root@m[1:3]
+          skep cluster return-to-stock --dry-run
+          skep cluster return-to-stock
+          skep cluster return-to-stock --all root@m[1:3]
         """);
 
     private static Command Create(Option<string?> host, Direction direction, string name, string description)
     {
-        var trial = new Option<bool>("--dry-run") { Description = "Only say what is there and what would happen" };
-        var json = new Option<bool>("--json") { Description = "One JSON object instead of sentences" };
-        var hosts = new Argument<string[]>("HOST") { Description = "With --all: USER@HOST of each manager, as for ssh, or many: root@m[1:3]", Arity = ArgumentArity.ZeroOrMore };
-        var all = new Option<bool>("--all") { Description = "Exchange all managers of the swarm, by ssh. skepd is installed where it is missing" };
+        var trial = CommonOptions.DryRun();
+        var json = CommonOptions.Json();
+        var hosts = new Argument<string[]>("HOST")
+        {
+            Description = "With --all: USER@HOST of each manager, or a range such as root@m[1:3]",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var all = new Option<bool>("--all")
+        {
+            Description = "Migrate all managers over ssh, and install skepd where it is missing",
+        };
         var packages = new Option<string?>("--packages") { Description = "With --all: the folder that ./package made (default: beside this program, or /var/cache/skep/packages)", HelpName = "folder" };
         var connections = new SshOptions("-i");
-        var copy = new Option<string?>("--rehearse") { Description = "A copy of a manager's swarm directory: run skepd with it here, simulate the engines, and say which tasks would stay", HelpName = "folder" };
+        var copy = new Option<string?>("--rehearse")
+        {
+            Description = "Rehearse on this copy of a manager's swarm directory, with simulated engines",
+            HelpName = "folder",
+        };
         var command = new Command(name, description) { hosts, all, trial, json, packages };
         connections.AddTo(command);
         if (direction == Direction.Adopt)

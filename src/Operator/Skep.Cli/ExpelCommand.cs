@@ -15,19 +15,43 @@ internal static class ExpelCommand
 
     public static Command Create(Option<string?> host)
     {
-        var node = new Argument<string?>("NODE") { Description = "Name or id, as docker node ls shows it; left out: it was removed already", Arity = ArgumentArity.ZeroOrOne };
-        var json = new Option<bool>("--json") { Description = "One JSON object instead of text" };
+        var node = new Argument<string?>("NODE")
+        {
+            Description = "Node name or ID. Omit it if the node was already removed",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var json = CommonOptions.Json();
+        var dryRun = CommonOptions.DryRun();
         var command = new Command("expel", """
-            Remove a manager that is not trusted any more, and change what it knew. It may be stolen, broken into, or of somebody who has
-            left. The root CA with every node's certificate, both join tokens and the unlock key are new afterwards. No container is
-            touched. What only you can change (the contents of secrets, backups) is listed at the end.
+            Remove a compromised manager, and rotate the keys that it knew. This replaces the root CA, all node
+            certificates, both join tokens and the unlock key. Containers keep running. What you must replace
+            yourself, such as secrets, is listed at the end.
 
             Examples:
-              skep expel db3         demote and remove the node db3, then change everything
-              skep expel             it was removed already: change everything
-            """) { node, json };
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() => RunAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation)));
+              skep node expel db3         demote and remove the node db3, then change everything
+              skep node expel             it was removed already: change everything
+            """) { node, json, dryRun };
+            command.Does((arguments, cancellation) => arguments.GetValue(dryRun)
+                ? PreviewAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation)
+                : RunAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation));
         return command;
+    }
+
+    private static async Task PreviewAsync(string? host, string? name, bool asJson, CancellationToken cancellation)
+    {
+        using var api = DockerApi.Connect(host);
+        var changes = new List<string>();
+        if (name is not null)
+        {
+            var node = await api.ReadAsync<Types.Node>($"/nodes/{Uri.EscapeDataString(name)}", cancellation);
+            changes.Add($"{(node.ManagerStatus is null ? "remove" : "demote and remove")} node {node.Description.Hostname}");
+        }
+        changes.Add("rotate the root CA and both join tokens");
+        if ((await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.EncryptionConfig.AutoLockManagers)
+            changes.Add("rotate the unlock key");
+        var list = new JsonArray([.. changes.Select(change => new JsonObject { ["change"] = change })]);
+        Console.WriteLine(asJson ? new JsonObject { ["changes"] = list }.ToJsonString() : string.Join('\n', changes));
+        Confirmation.ReportDryRun();
     }
 
     private static async Task RunAsync(string? host, string? node, bool asJson, CancellationToken cancellation)

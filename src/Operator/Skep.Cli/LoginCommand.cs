@@ -11,15 +11,19 @@ internal static class LoginCommand
     public static Command Create(Option<string?> host)
     {
         var registry = new Argument<string>("REGISTRY") { Description = "Host and port, as in the names of images (default: Docker Hub)", DefaultValueFactory = _ => ImageName.Hub };
-        var user = new Option<string?>("--username", "-u") { Description = "Left out: what 'docker login' left on this machine", HelpName = "name" };
-        var json = new Option<bool>("--json") { Description = "One JSON object instead of text" };
+        var user = new Option<string?>("--username", "-u")
+        {
+            Description = "Username (default: the credentials that 'docker login' stored)",
+            HelpName = "name",
+        };
+        var json = CommonOptions.Json();
         return new Command("login", """
-            Give all services of a registry new credentials. Running tasks are not touched; those that are placed later pull their image with
-            the new ones. The password is read from standard input or the terminal.
+            Update the registry credentials of all services that use a registry. Running tasks are not restarted. The
+            password is read from stdin or a prompt.
 
             Examples:
-              docker login registry.example.com && skep login registry.example.com
-              aws ecr get-login-password | skep login -u AWS 123.dkr.ecr.eu-west-1.amazonaws.com      in a cron job: these last 12 hours
+              docker login registry.example.com && skep image login registry.example.com
+              aws ecr get-login-password | skep image login -u AWS 123.dkr.ecr.eu-west-1.amazonaws.com      in a cron job: these last 12 hours
             """) { registry, user, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));

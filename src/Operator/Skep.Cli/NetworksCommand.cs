@@ -12,14 +12,13 @@ internal static class NetworksCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var json = new Option<bool>("--json") { Description = "A JSON list instead of a table" };
+        var json = CommonOptions.Json();
         return new Command("networks", """
-            The swarm's overlay networks with their subnets, and how many of their addresses are used and free; the fullest first.
-            Each task, service and node on a network needs an address there.
+            List overlay networks and their address usage. Each task, service and node on a network needs one address.
 
             Examples:
-              skep networks
-              skep networks --json | jq '.[] | select(.free < 20)'
+              skep cluster networks
+              skep cluster networks --json | jq '.[] | select(.free < 20)'
             """) { json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));

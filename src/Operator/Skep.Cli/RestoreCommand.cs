@@ -24,26 +24,36 @@ internal static class RestoreCommand
 
     public static Command Create()
     {
-        var file = new Argument<string?>("FILE") { Description = "What skep backup wrote", Arity = ArgumentArity.ZeroOrOne };
+        var file = new Argument<string?>("FILE")
+        {
+            Description = "What skep cluster backup wrote",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var cold = new Option<string?>("--from-data-dir") { Description = "Instead of FILE: the data directory of a manager whose skepd is stopped, or a copy of it; it is only read" };
         var stock = new Option<string?>("--from-swarm-dir") { Description = "Instead of FILE: /var/lib/docker/swarm of a stock manager that is stopped, or a copy of it; it is only read" };
-        var list = new Option<bool>("--list") { Description = "With --from-swarm-dir: only say what is in it, and what is missing" };
-        var target = new Option<string?>("--data-dir") { Description = "The data directory to make; must be empty or missing" };
+        var list = new Option<bool>("--list")
+        {
+            Description = "With --from-swarm-dir: only show what it contains and what is missing",
+        };
+        var target = new Option<string?>("--data-dir")
+        {
+            Description = "Data directory to create. It must be empty or missing",
+        };
         var advertise = new Option<string?>("--advertise-addr") { Description = "IP[:PORT] of the new manager (default: that of an old one, if this host has it, so that engines find it)" };
         var listen = new Option<string?>("--listen-addr") { Description = "IP[:PORT] of its cluster port (default: 0.0.0.0 and the advertised port)" };
-        var json = new Option<bool>("--json") { Description = "One JSON object instead of sentences" };
+        var json = CommonOptions.Json();
         var command = new Command("restore", $"""
-            Make a new cluster of one manager from a backup or the data of an old manager. It has the same cluster id, root CA and tokens,
-            and all services, secrets, configs, networks and nodes. This works offline. A skepd that runs on the data directory takes the cluster up at once. Engines come back by themselves if the new
-            manager has an address that they know. Containers of tasks that the backup does not know are removed when their engine
-            comes back, and tasks that have gone since are started again. If it is locked, the unlock key is asked for, or taken from
-            {UnlockKeyInput.Variable} or standard input; skepd then starts locked: docker swarm unlock.
+            Restore a cluster from a backup or a manager's data directory. This works offline, and creates a single
+            manager with the same cluster ID, root CA, tokens and objects. A skepd that is running on the data
+            directory loads it at once. Engines reconnect if the new manager has an address that they know. Containers
+            that the backup does not know are removed, and missing tasks are restarted. The unlock key is read from
+            {UnlockKeyInput.Variable}, stdin or a prompt; skepd then starts locked (run 'docker swarm unlock').
 
             Examples:
-              skep restore /var/backups/swarm.skep --data-dir /var/lib/skep
-              skep restore swarm.skep --data-dir /var/lib/skep --advertise-addr 192.0.2.20
-              skep restore --from-data-dir /mnt/old-disk/var/lib/skep --data-dir /var/lib/skep
-              skep restore --from-swarm-dir /mnt/old-disk/var/lib/docker/swarm --list
+              skep cluster restore /var/backups/swarm.skep --data-dir /var/lib/skep
+              skep cluster restore swarm.skep --data-dir /var/lib/skep --advertise-addr 192.0.2.20
+              skep cluster restore --from-data-dir /mnt/old-disk/var/lib/skep --data-dir /var/lib/skep
+              skep cluster restore --from-swarm-dir /mnt/old-disk/var/lib/docker/swarm --list
             """) { file, cold, stock, list, target, advertise, listen, json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() =>
         {

@@ -7,8 +7,15 @@ namespace Skep.Cli;
 /// <param name="identityAliases">Short names of --identity, where they mean nothing else.</param>
 internal sealed class SshOptions(params string[] identityAliases)
 {
-    private readonly Option<string?> _identity = new("--identity", identityAliases) { Description = "The private key for ssh (default: what ssh uses by itself)", HelpName = "file" };
-    private readonly Option<bool> _acceptNewHosts = new("--accept-new-hosts") { Description = "Trust hosts that ssh does not know yet, as for machines that were made just now" };
+    private readonly Option<string?> _identity = new("--identity", identityAliases)
+    {
+        Description = "Private key for ssh (default: as configured for ssh)",
+        HelpName = "file",
+    };
+    private readonly Option<bool> _acceptNewHosts = new("--accept-new-hosts")
+    {
+        Description = "Accept unknown ssh host keys",
+    };
 
     public void AddTo(Command command)
     {

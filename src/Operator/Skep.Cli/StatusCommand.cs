@@ -17,11 +17,15 @@ internal static class StatusCommand
 
     public static Command Create(Option<string?> host)
     {
-        var json = new Option<bool>("--json") { Description = "One JSON object instead of a picture" };
-        var wait = new Option<string?>("--wait", "-w") { Description = "Wait until so many machines of the chosen cluster are in a state: new, active or off", HelpName = "state=count" };
-        var limit = new Option<int>("--timeout") { Description = "With --wait: give up after so many seconds", DefaultValueFactory = _ => 900 };
+        var json = CommonOptions.Json();
+        var wait = new Option<string?>("--wait", "-w")
+        {
+            Description = "Wait until COUNT machines are in STATE: new, active or off",
+            HelpName = "state=count",
+        };
+        var limit = CommonOptions.Seconds("--timeout", "With --wait: how long to wait", 900);
         return new Command("status", """
-            Nodes and services at a glance. With a cluster chosen by 'skep use', its machines too.
+            Show the state of nodes and services. If a machine template is selected, its machines are shown too.
 
             Examples:
               skep status --json
@@ -35,11 +39,11 @@ internal static class StatusCommand
                 if (await MachineStatus.ShowAsync(fleet, awaited, TimeSpan.FromSeconds(arguments.GetValue(limit)), isJson, Console.Out, cancellation))
                     return;
                 // The docker command may lead to a manager that is switched off just now. Any other one will do.
-                Show(await fleet.AskManagersAsync(link => ReadAsync(link.Api, cancellation), cancellation) ?? throw new CommandException($"no manager of {fleet.Cluster} answers. Are their machines on? skep ls"), isJson);
+                Show(await fleet.AskManagersAsync(link => ReadAsync(link.Api, cancellation), cancellation) ?? throw new CommandException($"no manager of {fleet.Cluster} responds. Check that their machines are running: skep machine ls"), isJson);
                 return;
             }
             if (awaited is not null)
-                throw new CommandException("--wait is for the machines of a cluster that 'skep use' has chosen");
+                throw new CommandException("--wait needs a selected machine template: skep machine template use NAME");
             using var api = DockerApi.Connect(address);
             Show(await ReadAsync(api, cancellation), isJson);
         });
@@ -107,7 +111,7 @@ internal static class StatusCommand
             var color = service.Running >= service.Desired ? "green" : "red";
             string[] cells = [Markup.Escape(service.Name), $"[{color}]{service.Running}[/]", $"{service.Desired}"];
             var addresses = status.AddressesOf(service.Name).ToList();
-            var rest = addresses.Count > MostAddresses ? $"\nand {addresses.Count - MostAddresses} more: skep routes" : "";
+            var rest = addresses.Count > MostAddresses ? $"\nand {addresses.Count - MostAddresses} more: skep edge routes" : "";
             table.AddRow(hasAddresses ? [.. cells, Markup.Escape(string.Join('\n', addresses.Take(MostAddresses)) + rest)] : cells);
         }
         if (status.Services.Count > 0)

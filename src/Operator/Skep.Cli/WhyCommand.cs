@@ -13,10 +13,10 @@ internal static class WhyCommand
     public static Command Create(Option<string?> host)
     {
         var service = new Argument<string>("SERVICE|TASK") { Description = "A service (web), or one of its tasks (web.2)" };
-        var json = new Option<bool>("--json") { Description = "A JSON list instead of text" };
+        var json = CommonOptions.Json();
         return new Command("why", """
-            Why a service does not run as it should, and what helps. For a task that waits it says what each node lacks, and for one that fails,
-            what it said last. Stock managers tell less of nodes.
+            Explain why a service or task is not running. For a pending task it shows what each node lacks, and for a
+            failed one its last output. Stock managers give less detail.
 
             Examples:
               skep why web

@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Skep.Client;
 
 /// <summary>A command has failed. The message is one line for the user on standard error, and the exit code is 1.</summary>
-public class CommandException(string message) : Exception(message)
+public partial class CommandException(string message) : Exception(message)
 {
     /// <summary>The message without the name of the host, for texts that name it already.</summary>
     public virtual string Reason => Message;
@@ -32,10 +34,16 @@ public class CommandException(string message) : Exception(message)
         }
         catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException || isExpected?.Invoke(e) == true)
         {
-            await Console.Error.WriteLineAsync("skep: " + e.Message.ReplaceLineEndings(" "));
+            await Console.Error.WriteLineAsync("skep: " + WithoutRpcPrefix(e.Message).ReplaceLineEndings(" "));
             foreach (var line in (e as CommandException)?.Details ?? [])
-                await Console.Error.WriteLineAsync("    " + line);
+                await Console.Error.WriteLineAsync("    " + WithoutRpcPrefix(line));
             return 1;
         }
     }
+
+    /// <summary>Managers prefix their errors with a gRPC status, which tells the user nothing.</summary>
+    public static string WithoutRpcPrefix(string message) => RpcPrefix().Replace(message, "");
+
+    [GeneratedRegex(@"rpc error: code = \w+ desc = ")]
+    private static partial Regex RpcPrefix();
 }

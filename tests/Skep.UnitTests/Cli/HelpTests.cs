@@ -99,6 +99,21 @@ public sealed partial class HelpTests
     public void A_request_for_help_is_no_usage_error(string words) =>
         Assert.False(UsageError.Report(CommandTree.Parse(words), TextWriter.Null));
 
+    [Fact]
+    public void Help_uses_standard_terms() => Assert.Empty(
+        from entry in CommandTree.Visible()
+        where !entry.Path.StartsWith("lab", StringComparison.Ordinal)
+        from Match word in Jargon().Matches(OneLine(CommandTree.Help(entry.Path)))
+        select $"{entry.Path}: {word.Value}");
+
+    [Fact]
+    public void Errors_lose_the_grpc_prefix() => Assert.Equal(
+        "web: name conflicts",
+        Skep.Client.CommandException.WithoutRpcPrefix("web: rpc error: code = AlreadyExists desc = name conflicts"));
+
+    [GeneratedRegex(@"\b(leads? to|processors?|errands?|figures|patience|image store|the authority|troubles)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Jargon();
+
     private static string OneLine(string text) => string.Join(' ', text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
 
     [GeneratedRegex("^  (?<name>[a-z-]+)  +[A-Z]", RegexOptions.Multiline)]

@@ -38,7 +38,7 @@ public sealed class ClusterHomeTests : IDisposable
     [Fact]
     public void Without_a_choice_the_clusters_are_named()
     {
-        Assert.Contains("skep cluster new", Assert.Throws<CommandException>(() => Home.Chosen).Message, StringComparison.Ordinal);
+        Assert.Contains("skep machine template create", Assert.Throws<CommandException>(() => Home.Chosen).Message, StringComparison.Ordinal);
         Home.Save("a1", "local", MachineTemplate.Empty);
         Home.Save("b1", "local", MachineTemplate.Empty);
         Assert.EndsWith("a1, b1", Assert.Throws<CommandException>(() => Home.Chosen).Message, StringComparison.Ordinal);

@@ -110,7 +110,7 @@ public sealed class FleetTests : IDisposable
     {
         var (isAll, text) = await Show(wait: null);
         Assert.True(isAll);
-        Assert.Contains("skep create", text, StringComparison.Ordinal);
+        Assert.Contains("skep machine create", text, StringComparison.Ordinal);
         File.WriteAllText(_fleet.File, ClusterFile.Set(File.ReadAllText(_fleet.File), "cluster", "abc"));
         Assert.False((await Show(wait: null)).IsAll);
     }

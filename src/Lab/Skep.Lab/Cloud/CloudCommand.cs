@@ -17,7 +17,7 @@ internal static class CloudCommand
     private static readonly Option<double> Failures = new("--failures") { Description = "Share of the API's calls that fail, 0 to 1" };
     private static readonly Option<int> Dead = new("--dead") { Description = "So many machines are made by the API and never come up" };
     private static readonly Option<string> Boot = new("--boot") { Description = "Seconds until a new machine is up", DefaultValueFactory = _ => "2s" };
-    private static readonly Option<int> Seed = new("--seed") { Description = "Of all chance", DefaultValueFactory = _ => 1 };
+    private static readonly Option<int> Seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private static readonly Option<string> Network = new("--network") { Description = "The first two numbers of the hosts' addresses; each cloud on this machine needs its own", DefaultValueFactory = _ => "127.77" };
     private static readonly Option<bool> Background = new("--background") { Description = "Return when the cloud runs, and leave it running" };
     private static readonly Option<bool> Stop = new("--stop") { Description = "End the cloud that runs, with all its hosts and files" };
@@ -85,7 +85,7 @@ internal static class CloudCommand
         {
             Failures = arguments.GetValue(Failures),
             Dead = arguments.GetValue(Dead),
-            Boot = AgentsCommand.ParseSeconds(Boot.Name, arguments.GetValue(Boot)!.TrimEnd('s')).Min,
+            Boot = AgentsCommand.ParseSeconds(Boot.Name, arguments.GetValue(Boot)!).Min,
             Seed = arguments.GetValue(Seed),
         };
         OpenFiles.Allow(OpenFilesNeeded);

@@ -15,11 +15,11 @@ internal sealed class ExperimentCommand
     private readonly Option<int> _networks;
     private readonly Option<bool> _noKill = new("--no-kill") { Description = "Leave the leader alive" };
     private readonly Option<string> _peer = new("--peer") { Description = "skep, or dockerd: the same with stock managers", DefaultValueFactory = _ => "skep" };
-    private readonly Option<double> _timeLimit = new("--time-limit") { Description = "Seconds after which it ends as far as it got", DefaultValueFactory = _ => 600 };
-    private readonly Option<int> _seed = new("--seed") { Description = "Of all chance among the agents", DefaultValueFactory = _ => 1 };
+    private readonly Option<double> _timeLimit = LabOptions.Seconds("--time-limit", "Stop after this time, and report the results so far", 600);
+    private readonly Option<int> _seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private readonly Option<string> _startLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
-    private readonly Option<double> _idle = new("--idle") { Description = "Seconds without work before the burst: what nodes cost by themselves" };
-    private readonly Option<bool> _json = new("--json") { Description = "The figures as one JSON object on standard output; what happens is told on standard error" };
+    private readonly Option<double> _idle = LabOptions.Seconds("--idle", "Idle time before the burst, to measure the cost of the nodes alone", 0);
+    private readonly Option<bool> _json = LabOptions.Json();
     private readonly Option<string?> _html = new("--html") { Description = $"Write the report to this file, or '{NoFile}' (default: lab-NAME.html in the current folder; with --json: {NoFile})" };
     private readonly Option<bool> _keep = new("--keep") { Description = "Leave the folder with logs and data" };
 

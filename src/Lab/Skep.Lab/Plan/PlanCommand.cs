@@ -6,10 +6,10 @@ namespace Skep.Lab.Plan;
 public static class PlanCommand
 {
     public static Command Create() => new("plan", """
-        What a cluster would take, from measured costs and a simulation of its managers. Reads nothing, changes nothing.
+        Estimate the managers that a cluster needs. It uses measured costs and a simulation, and contacts no cluster.
 
         Examples:
-          skep plan capacity --nodes 1000 --tasks 40000 --churn 10/s
-          skep plan rules
+          skep cluster plan capacity --nodes 1000 --tasks 40000 --churn 10/s
+          skep cluster plan rules
         """) { CapacityCommand.Create(), RulesCommand.Create() };
 }

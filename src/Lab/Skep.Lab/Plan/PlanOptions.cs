@@ -43,11 +43,11 @@ internal sealed class PlanOptions
         Description = "What must be survived at any time: " + string.Join(", ", Failures.Keys) + " (default: site with three sites and more, else manager)",
     };
 
-    public Option<double?> SyncMs { get; } = new("--sync-ms") { Description = "How long the managers' disks take to sync a write, in ms, median (default: as measured)" };
+    public Option<double?> SyncMs { get; } = LabOptions.OptionalDuration("--sync-ms", "Median fsync time of the managers' disks; a bare number is ms (default: as measured)", inMilliseconds: true);
 
-    public Option<int> Seed { get; } = new("--seed") { Description = "Of all chance in the simulation", DefaultValueFactory = _ => 1 };
+    public Option<int> Seed { get; } = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
 
-    public Option<bool> Json { get; } = new("--json") { Description = "One JSON object instead of tables" };
+    public Option<bool> Json { get; } = LabOptions.Json();
 
     /// <exception cref="CommandException">A value makes no sense.</exception>
     public PlanQuestion Read(ParseResult arguments, CostTable costs)

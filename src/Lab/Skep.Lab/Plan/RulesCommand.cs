@@ -11,11 +11,11 @@ internal static class RulesCommand
     {
         var options = new PlanOptions();
         var command = new Command("rules", """
-            The rules for managers that the Swarm2k and Swarm3k experiments ended with, each with the figure that confirms or refutes it for Skep.
+            Check the sizing rules of Swarm2k and Swarm3k against Skep's measurements.
 
             Examples:
-              skep plan rules
-              skep plan rules --sites fra-ams=8,fra-lon=14,ams-lon=9 --sync-ms 2 --json
+              skep cluster plan rules
+              skep cluster plan rules --sites fra-ams=8,fra-lon=14,ams-lon=9 --sync-ms 2 --json
             """) { options.Sites, options.SyncMs, options.Seed, options.Json };
         command.SetAction((arguments, _) => CommandException.GuardAsync(() =>
         {

@@ -6,27 +6,27 @@ namespace Skep.Cli.Automation;
 /// <summary>skep pause and skep resume: the one switch for all that the cluster does by itself.</summary>
 internal static class PauseCommands
 {
-    public const string Paused = "Rebalancing, schedules, scaling and following are paused until: skep resume";
+    public const string Paused = "Rebalancing, cron jobs, autoscaling and GitOps are paused until: skep cluster resume";
 
     public static Command Pause(Option<string?> host) => Switch(host, isPaused: true, new("pause", """
-        Stop rebalancing, schedules, scaling and the following of repositories. Tasks that fail or lose their node are still replaced, and your
-        own commands work as ever. Scheduled runs are skipped, and the history names them.
+        Pause rebalancing, cron jobs, autoscaling and GitOps. Failed tasks are still replaced, and your own commands
+        still work. Skipped cron runs are recorded in the history.
 
         Examples:
-          skep pause
+          skep cluster pause
         """));
 
     public static Command Resume(Option<string?> host) => Switch(host, isPaused: false, new("resume", """
-        Go on with what skep pause has stopped.
+        Resume rebalancing, cron jobs, autoscaling and GitOps.
 
         Examples:
-          skep resume
+          skep cluster resume
         """));
 
     private static Command Switch(Option<string?> host, bool isPaused, Command command) => command.Does(async (arguments, cancellation) =>
     {
         using var api = DockerApi.Connect(arguments.GetValue(host));
         await SkepManagers.SetAsync(api, Wire.AutomationLabels.Paused, isPaused, cancellation);
-        Console.WriteLine(isPaused ? Paused : "Rebalancing, schedules, scaling and following go on.");
+        Console.WriteLine(isPaused ? Paused : "Rebalancing, cron jobs, autoscaling and GitOps are resumed.");
     });
 }

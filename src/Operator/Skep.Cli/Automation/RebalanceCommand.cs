@@ -12,18 +12,19 @@ internal static class RebalanceCommand
     public static Command Create(Option<string?> host)
     {
         var services = new Argument<string[]>("SERVICE") { Description = "Move only tasks of these (default: of all)", Arity = ArgumentArity.ZeroOrMore };
-        var plan = new Option<bool>("--plan") { Description = "Only list the moves" };
-        var auto = new Option<string?>("--auto") { Description = "Let the cluster rebalance itself from now on, or no longer" }.AcceptOnlyFromAmong("on", "off");
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
-        var json = new Option<bool>("--json") { Description = "The plan and the result as one JSON object" };
+        var plan = CommonOptions.DryRun("--plan");
+        var auto = new Option<string?>("--auto") { Description = "Turn automatic rebalancing on or off" }.AcceptOnlyFromAmong("on", "off");
+        var yes = CommonOptions.Yes();
+        var json = CommonOptions.Json();
         return new Command("rebalance", """
-            Move tasks until the nodes' loads are even. Each new task runs before the old one stops, as many at a time as the service's updates
-            allow. Tasks with data on their node stay. A service whose moved task fails is moved no further.
+            Move tasks to even out the load on nodes. Each new task starts before the old one stops, with the
+            service's update parallelism. Tasks with local data stay. If a moved task fails, its service is not moved
+            further.
 
             Examples:
-              skep rebalance --plan         each move with its reason
-              skep rebalance web api
-              skep rebalance --auto on
+              skep cluster rebalance --dry-run         show each move
+              skep cluster rebalance web api
+              skep cluster rebalance --auto on
             """) { services, plan, auto, yes, json }.Does(async (arguments, cancellation) =>
         {
             var (names, output) = (arguments.GetValue(services) ?? [], arguments.GetValue(json) ? Console.Error : Console.Out);
@@ -62,7 +63,7 @@ internal static class RebalanceCommand
     {
         var (ids, clock, told) = (report.Moves.Select(move => move.ServiceId).ToHashSet(), Stopwatch.StartNew(), 0);
         await api.PostAsync("/skep/rebalance", JsonSerializer.SerializeToNode([.. ids], RebalanceJson.Default.StringArray)!, cancellation);
-        output.WriteLine("The managers go on if you leave. To stop them: skep pause");
+        output.WriteLine("The managers go on if you leave. To stop them: skep cluster pause");
         List<RebalanceProgress> all;
         do
         {

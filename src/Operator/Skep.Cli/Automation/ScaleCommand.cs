@@ -16,18 +16,28 @@ internal static class ScaleCommand
     {
         var name = new Argument<string>("SERVICE") { Description = "A replicated service" };
         var settings = new Argument<string[]>("KEY=VALUE") { Description = "min, max, cpu, memory, requests, query, prometheus, queue, field, target, down-after. KEY= removes one", Arity = ArgumentArity.ZeroOrMore };
-        var off = new Option<bool>("--off") { Description = "Remove all of them: the replicas stay as they are" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Change nothing, and show what would have happened" };
-        var since = new Option<string>("--since") { Description = "With --dry-run: how far back, up to 7d", DefaultValueFactory = _ => "24h" };
-        var prometheus = new Option<string?>("--prometheus") { Description = "With --dry-run: the Prometheus that knows the past (default: the logs of agents and edges)", HelpName = "url" };
-        var json = new Option<bool>("--json") { Description = "JSON instead of text" };
+        var off = new Option<bool>("--off") { Description = "Turn autoscaling off, and keep the current replica count" };
+        var dryRun = CommonOptions.DryRun();
+        var since = new Option<string>("--since")
+        {
+            Description = "With --dry-run: how far back, up to 7d",
+            DefaultValueFactory = _ => "24h", HelpName = CommonOptions.DurationValue,
+        };
+        var prometheus = new Option<string?>("--prometheus")
+        {
+            Description = "With --dry-run: Prometheus server with past metrics (default: the logs of monitoring agents and proxies)",
+            HelpName = "url",
+        };
+        var json = CommonOptions.Json();
         return new Command("autoscale", """
-            Let the replicas of a service follow its load. It gets more at once, and fewer when they would have been enough for five minutes.
+            Configure autoscaling for a service. It scales up at once, and down after five minutes of lower load. With
+            --dry-run, the settings are replayed against past metrics. For a fixed replica count, use 'docker service
+            scale'.
 
             Examples:
-              skep scale web min=2 max=8 cpu=70% --dry-run      what that would have done since yesterday
-              skep scale web min=2 max=8 requests=100
-              skep scale web --off
+              skep service autoscale web min=2 max=8 cpu=70% --dry-run      what that would have done since yesterday
+              skep service autoscale web min=2 max=8 requests=100
+              skep service autoscale web --off
             """) { name, settings, off, dryRun, since, prometheus, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -38,15 +48,15 @@ internal static class ScaleCommand
             if (arguments.GetValue(dryRun))
             {
                 var past = new PastLoads(api, service.Spec.Name, AddressOf(arguments.GetValue(prometheus)), DateTimeOffset.UtcNow - SpanOf(arguments.GetRequiredValue(since)));
-                await ReplayAsync(policy ?? throw new CommandException("say what to try, such as: min=2 max=8 cpu=70%"), past, arguments.GetValue(json), cancellation);
+                await ReplayAsync(policy ?? throw new CommandException("specify the settings to try, such as: min=2 max=8 cpu=70%"), past, arguments.GetValue(json), cancellation);
                 return;
             }
             await SkepManagers.RequireAsync(api, cancellation);
             if (given.Length > 0 || isOff)
                 await api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", spec => Set(spec, given, isOff), cancellation);
             var present = service.Spec.Labels!.Where(label => IsSetting(label.Key)).Select(label => KeyValuePair.Create(label.Key[Prefix.Length..], (JsonNode?)label.Value));
-            Console.WriteLine(arguments.GetValue(json) ? new JsonObject(present).ToJsonString() : policy is null ? $"{service.Spec.Name} does not follow its load."
-                : $"{service.Spec.Name} follows its load: {string.Join(' ', present.Select(label => $"{label.Key}={label.Value}"))}");
+            Console.WriteLine(arguments.GetValue(json) ? new JsonObject(present).ToJsonString() : policy is null ? $"Autoscaling is off for {service.Spec.Name}."
+                : $"{service.Spec.Name} autoscales: {string.Join(' ', present.Select(label => $"{label.Key}={label.Value}"))}");
         });
     }
 
@@ -56,7 +66,9 @@ internal static class ScaleCommand
         : Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw new CommandException("--prometheus takes an address such as http://localhost:9090");
 
     private static TimeSpan SpanOf(string text) =>
-        GoDuration.TryParse(text, out var nanoseconds, hasDays: true) && TimeSpan.FromTicks(nanoseconds / 100) is { TotalDays: <= 7 } span ? span : throw new CommandException("--since takes a time of up to 7d, such as 24h");
+        Durations.TryParse(text, out var span) && span.TotalDays <= 7
+            ? span
+            : throw new CommandException($"invalid duration '{text}' for --since: use a value up to 7d, such as 24h");
 
     private static void Set(Types.ServiceSpec spec, string[] settings, bool isOff)
     {
@@ -94,7 +106,7 @@ internal static class ScaleCommand
     {
         var pasts = await Task.WhenAll(policy.Targets.Select(target => source.ReadAsync(target, cancellation)));
         var (minutes, scaler, replicas, sum) = (pasts.SelectMany(past => past.Keys).Distinct().Order().ToList(), new Scaler(), policy.Least, 0.0);
-        var steps = new List<(DateTimeOffset At, int Replicas, string Why)> { (minutes[0], replicas, "the figures begin here") };
+        var steps = new List<(DateTimeOffset At, int Replicas, string Why)> { (minutes[0], replicas, "first metrics") };
         foreach (var minute in minutes)
         {
             if (scaler.Decide(policy, replicas, [.. policy.Targets.Zip(pasts, (target, past) => new LoadReading(target, past.GetValueOrDefault(minute), past.ContainsKey(minute)))], minute - minutes[0]) is var (wanted, why))

@@ -9,7 +9,7 @@ internal static class SkepManagers
     public static async Task RequireAsync(DockerApi api, CancellationToken cancellation)
     {
         if (!await api.IsSkepAsync(cancellation))
-            throw new CommandException("this needs Skep's managers, and here a stock engine answers. To exchange stock managers: skep adopt");
+            throw new CommandException("this needs Skep's managers, but this is a stock engine. To migrate: skep cluster adopt");
     }
 
     public static bool ArePaused(Types.Swarm swarm) => IsSet(swarm, Wire.AutomationLabels.Paused);

@@ -8,11 +8,18 @@ namespace Skep.Cli.Containers;
 /// <param name="host">The cluster's API.</param>
 internal sealed class ContainerOptions(Option<string?> host)
 {
-    private readonly Option<string?> _node = new("--ssh") { Description = "Where ssh reaches the task's node (default: its label skep.host, else its address)", HelpName = "user@host" };
+    private readonly Option<string?> _node = new("--ssh")
+    {
+        Description = "ssh destination of the task's node (default: its skep.host label, or its address)",
+        HelpName = "user@host",
+    };
     private readonly SshOptions _ssh = new();
-    private readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "Say which task it is, and where" };
+    private readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "Print the selected task and its node" };
 
-    public static Argument<string> Task() => new("SERVICE|TASK") { Description = "A service, of which the newest running task is taken, on a node its own; or a task: web.2, or its id" };
+    public static Argument<string> Task() => new("SERVICE|TASK")
+    {
+        Description = "Service, or task (web.2, or its ID). For a service, a task on this node is preferred, then the newest",
+    };
 
     public void AddTo(Command command)
     {

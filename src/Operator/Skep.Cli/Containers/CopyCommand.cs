@@ -9,16 +9,16 @@ internal static class CopyCommand
     public static Command Create(Option<string?> host)
     {
         var archive = new Option<bool>("--archive", "-a") { Description = "Keep the owners of the files" };
-        var follow = new Option<bool>("--follow-link", "-L") { Description = "Copy what a symbolic link in SOURCE leads to" };
+        var follow = new Option<bool>("--follow-link", "-L") { Description = "Follow symbolic links in SOURCE" };
         var source = new Argument<string>("SOURCE") { Description = "A file or folder here, or SERVICE|TASK:PATH; - for a tar archive on standard input" };
         var destination = new Argument<string>("DESTINATION") { Description = "The same; - for a tar archive on standard output" };
         var container = new ContainerOptions(host);
         var command = new Command("cp", """
-            Copy files between this machine and a container of a service, whatever node it runs on.
+            Copy files to or from a service's container, on any node.
 
             Examples:
-              skep cp web:/var/log/app.log .         from the newest task of web
-              skep cp new.conf web.2:/etc/app/       to the task in slot 2
+              skep service cp web:/var/log/app.log .         from the newest task of web
+              skep service cp new.conf web.2:/etc/app/       to the task in slot 2
             """) { archive, follow, source, destination };
         container.AddTo(command);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>

@@ -11,12 +11,12 @@ internal static class ExecCommand
 
     public static Command Create(Option<string?> host)
     {
-        var tty = new Option<bool>("--tty", "-t") { Description = "Give the command a terminal" };
+        var tty = new Option<bool>("--tty", "-t") { Description = "Allocate a pseudo-TTY" };
         var task = ContainerOptions.Task();
         var container = new ContainerOptions(host);
         var command = new Command(Name, """
-            Run a command in a container of a service, whatever node it runs on. The exit code is the command's. Options of skep
-            stand before the container's name; what follows it is the command.
+            Run a command in a service's container, on any node. skep exits with the command's exit code. Options for
+            skep go before the service name.
 
             Examples:
               skep exec -it web sh                   a shell in the newest task of web

@@ -19,13 +19,13 @@ internal static class LogsCommand
     public static Command Create(Option<string?> host)
     {
         var task = new Argument<string>("SERVICE|TASK|PROJECT") { Description = "A service with all its tasks; one task, ended or not: web.2, or its id; or a project (stack) with all its services" };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Go on with what is printed from now on, until Ctrl-C" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Follow log output" };
         var tail = new Option<uint?>("--tail", "-n") { Description = "Only the last lines of each task", HelpName = "number" };
         var since = new Option<string?>("--since") { Description = "Only what is newer: 10m, 1h30m, or a time such as 2026-01-31T12:00:00Z", HelpName = "time" };
         var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show when each line was printed" };
         return new Command("logs", """
-            What the tasks of a service have printed, by time. Each line begins with its task and node, unless it is one task that you name. A task
-            that another one has replaced has the beginning of its id too: web.2.k3x9f.
+            Show the logs of a service, task or project. Lines are sorted by time, and prefixed with task and node
+            unless you name one task. A replaced task also shows the start of its ID: web.2.k3x9f.
 
             Examples:
               skep logs -f --tail 10 web

@@ -18,11 +18,11 @@ internal static class PortForwardCommand
         var ports = new Argument<string[]>("LOCAL:CONTAINER") { Description = "The port on 127.0.0.1 and the one in the container; one number for both; 0 before the colon for any free port", Arity = ArgumentArity.OneOrMore };
         var container = new ContainerOptions(host);
         var command = new Command("port-forward", """
-            Reach ports of a container on this machine, whatever node it runs on and whether or not they are published. Ctrl-C ends it.
+            Forward local ports to a service's container. The ports need not be published. Press Ctrl-C to stop.
 
             Examples:
-              skep port-forward db 5432              127.0.0.1:5432 leads to the newest task of db
-              skep port-forward web.2 8080:80 9090
+              skep service port-forward db 5432              127.0.0.1:5432 forwards to a task of db
+              skep service port-forward web.2 8080:80 9090
             """) { task, ports };
         container.AddTo(command);
         return command.Does(async (arguments, cancellation) =>

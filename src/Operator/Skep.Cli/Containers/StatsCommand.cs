@@ -12,9 +12,13 @@ internal static class StatsCommand
     public static Command Create(Option<string?> host)
     {
         var task = ContainerOptions.Task();
-        var json = new Option<bool>("--json") { Description = "One JSON array" };
+        var json = CommonOptions.Json();
         var container = new ContainerOptions(host);
-        var command = new Command("stats", "Show what the containers of a service use: processor, memory, network, disk. Example: skep stats web") { task, json };
+        var command = new Command("stats", """
+            Show the CPU, memory, network and disk usage of a service.
+
+            Example: skep service stats web
+            """) { task, json };
         container.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {

@@ -13,7 +13,7 @@ internal static class CertificateCommand
     public static Command Create(Option<string?> host)
     {
         var command = new Command("certificate", """
-            Bring certificates of your own, order some by DNS, or get the root certificate of the cluster's own authority.
+            Manage TLS certificates.
 
             Examples:
               skep edge certificate add fullchain.pem privkey.pem
@@ -28,9 +28,11 @@ internal static class CertificateCommand
 
     private static Command CreateAdd(Option<string?> host)
     {
-        var file = new Argument<string>("FILE") { Description = "The certificate, with those that it builds on" };
+        var file = new Argument<string>("FILE") { Description = "PEM file with the certificate and its chain" };
         var key = new Argument<string?>("KEY") { Description = "Its key, if that is not in FILE", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("add", "Give the edges a certificate of your own. It counts for all its names, and replaces one for the same names.") { file, key }.Does(async (arguments, cancellation) =>
+        return new Command("add", """
+            Add your own certificate. It is used for all its hostnames, and replaces one for the same hostnames.
+            """) { file, key }.Does(async (arguments, cancellation) =>
         {
             var text = string.Join('\n', new[] { arguments.GetRequiredValue(file), arguments.GetValue(key) }.OfType<string>().Select(ReadPem));
             OwnCertificate certificate;
@@ -49,15 +51,18 @@ internal static class CertificateCommand
 
     private static Command CreateOrder(Option<string?> host)
     {
-        var names = new Argument<string[]>("NAME") { Description = "Like app.example.com, or '*.example.com' for all names below", Arity = ArgumentArity.OneOrMore };
+        var names = new Argument<string[]>("NAME")
+        {
+            Description = "Hostname such as app.example.com, or a wildcard such as '*.example.com'",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var dns = new Option<string?>("--dns") { Description = "Writes the records: COMMAND present NAME VALUE, then COMMAND cleanup NAME VALUE (as for lego's exec)", HelpName = "command" };
-        var wait = new Option<int>("--dns-wait") { Description = "Seconds until all DNS servers know a new record", DefaultValueFactory = _ => 30, HelpName = "seconds" };
+        var wait = CommonOptions.Seconds("--dns-wait", "How long to wait for a new DNS record to propagate", 30);
         var authority = new AuthorityOptions();
         return new Command("order", """
-            Ask the authority for a certificate now, and not only after the pause that follows a failure.
-
-            With --dns, this machine asks, and the names need not be reached from outside. That is the way to certificates for all names
-            below one. Run the same command daily, by cron: it does nothing until two thirds of the certificate's life are over.
+            Request a certificate now, without waiting for the next retry. With --dns, this machine answers a DNS-01
+            challenge, which works for wildcards and for hostnames that are not public. Run that command daily from
+            cron: it renews after two thirds of the certificate's lifetime.
             """) { names, dns, wait, authority.Directory, authority.IsStaging, authority.Email }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -76,16 +81,16 @@ internal static class CertificateCommand
                 throw new CommandException($"a certificate for {many} comes only by DNS: add --dns COMMAND");
             foreach (var name in wanted)
             {
-                Console.WriteLine(await certificates.RetryAsync(name, cancellation) ? $"{name}: the authority is asked within seconds. See: skep routes"
-                    : $"{name}: nothing keeps the authority from being asked. See: skep routes");
+                Console.WriteLine(await certificates.RetryAsync(name, cancellation) ? $"{name}: the authority is asked within seconds. See: skep edge routes"
+                    : $"{name}: nothing keeps the authority from being asked. See: skep edge routes");
             }
         });
     }
 
     private static Command CreateRoot(Option<string?> host) =>
         new Command("root", """
-            Print the root certificate of the cluster's own authority, which gives certificates for names inside, such as app.internal.
-            Machines on which it is installed trust these names.
+            Print the root certificate of the cluster's internal CA. That CA signs certificates for internal hostnames
+            such as app.internal. Install it on machines that must trust them.
             """).Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Client.View;
@@ -13,7 +14,8 @@ internal static class EdgeCommand
     public static Command Create(Option<string?> host)
     {
         var command = new Command("edge", """
-            Lead names to services, with certificates that come by themselves. Each node then answers at the ports 80 and 443.
+            Run a reverse proxy with automatic TLS certificates. It routes hostnames to services, and listens on ports
+            80 and 443 of each node.
 
             Examples:
               skep edge up
@@ -36,7 +38,9 @@ internal static class EdgeCommand
         var socket = new Option<string>("--docker-socket") { Description = "Where managers have their Docker API", DefaultValueFactory = _ => EdgeStart.UsualSocket };
         var constraints = new Option<string[]>("--constraint") { Description = "Only on such nodes, as in node.labels.edge==true (default: all)" };
         var (authority, isLogged) = (new AuthorityOptions(), AccessLogOption());
-        var command = new Command("up", "Start an edge on every node. With it you accept the terms of the authority that gives certificates.") { image, authority.Directory, authority.IsStaging, authority.Email, constraints, isLogged, socket };
+        var command = new Command("up", """
+            Start or upgrade the reverse proxy on every node. By running it, you accept the CA's terms of service.
+            """) { image, authority.Directory, authority.IsStaging, authority.Email, constraints, isLogged, socket };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             var chosen = authority.Of(arguments);
@@ -46,19 +50,25 @@ internal static class EdgeCommand
             await edges.ControlHomeAsync(cancellation);
             var program = await new StoreService(cluster, arguments.GetValue(host), Console.WriteLine).EnsureImageAsync(arguments.GetValue(image), cancellation);
             await edges.UpAsync(new EdgeOptions(program, chosen, TrustedAuthorities.Read(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, Console.WriteLine, cancellation);
-            Console.WriteLine($"An edge starts on {(arguments.GetValue(constraints) is { Length: > 0 } ? "these nodes" : "every node")}. Let the names of your services lead to the nodes' addresses. See: skep routes");
+            Console.WriteLine($"The reverse proxy is starting on {(arguments.GetValue(constraints) is { Length: > 0 } ? "the matching nodes" : "every node")}. Point your DNS records at the nodes. See: skep edge routes");
         }));
         return command;
     }
 
     private static Command CreateList(Option<string?> host)
     {
-        var command = new Command("ls", "List the addresses of services, and say what is missing.");
+        var json = CommonOptions.Json();
+        var command = new Command("ls", "List the routing rules, as written in the labels of services.") { json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
             var addresses = await StockAddresses.ReadAsync(api, services, cancellation);
+            if (arguments.GetValue(json))
+            {
+                Console.WriteLine(new JsonArray([.. addresses.Rows.Select(RoutesCommand.ToJson)]).ToJsonString());
+                return;
+            }
             TextTable.Write(["RULE", "SERVICE", "PORT", "CERTIFICATE"], addresses.Rows.Select(address => (string[])[address.Rule, address.Service, RoutesCommand.PortOf(address), address.Certificate]));
             RoutesCommand.ShowTroubles(addresses, services);
         }));
@@ -67,14 +77,16 @@ internal static class EdgeCommand
 
     private static Command CreateDown(Option<string?> host)
     {
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
-        var command = new Command("down", "Stop all edges. Certificates stay for the next time.") { yes };
+        var confirmation = new Confirmation();
+        var command = new Command("down", """
+            Stop the reverse proxy on all nodes. Certificates are kept.
+            """) { confirmation.DryRun, confirmation.Yes };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            Console.WriteLine("No service will be reached by its name any more.");
-            if (!arguments.GetValue(yes))
-                Agreement.Ask();
+            Console.WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
+            if (!confirmation.Proceed(arguments))
+                return;
             using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
             await new EdgeStack(api, cluster).DownAsync(cancellation);
         }));

@@ -11,13 +11,13 @@ internal static class RoutesCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var json = new Option<bool>("--json") { Description = "A JSON list instead of a table" };
+        var json = CommonOptions.Json();
         return new Command("routes", """
-            The addresses of services at the cluster's edges, with their certificates and tasks, and what is wrong with them.
+            List routes with their tasks, certificates and problems.
 
             Examples:
-              skep routes
-              skep routes --json | jq '.[] | select(.trouble != "")'
+              skep edge routes
+              skep edge routes --json | jq '.[] | select(.trouble != "")'
             """) { json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -39,7 +39,7 @@ internal static class RoutesCommand
     {
         if (!StockAddresses.HasEdges(services))
         {
-            Console.WriteLine("No edge takes requests yet. Start them: skep edge up");
+            Console.WriteLine("The reverse proxy is not running. To start it: skep edge up");
             return;
         }
         foreach (var trouble in addresses.Troubles)
@@ -50,7 +50,7 @@ internal static class RoutesCommand
         }
     }
 
-    private static JsonNode ToJson(AddressRow address) => new JsonObject
+    public static JsonNode ToJson(AddressRow address) => new JsonObject
     {
         ["address"] = address.Address,
         ["rule"] = address.Rule,

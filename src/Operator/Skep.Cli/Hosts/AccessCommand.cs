@@ -13,8 +13,8 @@ namespace Skep.Cli.Hosts;
 internal static class AccessCommand
 {
     public static Command Create() => new("access", """
-        Let colleagues reach the cluster with their docker command, and take that back. The managers then serve their Docker API on port 2376
-        with TLS. Whoever has access without a role is an admin, and so root on all hosts.
+        Manage users and their roles (RBAC). The managers then serve the Docker API over TLS on port 2376. A user
+        without a role is an admin, and so has root access to all hosts.
 
         Examples:
           skep access grant alice                  writes alice.dockercontext, which alice imports
@@ -33,7 +33,7 @@ internal static class AccessCommand
         var space = new Option<string?>("--namespace") { Description = "The only namespace that NAME sees" };
         var byToken = new Option<bool>("--token") { Description = "A token instead of a certificate: for the team's page, and for scripts" };
         var command = new Command("grant", """
-            Give somebody access, or a new certificate before the old one ends.
+            Grant a user access, or renew their certificate.
 
             Examples:
               skep access grant alice
@@ -52,7 +52,12 @@ internal static class AccessCommand
             var (person, token) = (arguments.GetValue(name)!, arguments.GetValue(byToken) ? RandomNumberGenerator.GetHexString(48, lowercase: true) : null);
             var permit = PermitOf(arguments.GetValue(role), arguments.GetValue(space), PeopleOf(spec).FirstOrDefault(known => known.Name == person).Permit);
             if (spec.HasStockManagers && (permit != Permit.All || token is not null))
-                throw new CommandException("stock managers know no roles, namespaces or tokens. 'skep adopt' exchanges them for Skep's");
+                throw new CommandException("stock managers know no roles, namespaces or tokens. 'skep cluster adopt' exchanges them for Skep's");
+            if (arguments.GetValue(options.DryRun))
+            {
+                var enablesTls = spec.Tls == TlsPlaces.None ? $", and the managers would serve TLS on port {HostAccess.Port}" : "";
+                return Preview($"{person} would get access as {permit} for {Amounts.Say((arguments.GetValue(days), "day"))}{enablesTls}.");
+            }
             if (spec.Tls == TlsPlaces.None)
             {
                 text = ClusterFile.Set(text, "tls", "managers");
@@ -87,7 +92,8 @@ internal static class AccessCommand
     {
         var name = new Argument<string>("NAME") { Description = "Who loses access" };
         var command = new Command("revoke", """
-            Take access back. On managers this holds at once, also for connections that are open. Engines with TLS restart for it, one after the other.
+            Revoke a user's access. Managers close open connections at once. Engines that serve TLS are restarted one
+            at a time.
 
             Example:
               skep access revoke alice
@@ -95,7 +101,14 @@ internal static class AccessCommand
         return Runnable(command, (arguments, options, text, _) =>
         {
             var spec = ClusterFile.Parse(text, options.ExistingFile(arguments), Environment.GetEnvironmentVariable);
-            AccessFolder.Open(AccessFolder.PathOf(spec.Name)).Revoke(arguments.GetValue(name)!);
+            var (folder, person) = (AccessFolder.Open(AccessFolder.PathOf(spec.Name)), arguments.GetValue(name)!);
+            if (arguments.GetValue(options.DryRun))
+            {
+                return folder.People.Any(known => known.Name == person)
+                    ? Preview($"The access of {person} would be revoked.")
+                    : throw new CommandException($"'{person}' has no access. See: skep access ls");
+            }
+            folder.Revoke(person);
             return (text, _ => Task.FromResult($"{arguments.GetValue(name)} has no access any more."));
         });
     }
@@ -129,12 +142,25 @@ internal static class AccessCommand
         {
             var file = options.ExistingFile(arguments);
             var (text, finish) = change(arguments, options, ClusterFile.Read(file), cancellation);
+            if (arguments.GetValue(options.DryRun))
+            {
+                var preview = await finish([]);
+                Console.WriteLine(arguments.GetValue(options.Json)
+                    ? new JsonObject { ["changes"] = new JsonArray(new JsonObject { ["change"] = preview }) }.ToJsonString()
+                    : preview);
+                Confirmation.ReportDryRun();
+                return;
+            }
             var spec = ClusterFile.Parse(text, file, Environment.GetEnvironmentVariable);
             var run = new HostRun(arguments, options, spec, file);
             await run.MakeAsync(all => all.Tls == TlsPlaces.All ? all.Hosts : all.Managers, cancellation);
             (arguments.GetValue(options.Json) ? Console.Error : Console.Out).WriteLine("\n" + await finish(run.Reachable));
         });
     }
+
+    /// <summary>The result of a dry run: no new cluster.yaml, and what would happen.</summary>
+    private static (string Text, Func<IReadOnlyList<SshTarget>, Task<string>> Finish) Preview(string change) =>
+        ("", _ => Task.FromResult(change));
 
     private static IReadOnlyList<(string Name, DateTimeOffset Ends, Permit Permit)> PeopleOf(ClusterSpec spec) =>
         Directory.Exists(AccessFolder.PathOf(spec.Name)) ? AccessFolder.Open(AccessFolder.PathOf(spec.Name)).People : [];

@@ -12,11 +12,11 @@ internal static class DoctorCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var fix = new Option<bool>("--fix") { Description = "Make the repairs that disturb nobody, then look again" };
+        var fix = new Option<bool>("--fix") { Description = "Apply the repairs that cause no disruption, then check again" };
         var common = new HostOptions();
         var command = new Command("doctor", """
-            Look at a cluster and its hosts, and name each trouble with its remedy. The exit code is 1 if there is one. The hosts are those of
-            cluster.yaml; without the file, only what the managers know is looked at. That works with stock managers too.
+            Check the cluster and its hosts, and suggest fixes. The exit code is 1 if there is a problem. Without
+            cluster.yaml, only the managers' API is checked. It works with stock managers too.
 
             Examples:
               skep doctor                   what is wrong

@@ -8,15 +8,25 @@ internal sealed class HostOptions
 {
     private bool _hasNamedFile;
 
-    public Option<string> File { get; } = new("--file", "-f") { Description = "The file that describes the cluster", DefaultValueFactory = _ => Machines.ClusterHome.Here.DefaultFile };
+    public Option<string> File { get; } = new("--file", "-f")
+    {
+        Description = "Cluster file",
+        DefaultValueFactory = _ => Machines.ClusterHome.Here.DefaultFile,
+    };
 
     public SshOptions Ssh { get; } = new("-i");
 
-    public Option<string?> Packages { get; } = new("--packages") { Description = "An unpacked release archive, or the folder that ./package made. The docker context remembers it (default: the packages that this skep came with)", HelpName = "folder" };
+    public Option<string?> Packages { get; } = new("--packages")
+    {
+        Description = "Unpacked release archive, or the output of ./package. The Docker context remembers it (default: the packages that came with skep)",
+        HelpName = "folder",
+    };
 
-    public Option<bool> Json { get; } = new("--json") { Description = "One JSON object on standard output; what happens is told on standard error" };
+    public Option<bool> Json { get; } = CommonOptions.Json();
 
-    public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask before machines are made or destroyed, hosts let go or managers demoted" };
+    public Option<bool> Yes { get; } = CommonOptions.Yes();
+
+    public Option<bool> DryRun { get; } = CommonOptions.DryRun();
 
     /// <summary>The file of an existing cluster: the given one, this folder's, or the one that the docker context remembers.</summary>
     public string ExistingFile(ParseResult arguments)
@@ -51,6 +61,7 @@ internal sealed class HostOptions
         command.Add(Packages);
         command.Add(Json);
         command.Add(Yes);
+        command.Add(DryRun);
     }
 
     /// <summary>What the user gave of these options, for a command line that he can type next.</summary>

@@ -49,33 +49,45 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     public bool KeepsContext { get; init; }
 
     /// <summary>Prints what would change.</summary>
-    public async Task PlanAsync(CancellationToken cancellation)
+    public async Task PlanAsync(Func<ClusterSpec, IEnumerable<HostSpec>>? scope, CancellationToken cancellation)
     {
         ClusterPlan.CheckManagers(spec);
         using var machines = await MachinesAsync(isDryRun: true, cancellation);
         using var ssh = Connect(machines);
         var wanted = With(machines, isDryRun: true);
-        var lines = (machines?.Missing ?? []).Select(machine => (Host: machine.Name, Text: "make the machine")).Concat((machines?.Surplus ?? []).Select(machine => (Host: machine.Name, Text: "let it leave, and destroy the machine"))).ToList();
+        // As in a real run, machines, rebalancing and namespaces change only without a scope.
+        var groups = scope is null ? machines : null;
+        var lines = (groups?.Missing ?? []).Select(machine => (Host: machine.Name, Text: "create the machine"))
+            .Concat((groups?.Surplus ?? []).Select(machine => (Host: machine.Name, Text: "remove its node, and destroy the machine")))
+            .ToList();
         using var maker = new ClusterMaker(wanted, ssh, Packages(), Tell);
         // Before the first machine exists there is nothing to look at.
         if (wanted.Hosts.Count > 0 || spec.Groups.Count == 0)
-            lines.InsertRange(0, (await maker.PlanAsync(scope: null, cancellation))
+            lines.InsertRange(0, (await maker.PlanAsync(scope?.Invoke(wanted).Select(host => host.Target).ToHashSet(), cancellation))
                 .Where(change => change.Text.Length > 0 && !(change is HostChange.Remove { Node.Machine: { } machine } && wanted.Surplus.Contains(machine))).Select(change => (change.Host.Target.ToString(), change.Text)));
-        if (await SetRebalancingAsync(wanted, ssh, isDryRun: true, cancellation) is { } rebalancing)
+        if (scope is null && await SetRebalancingAsync(wanted, ssh, isDryRun: true, cancellation) is { } rebalancing)
             lines.Add((spec.Name, rebalancing));
-        lines.InsertRange(0, (await maker.PlanNamespacesAsync(cancellation)).Select(change => (spec.Name, change)));
+        if (scope is null)
+            lines.InsertRange(0, (await maker.PlanNamespacesAsync(cancellation)).Select(change => (spec.Name, change)));
         _output.WriteLine(lines.Count == 0 ? "Nothing would change." : $"{lines.Count} change{(lines.Count == 1 ? "" : "s")} would be made:");
         foreach (var (host, text) in lines)
             _output.WriteLine($"  {host.PadRight(Width)}  {text}");
         if (arguments.GetValue(options.Json))
             Console.WriteLine(new JsonObject { ["changes"] = new JsonArray([.. lines.Select(line => (JsonNode)new JsonObject { ["host"] = line.Host, ["change"] = line.Text })]), ["failures"] = Failures(maker) }.ToJsonString());
         var missing = machines?.Missing.Select(machine => machine.Name).ToHashSet() ?? [];
-        ThrowForFailures(maker, FailuresOf(maker, machines?.Lost.Where(machine => !missing.Contains(machine.Key))), "skep apply --dry-run" + options.Given(arguments));
+        var failures = FailuresOf(maker, groups?.Lost.Where(machine => !missing.Contains(machine.Key)));
+        ThrowForFailures(maker, failures, scope is null ? "skep apply --dry-run" + options.Given(arguments) : "run the same command");
+        Confirmation.ReportDryRun();
     }
 
     /// <param name="scope">Chooses the hosts that may be changed. Null stands for all, and lets machines be made and destroyed too.</param>
     public async Task MakeAsync(Func<ClusterSpec, IEnumerable<HostSpec>>? scope, CancellationToken cancellation)
     {
+        if (arguments.GetValue(options.DryRun))
+        {
+            await PlanAsync(scope, cancellation);
+            return;
+        }
         ClusterPlan.CheckManagers(spec);
         using var machines = await MachinesAsync(isDryRun: false, cancellation);
         if (scope is null && machines is not null)
@@ -151,7 +163,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         if (lines.Count > 0)
             _output.WriteLine("This makes:\n  " + string.Join("\n  ", lines));
         if (surplus.Count > 0)
-            _output.WriteLine($"This destroys {surplus.Count} machine{(surplus.Count == 1 ? "" : "s")} with all that is on them: {string.Join(", ", surplus.Take(20))}{(surplus.Count > 20 ? ", …" : "")}");
+            _output.WriteLine($"This destroys {Amounts.Say((surplus.Count, "machine"))} and all data there: {string.Join(", ", surplus.Take(20))}{(surplus.Count > 20 ? ", …" : "")}");
         if (lines.Count + surplus.Count > 0)
             options.Confirm(arguments);
     }

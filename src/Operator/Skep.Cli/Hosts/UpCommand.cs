@@ -13,12 +13,16 @@ internal static class UpCommand
     {
         var hosts = new Argument<string[]>("HOST") { Description = "USER@HOST:PORT as for ssh, or many: root@node[1:40]", Arity = ArgumentArity.OneOrMore };
         var managers = new Option<int?>("--managers") { Description = $"How many of the hosts become managers, the first ones (default: {UsualManagers}, or 1 of fewer hosts)", HelpName = "count" };
-        var name = new Option<string>("--name") { Description = "Name of a new cluster, and of the docker context that leads to it", DefaultValueFactory = _ => "swarm" };
-        var stock = new Option<bool>("--stock") { Description = "Let the engines manage the cluster themselves, without skepd" };
+        var name = new Option<string>("--name")
+        {
+            Description = "Name of a new cluster and its Docker context",
+            DefaultValueFactory = _ => "swarm",
+        };
+        var stock = new Option<bool>("--stock") { Description = "Use stock Swarm managers instead of skepd" };
         var common = new HostOptions();
         var command = new Command("up", """
-            Make hosts that you reach by ssh a cluster, or add them to the one that cluster.yaml describes. The Docker Engine is installed
-            where it is missing, and skepd on the managers. It is safe to run this again: it goes on from what is there.
+            Create a cluster over ssh, or add hosts to one. It installs Docker Engine where it is missing, and skepd
+            on the managers, and records the hosts in cluster.yaml. It is safe to run again.
 
             Examples:
               skep up root@10.0.0.1 root@10.0.0.2 root@10.0.0.3     three managers, which run containers too

@@ -8,8 +8,8 @@ namespace Skep.Cli.Hosts;
 internal static class UpgradeCommand
 {
     public static Command Create() => new("upgrade", """
-        Replace skepd on the managers, or the Docker Engine on all hosts, while services run on. cluster.yaml says then which version they
-        have. If it is cut off, 'skep apply' goes on.
+        Upgrade skepd or Docker Engine, host by host. Services keep running, and the version is recorded in
+        cluster.yaml. If it is interrupted, 'skep apply' continues.
 
         Examples:
           skep upgrade managers                    to the version of the packages on this machine
@@ -20,7 +20,8 @@ internal static class UpgradeCommand
     {
         var between = new Option<string?>("--between") { Description = "A command to run here while a manager is demoted and stopped, such as one that resizes its machine. It finds the host in $SKEP_HOST", HelpName = "command" };
         var command = new Command("managers", """
-            Upgrade skepd on one manager after the other, the leader last. Before each one, the others are all well. No container is touched.
+            Upgrade skepd on one manager at a time, the leader last. Each step waits until the other managers are
+            healthy. Containers keep running.
 
             Example:
               skep upgrade managers --packages ./skep-0.2.0
@@ -36,7 +37,8 @@ internal static class UpgradeCommand
     {
         var to = new Option<string>("--to") { Description = "The version, or its beginning", Required = true, HelpName = "version" };
         var command = new Command("engines", """
-            Upgrade the Docker Engine: a node is drained, upgraded and used again. At most a tenth of the workers is away at once, and one manager.
+            Upgrade Docker Engine on all hosts. Each node is drained, upgraded and reactivated. At most one manager
+            and a tenth of the workers are unavailable at once.
 
             Example:
               skep upgrade engines --to 26.1

@@ -13,7 +13,7 @@ internal static class ImageCommand
     public static Command Create(Option<string?> host)
     {
         var command = new Command("image", """
-            The images that the cluster keeps itself, without a registry. skep deploy puts there what a project builds.
+            Manage images in the built-in registry. 'skep deploy' pushes a project's builds there.
 
             Examples:
               skep image ls
@@ -33,8 +33,8 @@ internal static class ImageCommand
 
     private static Command CreateList(Option<string?> host)
     {
-        var json = Json();
-        var command = new Command("ls", "List the images that the cluster keeps.") { json };
+        var json = CommonOptions.Json();
+        var command = new Command("ls", "List the images in the built-in registry.") { json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -55,8 +55,10 @@ internal static class ImageCommand
     private static Command CreatePush(Option<string?> host)
     {
         var image = new Argument<string>("IMAGE") { Description = "An image of your own engine, as 'docker image ls' names it" };
-        var json = Json();
-        var command = new Command("push", "Give an image of your own engine to all nodes. Only the layers that the cluster lacks travel.") { image, json };
+        var json = CommonOptions.Json();
+        var command = new Command("push", """
+            Push a local image to the built-in registry. Only missing layers are uploaded.
+            """) { image, json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -70,7 +72,7 @@ internal static class ImageCommand
             var reference = $"{StoreService.Registry}/{name}:{tag}@{done.Digest}";
             Console.WriteLine(arguments.GetValue(json)
                 ? new JsonObject { ["image"] = reference, ["sent"] = done.Sent, ["size"] = done.Size, ["copies"] = done.Copies }.ToJsonString()
-                : $"{PushProgress.Megabytes(done.Sent)} of {PushProgress.Megabytes(done.Size)} travelled. Services use it as {reference}");
+                : $"Uploaded {PushProgress.Megabytes(done.Sent)} of {PushProgress.Megabytes(done.Size)}. Services use it as {reference}");
         }));
         return command;
     }
@@ -79,9 +81,11 @@ internal static class ImageCommand
     {
         var names = new Argument<string[]>("IMAGE") { Description = "As 'skep image ls' names it", Arity = ArgumentArity.ZeroOrMore };
         var unused = new Option<bool>("--unused") { Description = "All that no service needs, not even for a rollback" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
-        var json = Json();
-        var command = new Command("rm", "Remove images that the cluster keeps. It says first which services need them.") { names, unused, yes, json };
+        var confirmation = new Confirmation();
+        var json = CommonOptions.Json();
+        var command = new Command("rm", """
+            Remove images from the built-in registry. It first shows which services use them.
+            """) { names, unused, confirmation.DryRun, confirmation.Yes, json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -92,10 +96,11 @@ internal static class ImageCommand
                 .Concat(arguments.GetValue(unused) ? images.Where(image => users.Of(image).Count == 0) : []).Distinct().ToList();
             foreach (var image in chosen)
                 Console.Error.WriteLine($"remove  {image.Title}{(users.Of(image).Count > 0 ? $"  ({string.Join(", ", users.Of(image))} needs it on every further node)" : "")}");
-            if (chosen.Count > 0 && !arguments.GetValue(yes))
-                Agreement.Ask();
-            foreach (var image in chosen)
-                await store.RemoveAsync(image, cancellation);
+            if (confirmation.Proceed(arguments, asks: chosen.Count > 0))
+            {
+                foreach (var image in chosen)
+                    await store.RemoveAsync(image, cancellation);
+            }
             if (arguments.GetValue(json))
                 Console.WriteLine(new JsonArray([.. chosen.Select(image => ToJson(image, users))]).ToJsonString());
             else if (chosen.Count == 0)
@@ -171,8 +176,6 @@ internal static class ImageCommand
     }
 
     private static Option<int> Port() => new("--port") { Description = "The store's port", DefaultValueFactory = _ => StoreService.Port };
-
-    private static Option<bool> Json() => new("--json") { Description = "JSON instead of text" };
 
     private static JsonObject ToJson(ImageRecord image, ImageUsers users) => new()
     {

@@ -22,7 +22,11 @@ internal static class ClusterCommand
     private static Command Use()
     {
         var name = new Argument<string?>("NAME") { Description = "The cluster", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("use", "Choose the cluster for the commands that follow, or show which one is chosen. Example: skep use swarm2k") { name }.Does(arguments =>
+        return new Command("use", """
+            Select the template, and so the cluster, for machine commands. Without NAME, print the selected one.
+
+            Example: skep machine template use swarm2k
+            """) { name }.Does(arguments =>
         {
             if (arguments.GetValue(name) is { } chosen)
                 ClusterHome.Here.Use(chosen);
@@ -33,7 +37,7 @@ internal static class ClusterCommand
     public static Command Active()
     {
         var node = new Argument<string?>("NODE") { Description = "A machine of the cluster", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("active", "Choose the node to which 'skep docker' and 'skep env' lead, or show it. Example: skep active mg0") { node }.Does(async (arguments, cancellation) =>
+        return new Command("active", "Show or select the node for 'machine docker' and 'machine env'. Example: skep machine active mg0") { node }.Does(async (arguments, cancellation) =>
         {
             var cluster = ClusterHome.Here.Chosen;
             if (arguments.GetValue(node) is { } chosen)
@@ -42,28 +46,28 @@ internal static class ClusterCommand
                 await fleet.FindAsync([chosen], cancellation);
                 ClusterHome.Here.UseNode(cluster, chosen);
             }
-            Console.WriteLine($"{cluster}/{ClusterHome.Here.ActiveNode(cluster) ?? throw new CommandException("no node is chosen: skep active NODE")}");
+            Console.WriteLine($"{cluster}/{ClusterHome.Here.ActiveNode(cluster) ?? throw new CommandException("no node is chosen: skep machine active NODE")}");
         });
     }
 
     private static Command New()
     {
         var name = new Argument<string>("NAME") { Description = "The name of the cluster" };
-        var driver = new Option<string>("--driver") { Description = $"Who makes the machines: {string.Join(", ", MachineDrivers.Names)}", Required = true };
+        var driver = new Option<string>("--driver") { Description = $"Provider driver: {string.Join(", ", MachineDrivers.Names)}", Required = true };
         var define = new Option<string[]>("--define") { Description = "A setting of the driver (docs/guides/machines.md has them all)", HelpName = "key=value" };
         var save = new Option<bool>("--save-secrets") { Description = "Write tokens into the template too. Without it they are taken from the environment each time" };
         return new Command("create", """
-            Make a template, and choose it.
+            Create a template, and select it.
 
             Example:
-              skep cluster new swarm2k --driver digitalocean --define region=sgp1
+              skep machine template create swarm2k --driver digitalocean --define region=sgp1
             """) { name, driver, define, save }.Does(arguments =>
         {
             var cluster = arguments.GetValue(name)!;
             // The name is checked as that of a docker context, which it becomes.
             ClusterFile.Parse($"name: \"{cluster}\"", "--name", _ => null);
             if (File.Exists(ClusterHome.Here.ConfigOf(cluster)))
-                throw new CommandException($"there is a cluster '{cluster}' already. Change it with: skep use {cluster} && skep cluster update KEY=VALUE");
+                throw new CommandException($"there is a cluster '{cluster}' already. Change it with: skep machine template use {cluster} && skep machine template update KEY=VALUE");
             Save(cluster, arguments.GetValue(driver)!, MachineTemplate.Empty, arguments.GetValue(define) ?? [], arguments.GetValue(save));
             ClusterHome.Here.Use(cluster);
             Console.WriteLine(cluster);
@@ -74,7 +78,7 @@ internal static class ClusterCommand
     {
         var values = new Argument<string[]>("KEY=VALUE") { Description = "Settings of the driver", Arity = ArgumentArity.OneOrMore };
         var save = new Option<bool>("--save-secrets") { Description = "Write tokens into the template too" };
-        return new Command("update", "Change the template of the chosen cluster. Example: skep cluster update region=ams3 size=s-4vcpu-8gb") { values, save }.Does(arguments =>
+        return new Command("update", "Update the selected template. Example: skep machine template update region=ams3 size=s-4vcpu-8gb") { values, save }.Does(arguments =>
         {
             var cluster = ClusterHome.Here.Chosen;
             var (driver, template) = ClusterHome.Here.TemplateOf(cluster);
@@ -84,17 +88,27 @@ internal static class ClusterCommand
 
     private static Command Config()
     {
-        return new Command("show", "Show the template of the chosen cluster, without its secrets. Example: skep cluster config").Does(_ =>
+        var json = CommonOptions.Json();
+        return new Command("show", """
+            Show the selected template, without its secrets.
+
+            Example: skep machine template show
+            """) { json }.Does(arguments =>
         {
             var (driver, template) = ClusterHome.Here.TemplateOf(ClusterHome.Here.Chosen);
-            Console.Write(Secrets(driver).Where(key => template.Settings.ContainsKey(key)).Aggregate(template, (shown, key) => shown.With(key, "(hidden)")).Write(driver));
+            var shown = Secrets(driver).Where(template.Settings.ContainsKey).Aggregate(template, (rest, key) => rest.With(key, "(hidden)"));
+            var settings = new JsonObject(shown.Settings.Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value)));
+            if (arguments.GetValue(json))
+                Console.WriteLine(new JsonObject { ["driver"] = driver, ["settings"] = settings }.ToJsonString());
+            else
+                Console.Write(shown.Write(driver));
         });
     }
 
     private static Command List()
     {
-        var json = new Option<bool>("--json") { Description = "One JSON array" };
-        return new Command("ls", "List the clusters of this folder. Example: skep cluster ls") { json }.Does(arguments =>
+        var json = CommonOptions.Json();
+        return new Command("ls", "List the templates in this directory. Example: skep machine template ls") { json }.Does(arguments =>
         {
             var active = ClusterHome.Here.Active;
             var rows = ClusterHome.Here.Names.Select(name =>

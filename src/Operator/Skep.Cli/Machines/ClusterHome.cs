@@ -29,8 +29,8 @@ internal sealed class ClusterHome(string folder)
 
     /// <exception cref="CommandException">No cluster is chosen.</exception>
     public string Chosen => Active ?? throw new CommandException(Names.Count == 0
-        ? "there is no cluster here yet: skep cluster new NAME --driver digitalocean"
-        : $"no cluster is chosen: skep use NAME, where NAME is one of {string.Join(", ", Names)}");
+        ? "there is no cluster here yet: skep machine template create NAME --driver digitalocean"
+        : $"no cluster is chosen: skep machine template use NAME, where NAME is one of {string.Join(", ", Names)}");
 
     public void Use(string cluster)
     {

@@ -12,17 +12,17 @@ internal static class DockerCommand
     private const string Name = "docker";
 
     public static Command Create() => new(Name, """
-        Run a docker command on the chosen node of the cluster, or on others. What follows is docker's own.
+        Run a docker command on the active node, or on others. The remaining arguments are passed to docker.
 
         Examples:
-          skep docker node ls
-          skep docker --host mg[0:2] info
+          skep machine docker node ls
+          skep machine docker --host mg[0:2] info
         """) { new Argument<string[]>("COMMAND") { Description = "The docker command", Arity = ArgumentArity.ZeroOrMore } };
 
     public static Command Env()
     {
         var unset = new Option<bool>("--unset", "-u") { Description = "Print what undoes it" };
-        return new Command("env", "Print what leads this shell's docker command to the chosen node. Example: eval \"$(skep env)\"") { unset }.Does(async (arguments, cancellation) =>
+        return new Command("env", "Print shell commands that point docker at the active node. Example: eval \"$(skep machine env)\"") { unset }.Does(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open();
             Console.WriteLine(arguments.GetValue(unset) ? "unset DOCKER_HOST" : $"export DOCKER_HOST=ssh://{Reach(fleet, (await fleet.FindAsync([Chosen(fleet)], cancellation))[0])}");
@@ -62,7 +62,7 @@ internal static class DockerCommand
 
     /// <exception cref="CommandException">It is switched off.</exception>
     private static SshTarget Reach(Fleet fleet, Machine machine) => machine.State != MachineState.Off ? fleet.TargetOf(machine)
-        : throw new CommandException($"{machine.Name} is switched off. Start it with 'skep start {machine.Name}', or choose another node: skep active NODE");
+        : throw new CommandException($"{machine.Name} is switched off. Start it with 'skep machine start {machine.Name}', or choose another node: skep machine active NODE");
 
-    private static string Chosen(Fleet fleet) => ClusterHome.Here.ActiveNode(fleet.Cluster) ?? throw new CommandException("no node is chosen: skep active NODE");
+    private static string Chosen(Fleet fleet) => ClusterHome.Here.ActiveNode(fleet.Cluster) ?? throw new CommandException("no node is chosen: skep machine active NODE");
 }

@@ -12,15 +12,18 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
 
     public IMachineDriver Driver => driver;
 
+    /// <summary>In a dry run, a missing cluster.yaml is not created.</summary>
+    public bool IsDryRun { get; init; }
+
     public string File => home.FileOf(cluster);
 
     /// <summary>The chosen cluster.</summary>
     /// <exception cref="CommandException">No cluster is chosen, or its template is wrong.</exception>
-    public static Fleet Open()
+    public static Fleet Open(bool isDryRun = false)
     {
         var cluster = ClusterHome.Here.Chosen;
         var (driver, template) = ClusterHome.Here.TemplateOf(cluster);
-        return new Fleet(ClusterHome.Here, cluster, MachineDrivers.Open(driver, template));
+        return new Fleet(ClusterHome.Here, cluster, MachineDrivers.Open(driver, template)) { IsDryRun = isDryRun };
     }
 
     /// <summary>What the cluster's file says. The file is written if there is none yet.</summary>
@@ -29,6 +32,8 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
         if (!System.IO.File.Exists(File))
         {
             var tag = ClusterFile.NewMachineTag(cluster, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4)));
+            if (IsDryRun)
+                return new ClusterSpec { Name = cluster, MachineTag = tag };
             TextFile.Write(File, ClusterFile.Set(ClusterFile.Write(new ClusterSpec { Name = cluster }), "machines", tag));
         }
         return ClusterFile.Open(File);
@@ -48,7 +53,7 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
         var missing = names.Where(name => !machines[name].Any()).ToList();
         return missing.Count == 0
             ? [.. names.Select(name => machines[name].OrderByDescending(machine => machine.Tags.Contains(tag)).First())]
-            : throw new CommandException($"there {(missing.Count == 1 ? "is no machine" : "are no machines")} {Shorten(missing)}. See: skep ls");
+            : throw new CommandException($"there {(missing.Count == 1 ? "is no machine" : "are no machines")} {Shorten(missing)}. See: skep machine ls");
     }
 
     public static IReadOnlyList<string> Names(IEnumerable<string> patterns) => [.. patterns.SelectMany(HostPattern.Expand).Select(target => target.Host).Distinct()];

@@ -12,16 +12,18 @@ internal static class JoinCommands
     public static Command Init()
     {
         var name = new Argument<string>("NODE") { Description = "The machine that becomes the first manager" };
-        var stock = new Option<bool>("--stock") { Description = "Let the engines manage the cluster themselves, without skepd" };
+        var stock = new Option<bool>("--stock") { Description = "Use stock Swarm managers instead of skepd" };
         return Create("init", """
-            Make a new cluster with one manager, and choose it for docker commands.
+            Create a cluster with a machine as its first manager. That machine becomes the active node.
 
             Example:
-              skep init mg0
+              skep machine init mg0
             """, [name, stock], async (arguments, fleet, spec) =>
         {
             if (spec.Managers.Any())
-                throw new CommandException($"there is a cluster already. Add managers with: skep join --manager NODE");
+                throw new CommandException($"there is a cluster already. Add managers with: skep machine join --manager NODE");
+            if (fleet.IsDryRun)
+                return ([arguments.GetValue(name)!], HostRole.Manager);
             if (arguments.GetValue(stock))
                 TextFile.Write(fleet.File, ClusterFile.Set(TextFile.Read(fleet.File), "stock", "true"));
             ClusterHome.Here.UseNode(fleet.Cluster, arguments.GetValue(name)!);
@@ -34,14 +36,14 @@ internal static class JoinCommands
         var names = MachineCommands.Machines();
         var manager = new Option<bool>("--manager") { Description = "They become managers. Without it they become workers" };
         return Create("join", """
-            Let machines join the chosen cluster, many at a time. Run it again for those that failed.
+            Join machines to the cluster, in parallel. Run it again to retry those that failed.
 
             Examples:
-              skep join --manager mg1 mg2
-              skep join node[1:500]
+              skep machine join --manager mg1 mg2
+              skep machine join node[1:500]
             """, [names, manager], (arguments, _, spec) => spec.Managers.Any()
                 ? Task.FromResult((arguments.GetValue(names)!, arguments.GetValue(manager) ? HostRole.Manager : HostRole.Worker))
-                : throw new CommandException("there is no cluster yet: skep init NODE"));
+                : throw new CommandException("there is no cluster yet: skep machine init NODE"));
     }
 
     private static Command Create(string name, string description, IEnumerable<Symbol> symbols, Func<ParseResult, Fleet, ClusterSpec, Task<(string[] Machines, HostRole Role)>> choose)
@@ -58,15 +60,17 @@ internal static class JoinCommands
         options.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            using var fleet = Fleet.Open();
+            using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var (patterns, role) = await choose(arguments, fleet, fleet.Spec());
             // Of hundreds of machines some never come up. The others need not wait for them.
             var isUp = (await fleet.FindAsync(patterns, cancellation)).ToLookup(machine => machine is { State: MachineState.Active, Address: not null });
             var away = isUp[false].Select(machine => $"{machine.Name} ({MachineCommands.StateOf(machine)})").ToList();
             if (!isUp[true].Any())
-                throw new CommandException($"not up: {Fleet.Shorten(away)}. Wait for them with 'skep status --wait active=COUNT', or see: skep ls");
+                throw new CommandException($"not up: {Fleet.Shorten(away)}. Wait for them with 'skep status --wait active=COUNT', or see: skep machine ls");
             var targets = isUp[true].Select(fleet.TargetOf).ToHashSet();
             var present = fleet.Spec();
+            if (fleet.IsDryRun && name == "init" && arguments.GetValue<bool>("--stock"))
+                present = present with { HasStockManagers = true };
             var added = targets.Except(present.Hosts.Select(host => host.Target)).Select(target => new HostSpec(target, role)).ToList();
             await new HostRun(arguments, options, present with { Hosts = [.. present.Hosts, .. added] }, fleet.File)
             {

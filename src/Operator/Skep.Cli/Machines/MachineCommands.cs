@@ -12,7 +12,11 @@ namespace Skep.Cli.Machines;
 /// <summary>Makes, lists and destroys the machines of the chosen cluster.</summary>
 internal static partial class MachineCommands
 {
-    public static Argument<string[]> Machines() => new("NAME") { Description = "A machine, or many: node[1:40]", Arity = ArgumentArity.OneOrMore };
+    public static Argument<string[]> Machines() => new("NAME")
+    {
+        Description = "Machine name, or a range such as node[1:40]",
+        Arity = ArgumentArity.OneOrMore,
+    };
 
     public static Command CreateMachines()
     {
@@ -22,15 +26,15 @@ internal static partial class MachineCommands
         var image = new Option<string?>("--image") { Description = "What runs on them (default: the template's)" };
         var options = new HostOptions();
         return new Command("create", """
-            Make machines for the chosen cluster. It returns when they are ordered; they boot for a while yet. If it is cut off, run it again:
-            no machine is made twice.
+            Create machines. It returns once they are ordered, before they have booted. It is safe to run again after
+            an interruption.
 
             Examples:
-              skep create s-4vcpu-8gb mg[0:2]
-              skep create s-2vcpu-4gb nyc3-node[1:250] ams3-node[1:250] --yes
-            """) { size, names, region, image, options.Yes }.Does(async (arguments, cancellation) =>
-        {
-            using var fleet = Fleet.Open();
+              skep machine create s-4vcpu-8gb mg[0:2]
+              skep machine create s-2vcpu-4gb nyc3-node[1:250] ams3-node[1:250] --yes
+            """) { size, names, region, image, options.Yes, options.DryRun }.Does(async (arguments, cancellation) =>
+            {
+                using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var tag = fleet.Spec().MachineTag!;
             var present = (await fleet.OwnAsync(cancellation)).Select(machine => machine.Name).ToHashSet();
             var missing = Fleet.Names(arguments.GetValue(names)!).Where(name => !present.Contains(name)).ToList();
@@ -39,6 +43,11 @@ internal static partial class MachineCommands
                 var kind = arguments.GetValue(size)!;
                 var price = await fleet.Driver.PriceAsync(kind, cancellation);
                 Console.Error.WriteLine($"This makes {missing.Count} machine{(missing.Count == 1 ? "" : "s")} of size {kind}{(price is null ? "" : $", {price} an hour each")}: {missing[0]}{(missing.Count > 1 ? $" to {missing[^1]}" : "")}");
+                if (fleet.IsDryRun)
+                {
+                    Confirmation.ReportDryRun();
+                    return;
+                }
                 options.Confirm(arguments);
                 var refused = new Dictionary<string, string>();
                 foreach (var order in missing.GroupBy(name => arguments.GetValue(region) ?? (Region().Match(name) is { Success: true } prefix ? prefix.Groups[1].Value : null)))
@@ -58,8 +67,8 @@ internal static partial class MachineCommands
     public static Command List()
     {
         var all = new Option<bool>("--all", "-a") { Description = "All machines of the account, not only those that skep made for this cluster" };
-        var json = new Option<bool>("--json") { Description = "One JSON array" };
-        return new Command("ls", "List the machines of the chosen cluster. Example: skep ls") { all, json }.Does(async (arguments, cancellation) =>
+        var json = CommonOptions.Json();
+        return new Command("ls", "List the machines of the selected cluster. Example: skep machine ls") { all, json }.Does(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open();
             var machines = (arguments.GetValue(all) ? await fleet.Driver.ListAsync(tag: null, cancellation) : await fleet.OwnAsync(cancellation)).OrderBy(machine => machine.Name, StringComparer.Ordinal).ToList();
@@ -73,7 +82,7 @@ internal static partial class MachineCommands
     public static Command Address()
     {
         var name = new Argument<string>("NAME") { Description = "A machine" };
-        return new Command("ip", "Show the address of a machine. Example: ssh root@$(skep ip mg0)") { name }.Does(async (arguments, cancellation) =>
+        return new Command("ip", "Show the address of a machine. Example: ssh root@$(skep machine ip mg0)") { name }.Does(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open();
             Console.WriteLine(fleet.TargetOf((await fleet.FindAsync([arguments.GetValue(name)!], cancellation))[0]).Host);
@@ -82,21 +91,28 @@ internal static partial class MachineCommands
 
     public static Command Remove()
     {
-        var names = new Argument<string[]>("NAME") { Description = "A machine, or many: node[1:40]", Arity = ArgumentArity.ZeroOrMore };
-        var all = new Option<bool>("--all", "-a") { Description = "All machines that skep made for this cluster. The cluster ends with them" };
+        var names = new Argument<string[]>("NAME")
+        {
+            Description = "Machine name, or a range such as node[1:40]",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var all = new Option<bool>("--all", "-a")
+        {
+            Description = "Destroy all machines that skep created for this cluster, and delete the cluster",
+        };
         var options = new HostOptions();
         var command = new Command("rm", """
-            Let machines leave the cluster, and destroy them. Only machines that skep made are destroyed. If no host of the cluster would be
-            left, the cluster ends with them.
+            Remove machines from the cluster, and destroy them. Only machines that skep created are destroyed. If no
+            host is left, the cluster is deleted too.
 
             Examples:
-              skep rm node[41:60]
-              skep rm --all
+              skep machine rm node[41:60]
+              skep machine rm --all
             """) { names, all };
         options.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            using var fleet = Fleet.Open();
+            using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var spec = fleet.Spec();
             var own = await fleet.OwnAsync(cancellation);
             if (arguments.GetValue(names)!.Length == 0 && !arguments.GetValue(all))
@@ -107,13 +123,23 @@ internal static partial class MachineCommands
             var targets = found.Where(machine => machine.Address is not null).Select(fleet.TargetOf).ToHashSet();
             var isEnd = arguments.GetValue(all) || IsEnd(spec, own, found, targets);
             if (!isEnd && spec.ClusterId is not null && !fleet.Managers(spec, own).Except(targets).Any())
-                throw new CommandException("no manager would be left for the other machines of the cluster. Destroy all of them with 'skep rm --all', or make one of them a manager first");
+                throw new CommandException("no manager would be left for the other machines of the cluster. Destroy all of them with 'skep machine rm --all', or make one of them a manager first");
             // They only leave the cluster, and stay as they are.
             var others = isEnd ? spec.Hosts.Select(host => host.Target).Except(targets).ToList() : [];
             if (found.Count > 0)
-                Console.Error.WriteLine($"This destroys {found.Count} machine{(found.Count == 1 ? "" : "s")} with all that is on them: {Fleet.Shorten([.. found.Select(machine => machine.Name).Order(StringComparer.Ordinal)])}");
+                Console.Error.WriteLine($"This destroys {Amounts.Say((found.Count, "machine"))} and all data there: {Fleet.Shorten([.. found.Select(machine => machine.Name).Order(StringComparer.Ordinal)])}");
             if (others.Count > 0)
                 Console.Error.WriteLine($"These hosts leave the cluster, and are not destroyed, since skep did not make them: {Fleet.Shorten([.. others.Select(host => host.ToString())])}");
+            if (fleet.IsDryRun)
+            {
+                if (arguments.GetValue(options.Json))
+                {
+                    var changes = found.Select(machine => new JsonObject { ["host"] = machine.Name, ["change"] = "destroy the machine" });
+                    Console.WriteLine(new JsonObject { ["changes"] = new JsonArray([.. changes]) }.ToJsonString());
+                }
+                Confirmation.ReportDryRun();
+                return;
+            }
             options.Confirm(arguments);
             if (others.Count > 0)
                 await fleet.LetGoAsync(others, cancellation);
@@ -127,7 +153,7 @@ internal static partial class MachineCommands
                     HasNewHosts = true,
                     IsAgreed = true,
                     Leaving = found.Select(machine => machine.Name).ToHashSet(),
-                    Retry = _ => $"skep rm {string.Join(' ', arguments.GetValue(names)!)}",
+                    Retry = _ => $"skep machine rm {string.Join(' ', arguments.GetValue(names)!)}",
                 }.MakeAsync(_ => targets.Select(target => new HostSpec(target, HostRole.Worker)), cancellation);
             }
             await Parallel.ForEachAsync(found, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellation }, async (machine, stop) => await fleet.Driver.DestroyAsync(machine, stop));

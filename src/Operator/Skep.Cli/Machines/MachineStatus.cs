@@ -39,9 +39,9 @@ internal static class MachineStatus
             if (json && (wait is not null || !hasCluster))
                 output.WriteLine(new JsonObject(states.Select(group => KeyValuePair.Create(group.Key, (JsonNode?)group.Count()))).ToJsonString());
             else if (states.Count == 0 && !hasCluster)
-                output.WriteLine("There are no machines yet. Make them with: skep create SIZE NAME");
+                output.WriteLine("There are no machines yet. Make them with: skep machine create SIZE NAME");
             return wait is null ? !hasCluster
-                : reached >= count ? true : throw new CommandException($"{reached} of {count} machines are {state} after {limit.TotalSeconds:0} s. See the others: skep ls");
+                : reached >= count ? true : throw new CommandException($"{reached} of {count} machines are {state} after {limit.TotalSeconds:0} s. See the others: skep machine ls");
         }
     }
 

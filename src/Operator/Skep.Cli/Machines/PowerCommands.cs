@@ -9,23 +9,23 @@ internal static class PowerCommands
 {
     private const int AtOnce = 8;
 
-    public static Command Start() => Power("start", "Switch machines on. Example: skep start mg1", (fleet, machine, cancellation) => fleet.Driver.PowerAsync(machine, on: true, cancellation), mayTakeQuorum: false);
+    public static Command Start() => Power("start", "Start machines. Example: skep machine start mg1", (fleet, machine, cancellation) => fleet.Driver.PowerAsync(machine, on: true, cancellation), mayTakeQuorum: false);
 
     public static Command Stop() => Power("stop", """
         Shut machines down. Managers are only stopped if the others keep the quorum.
 
         Example:
-          skep stop mg1
+          skep machine stop mg1
         """, (fleet, machine, cancellation) => fleet.Driver.PowerAsync(machine, on: false, cancellation), mayTakeQuorum: true);
 
     public static Command Resize()
     {
         var size = new Argument<string>("SIZE") { Description = "The provider's name for the new size" };
         return Power("resize", """
-            Give machines another size. Those that are on are shut down for it, one after the other, and started again.
+            Resize machines. Running machines are stopped and restarted, one at a time.
 
             Example:
-              skep resize s-8vcpu-16gb mg1
+              skep machine resize s-8vcpu-16gb mg1
             """, null, mayTakeQuorum: true, size);
     }
 
@@ -42,10 +42,21 @@ internal static class PowerCommands
             command.Add(force);
         if (size is not null)
             command.Add(options.Yes);
+        if (mayTakeQuorum)
+            command.Add(options.DryRun);
         return command.Does(async (arguments, cancellation) =>
         {
-            using var fleet = Fleet.Open();
+            using var fleet = Fleet.Open(mayTakeQuorum && arguments.GetValue(options.DryRun));
             var machines = await fleet.FindAsync(arguments.GetValue(names)!, cancellation);
+            if (fleet.IsDryRun)
+            {
+                if (!arguments.GetValue(force))
+                    await Quorum.CheckAsync(fleet, machines, oneByOne: size is not null, cancellation);
+                foreach (var machine in machines)
+                    Console.WriteLine($"{name}  {machine.Name}{(size is null ? "" : $"  to {arguments.GetValue(size)}")}");
+                Confirmation.ReportDryRun();
+                return;
+            }
             var changes = size is null ? work! : await ResizeAsync(fleet, machines.Count, arguments.GetValue(size)!, options, arguments, cancellation);
             if (mayTakeQuorum && !arguments.GetValue(force))
                 await Quorum.CheckAsync(fleet, machines, oneByOne: size is not null, cancellation);

@@ -40,7 +40,7 @@ internal static class Quorum
         for (var began = DateTime.UtcNow; !AreWhole(await NodesAsync(fleet, cancellation)); await Task.Delay(Pause, cancellation))
         {
             if (DateTime.UtcNow - began > Patience)
-                throw new CommandException("the managers are not all reachable again, so nothing further was changed. See: skep docker node ls");
+                throw new CommandException("the managers are not all reachable again, so nothing further was changed. See: skep machine docker node ls");
         }
     }
 

@@ -15,12 +15,19 @@ internal static class DashboardCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var listen = new Option<string>("--listen") { Description = "Serve the page at this address of this machine", DefaultValueFactory = _ => "127.0.0.1:0", HelpName = "IP:PORT" };
-        var write = new Option<bool>("--write") { Description = "Let the page change services and nodes, and open shells in containers" };
+        var listen = new Option<string>("--listen")
+        {
+            Description = "Local address to listen on",
+            DefaultValueFactory = _ => "127.0.0.1:0", HelpName = "IP:PORT",
+        };
+        var write = new Option<bool>("--write")
+        {
+            Description = "Allow changes to services and nodes, and shells in containers",
+        };
         var noBrowser = new Option<bool>("--no-browser") { Description = "Only print the address" };
         return new Command("dashboard", """
-            The cluster in a browser: is it healthy, what is wrong and why, what is changing. The page comes from this command, which asks the managers as docker does;
-            nothing is installed on them, and stock managers are fine too. Only who has the printed address may look, until the command ends.
+            Open the web dashboard. This command serves it, so nothing is installed on the managers, and stock
+            managers work too. The printed URL grants access until the command exits.
 
             Examples:
               skep dashboard
@@ -45,7 +52,7 @@ internal static class DashboardCommand
 
     private static IPEndPoint AddressOf(string text) => text.LastIndexOf(':') is var colon and > 0 && !text.EndsWith(']') && IPEndPoint.TryParse(text, out var address) && colon < text.Length - 1
         ? address
-        : throw new CommandException($"'{text}' is no address to listen on: give IP:PORT, as in 127.0.0.1:8080");
+        : throw new CommandException($"invalid listen address '{text}': use IP:PORT, such as 127.0.0.1:8080");
 
     private static async Task StartAsync(DashboardServer server, IPEndPoint address, CancellationToken cancellation)
     {

@@ -21,12 +21,15 @@ internal static class HistoryCommand
         kind.AcceptOnlyFromAmong([.. HistoryQuery.Kinds]);
         var since = new Option<string>("--since") { Description = "Only what is newer: 12h, 3d, or a time such as 2026-01-31T12:00:00Z", DefaultValueFactory = _ => "3d", HelpName = "time" };
         var until = new Option<string?>("--until") { Description = "Only what is older", HelpName = "time" };
-        var limit = new Option<int>("--limit", "-n") { Description = "Only the last so many lines", DefaultValueFactory = _ => 200, HelpName = "lines" };
-        var json = new Option<bool>("--json") { Description = "JSON instead of text" };
+        var limit = new Option<int>("--limit", "-n")
+        {
+            Description = "Maximum number of entries",
+            DefaultValueFactory = _ => 200, HelpName = "lines",
+        };
+        var json = CommonOptions.Json();
         return new Command("history", """
-            What happened to a service or the cluster: deploys, moves, failures with their reasons, and who asked for what.
-            Each manager keeps the history of the last days, and the requests that it got itself.
-            Stock managers keep none: there it shows what the present tasks and the last events tell.
+            Show deployments, failures and the audit log. Each manager keeps the last few days, and the requests that
+            it received itself. With stock managers, only current tasks and recent events are shown.
 
             Examples:
               skep history web
@@ -72,7 +75,7 @@ internal static class HistoryCommand
     private static async Task ShowAsync(DockerApi api, IReadOnlyList<HistoryEntry> entries, string? service, string since, CancellationToken cancellation)
     {
         if (entries.Count == 0)
-            Console.WriteLine($"Nothing is known of {service ?? "the cluster"} since {since}.");
+            Console.WriteLine($"No history for {service ?? "the cluster"} (--since {since}).");
         var runs = entries.Where(entry => service is not null && entry.Run is not null).TakeLast(RunLogs.Runs).ToHashSet();
         foreach (var entry in entries)
         {

@@ -18,10 +18,10 @@ internal static class InfluxCommand
         var stdout = new Option<bool>("--stdout") { Description = "Print the points instead, for Telegraf's inputs.execd" };
         var tokenFile = new Option<string?>("--token-file") { Description = "File with the token, or with USER:PASSWORD for InfluxDB 1 (default: INFLUX_TOKEN in the environment)", HelpName = "file" };
         var scrape = new Option<string[]>("--scrape") { Description = "Write these metrics too: http://HOST:9323/metrics of managers, and in the agents' network http://tasks.skep-monitor_agent:9324/metrics of all agents; may be given several times", HelpName = "url" };
-        var every = new Option<int>("--every") { Description = "Seconds between two writes", DefaultValueFactory = _ => 10, HelpName = "seconds" };
+        var every = CommonOptions.Seconds("--every", "Interval between writes", 10);
         var once = new Option<bool>("--once") { Description = "Write once, and end" };
         return new Command("influx", """
-            Write a cluster's figures to InfluxDB: nodes, services and tasks, with the series of the Swarm2k experiments.
+            Write node, service and task metrics to InfluxDB. The series are those of the Swarm2k experiments.
 
             Examples:
               skep monitor influx --url 'http://10.0.0.9:8086?db=swarm'

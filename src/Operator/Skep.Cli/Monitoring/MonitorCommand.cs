@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Images;
@@ -16,7 +17,7 @@ internal static class MonitorCommand
     public static Command Create(Option<string?> host)
     {
         var command = new Command("monitor", """
-            See what watches the cluster, and bring it: agents, Prometheus, Grafana.
+            Run monitoring agents, Prometheus and Grafana. Without a subcommand, show their state.
 
             Examples:
               skep monitor up                            an agent on every node
@@ -24,10 +25,12 @@ internal static class MonitorCommand
               skep monitor print                         what to add to a Prometheus that exists
               skep monitor down
             """);
+        var json = CommonOptions.Json();
+        command.Add(json);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            await ShowAsync(api, cancellation);
+            await (arguments.GetValue(json) ? PrintJsonAsync(api, cancellation) : ShowAsync(api, cancellation));
         }));
         command.Subcommands.Add(CreateUp(host));
         command.Subcommands.Add(CreatePrint(host));
@@ -49,7 +52,7 @@ internal static class MonitorCommand
         var dockerRoot = new Option<string?>("--docker-root") { Description = "The engines' data folder (default: as on the manager)", HelpName = "folder" };
         var port = MetricsPort();
         return new Command("up", """
-            Bring an agent to every node, and what else is asked for. Run it again after nodes were added or skep was upgraded.
+            Start a monitoring agent on every node. Run it again after adding nodes or upgrading skep.
             """) { image, prometheus, grafana, publish, subnet, dockerRoot, port }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -81,9 +84,19 @@ internal static class MonitorCommand
 
     private static Command CreateDown(Option<string?> host)
     {
-        return new Command("down", "Remove what 'skep monitor up' brought. The figures of Prometheus and Grafana stay in volumes on their nodes.").Does(async (arguments, cancellation) =>
+        var dryRun = CommonOptions.DryRun();
+        return new Command("down", """
+            Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes.
+            """) { dryRun }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
+            if (arguments.GetValue(dryRun))
+            {
+                foreach (var (service, _) in await new MonitorStack(api, Console.WriteLine).StatusAsync(cancellation))
+                    Console.WriteLine($"remove  {service}");
+                Confirmation.ReportDryRun();
+                return;
+            }
             var removed = await new MonitorStack(api, Console.WriteLine).DownAsync(cancellation);
             Console.WriteLine(removed.Count == 0 ? "There was nothing to remove." : $"Removed: {string.Join(", ", removed)}");
         });
@@ -105,6 +118,17 @@ internal static class MonitorCommand
         .Does(_ => throw new CommandException("nodes pull the system image from the built-in registry now. To start it: skep image up"));
 
     private static Option<int> MetricsPort() => new("--metrics-port") { Description = "The port of the managers' metrics (skepd --metrics-addr)", DefaultValueFactory = _ => new MonitorOptions().MetricsPort, HelpName = "port" };
+
+    private static async Task PrintJsonAsync(DockerApi api, CancellationToken cancellation)
+    {
+        var services = await new MonitorStack(api, Console.Error.WriteLine).StatusAsync(cancellation);
+        Console.WriteLine(new JsonArray([.. services.Select(service => new JsonObject
+        {
+            ["service"] = service.Service,
+            ["running"] = service.Tasks.Count(task => task.Status.State == "running"),
+            ["desired"] = service.Tasks.Count,
+        })]).ToJsonString());
+    }
 
     private static async Task ShowAsync(DockerApi api, CancellationToken cancellation)
     {
@@ -130,7 +154,7 @@ internal static class MonitorCommand
         var where = running.Count < tasks.Count || running.Count == 0 ? $"run 'skep monitor up' again, or see: docker service ps --no-trunc {service}"
             : port is null ? "on every node"
             : running[0].Status.PortStatus.Ports?.Count > 0 ? $"http://{nodes[running[0].NodeID].Status.Addr}:{port}"
-            : $"skep port-forward {service} {port}, then http://127.0.0.1:{port}";
+            : $"skep service port-forward {service} {port}, then http://127.0.0.1:{port}";
         return [service, $"{running.Count}/{tasks.Count}", where];
     }
 }

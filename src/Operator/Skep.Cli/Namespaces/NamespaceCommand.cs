@@ -9,16 +9,17 @@ namespace Skep.Cli.Namespaces;
 internal sealed class NamespaceCommand(Option<string?> host)
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The namespace" };
-    private readonly Option<bool> _json = new("--json") { Description = "The namespaces as a JSON list; what happens is told on standard error" };
-    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask" };
-    private readonly Option<int> _limit = new("--timeout") { Description = "Seconds that the tasks of a node may take to end", DefaultValueFactory = _ => 300 };
+    private readonly Option<bool> _json = CommonOptions.Json();
+    private readonly Confirmation _confirmation = new();
+    private readonly Option<int> _limit = CommonOptions.Seconds("--timeout", "How long to wait for a node's tasks to stop", 300);
     private readonly RuleOptions _rules = new();
 
     public static Command Create(Option<string?> host)
     {
         var commands = new NamespaceCommand(host);
         return new("namespace", """
-            Divide the cluster between teams, each with its own names, ports and nodes. 'skep access grant' lets people into one.
+            Manage namespaces and quotas for teams. Each has its own names, and can have its own nodes and ports. Add
+            users with 'skep access grant'.
 
             Examples:
               skep namespace create team-a --nodes a1,a2
@@ -33,13 +34,13 @@ internal sealed class NamespaceCommand(Option<string?> host)
         var names = new Option<string[]>("--nodes") { Description = "Its own nodes, which are drained first", HelpName = "a1,a2" };
         var label = new Option<string?>("--label") { Description = "Its own nodes are those that have this label now", HelpName = "key=value" };
         return Does(_rules.AddTo(new("create", """
-            Make a namespace. Without nodes of its own it shares the common ones, and their ports.
+            Create a namespace. Without its own nodes, it shares the common nodes and their ports.
 
             Examples:
               skep namespace create team-a --nodes a1,a2
               skep namespace create team-b --label rack=b
               skep namespace create trials --cpus 4 --memory 8g --tasks 50
-            """) { _name, names, label, _limit, _yes }), async (arguments, api, spaces, cancellation) =>
+            """) { _name, names, label, _limit, _confirmation.DryRun, _confirmation.Yes }), async (arguments, api, spaces, cancellation) =>
         {
             var spec = _rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! });
             if ((await spaces.ListAsync(cancellation)).Any(space => space.ID == spec.Name))
@@ -47,7 +48,9 @@ internal sealed class NamespaceCommand(Option<string?> host)
             var nodes = await NodeMoves.FindAsync(api, RuleOptions.ListOf(arguments.GetValue(names)), arguments.GetValue(label), cancellation);
             var moves = new NodeMoves(api, nodes, spec.Name);
             spec.OwnNodes |= nodes.Count > 0;
-            Confirm(arguments, await moves.LossesAsync(cancellation));
+            var ownNodes = nodes.Count > 0 ? $" with {NamespaceTable.Few([.. nodes.Select(node => node.Description.Hostname)])}" : "";
+            if (!Proceed(arguments, await moves.LossesAsync(cancellation), $"create  namespace {spec.Name}{ownNodes}"))
+                return;
             await spaces.CreateAsync(spec, cancellation);
             if (nodes.Count > 0)
                 await RunAsync(arguments, moves, cancellation);
@@ -55,14 +58,15 @@ internal sealed class NamespaceCommand(Option<string?> host)
         });
     }
 
-    private Command List() => Does(new("ls", "Show the namespaces, their nodes, and what they use of their limits. Example: skep namespace ls --json"), async (arguments, _, spaces, cancellation) =>
+    private Command List() => Does(new("ls", "List namespaces with their nodes and quota usage. Example: skep namespace ls --json"), async (arguments, _, spaces, cancellation) =>
     {
         if (!arguments.GetValue(_json))
             NamespaceTable.Write(await spaces.ListAsync(cancellation), asJson: false);
     });
 
     private Command Update() => Does(_rules.AddTo(new("update", """
-        Change the limits of a namespace, or what it allows. What runs goes on; the new rules hold for what is created or changed.
+        Update a namespace's quotas and permissions. They apply to new and updated services; running tasks are not
+        affected.
 
         Example:
           skep namespace update team-a --memory 32g --allow host-mounts
@@ -84,13 +88,15 @@ internal sealed class NamespaceCommand(Option<string?> host)
             Examples:
               skep namespace move a2 team-b
               skep namespace move a1,a2 common        back to the common nodes
-            """) { names, _name, _limit, _yes }, async (arguments, api, spaces, cancellation) =>
+            """) { names, _name, _limit, _confirmation.DryRun, _confirmation.Yes }, async (arguments, api, spaces, cancellation) =>
         {
             var goal = arguments.GetValue(_name) is var name and not "common" ? await spaces.FindAsync(name!, cancellation) : null;
             if (goal is { Spec.OwnNodes: false, Services: > 0 })
                 throw new CommandException($"the services of namespace {goal.ID} are in the routing mesh of the common nodes. It can get nodes of its own while it has no services");
             var moves = new NodeMoves(api, await NodeMoves.FindAsync(api, arguments.GetValue(names)!.Split(','), label: null, cancellation), goal?.ID);
-            Confirm(arguments, await moves.LossesAsync(cancellation));
+            var change = $"move  {arguments.GetValue(names)}  to {goal?.ID ?? "the common nodes"}";
+            if (!Proceed(arguments, await moves.LossesAsync(cancellation), change))
+                return;
             if (goal is { Spec.OwnNodes: false })
             {
                 goal.Spec.OwnNodes = true;
@@ -105,14 +111,16 @@ internal sealed class NamespaceCommand(Option<string?> host)
 
         Example:
           skep namespace rm team-a
-        """) { _name, _yes }, async (arguments, _, spaces, cancellation) =>
+        """) { _name, _confirmation.DryRun, _confirmation.Yes }, async (arguments, _, spaces, cancellation) =>
     {
         var space = await spaces.FindAsync(arguments.GetValue(_name)!, cancellation);
-        Confirm(arguments,
+        string[] losses =
         [
             $"This removes namespace {space.ID}{(space.Nodes.Count > 0 ? $", and gives {NamespaceTable.Few([.. space.Nodes.Select(node => node.Hostname)])} to the common nodes" : "")}.",
             $"Its volumes ({Wire.FullName.VolumesOf(space.ID)}*) stay on their nodes, and its people on the list of 'skep access'. A new namespace of this name would have both.",
-        ]);
+        ];
+        if (!Proceed(arguments, losses, $"remove  namespace {space.ID}"))
+            return;
         await spaces.RemoveAsync(space, cancellation);
         Output(arguments).WriteLine($"Namespace {space.ID} is removed.");
     });
@@ -133,12 +141,13 @@ internal sealed class NamespaceCommand(Option<string?> host)
     private Task RunAsync(ParseResult arguments, NodeMoves moves, CancellationToken cancellation) =>
         moves.RunAsync(TimeSpan.FromSeconds(arguments.GetValue(_limit)), new DeployProgress(Output(arguments).WriteLine), cancellation);
 
-    private void Confirm(ParseResult arguments, IReadOnlyList<string> losses)
+    private bool Proceed(ParseResult arguments, IReadOnlyList<string> losses, string change)
     {
+        if (_confirmation.IsDryRun(arguments))
+            Output(arguments).WriteLine(change);
         foreach (var loss in losses)
             Output(arguments).WriteLine(loss);
-        if (losses.Count > 0 && !arguments.GetValue(_yes))
-            Agreement.Ask();
+        return _confirmation.Proceed(arguments, asks: losses.Count > 0);
     }
 
     private TextWriter Output(ParseResult arguments) => arguments.GetValue(_json) ? Console.Error : Console.Out;

@@ -46,7 +46,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
         [
             .. Of(service => running.Contains(service.ID), names => $"Tasks of {names} stop on {Names(Elsewhere)}, and start again if another of their nodes can take them."),
             .. Of(service => running.Contains(service.ID) && service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Any(mount => mount is { Type: "volume", Source.Length: > 0 }) == true,
-                names => $"The data of {names} stays behind. Move it first: skep volume empty {Elsewhere.First().Description.Hostname}"),
+                names => $"The data of {names} stays behind. Move it first: skep node empty {Elsewhere.First().Description.Hostname}"),
             .. Of(service => Wire.FullName.NamespaceOf(service.Spec.Name) is var home && former.Contains(sharing.Contains(home) ? "" : home) && service.Spec.EndpointSpec?.Ports?.Any(port => port.PublishMode != "host") == true,
                 names => $"The published ports of {names} no longer answer on {Names(Elsewhere)}."),
         ];

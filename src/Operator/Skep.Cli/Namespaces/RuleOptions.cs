@@ -8,12 +8,16 @@ namespace Skep.Cli.Namespaces;
 /// <summary>The options that set the limits of a namespace, and what it allows.</summary>
 internal sealed class RuleOptions
 {
-    private readonly Option<string?> _cpus = new("--cpus") { Description = "The most processors of all its tasks together; 0 for no limit" };
-    private readonly Option<string?> _memory = new("--memory") { Description = "The most memory, like 16g" };
-    private readonly Option<string?> _tasks = new("--tasks") { Description = "The most tasks" };
+    private readonly Option<string?> _cpus = new("--cpus") { Description = "CPU quota for all its tasks; 0 for no limit" };
+    private readonly Option<string?> _memory = new("--memory") { Description = "Memory quota, such as 16g" };
+    private readonly Option<string?> _tasks = new("--tasks") { Description = "Maximum number of tasks" };
     private readonly Option<bool?> _ownNodes = new("--own-nodes") { Description = "Its tasks run only on nodes that are moved to it; false for the common nodes" };
-    private readonly Option<string[]> _allow = new("--allow") { Description = $"What may reach beyond it: {string.Join(", ", Reach.All)}. Allow it only to people whom you trust with the hosts", HelpName = "what" };
-    private readonly Option<string[]> _refuse = new("--refuse") { Description = "Takes --allow back", HelpName = "what" };
+    private readonly Option<string[]> _allow = new("--allow") { Description = $"Allow host access: {string.Join(", ", Reach.All)}. Only for users whom you trust with the hosts", HelpName = "what" };
+    private readonly Option<string[]> _refuse = new("--refuse")
+    {
+        Description = "Withdraw a permission given with --allow",
+        HelpName = "what",
+    };
 
     /// <summary>The values of an option that may be repeated, and may have commas.</summary>
     public static List<string> ListOf(IEnumerable<string>? values) => [.. (values ?? []).SelectMany(value => value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))];

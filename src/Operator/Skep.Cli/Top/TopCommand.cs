@@ -12,7 +12,8 @@ internal static class TopCommand
     public static Command Create(Option<string?> host)
     {
         return new Command("top", """
-            The cluster in a terminal: what is wrong and what helps, services, nodes, tasks and networks, with their logs. It changes with the cluster. ? shows the keys.
+            Open the terminal dashboard. It shows problems, services, nodes, tasks, networks and logs, live. Press ?
+            for the keys.
 
             Examples:
               skep top

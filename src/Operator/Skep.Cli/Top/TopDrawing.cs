@@ -47,7 +47,7 @@ internal static class TopDrawing
     private static Line Head(Overview? overview, bool isOld)
     {
         if (overview is null)
-            return new Line(("Asking the managers …", Tone.Faint));
+            return new Line(("Connecting …", Tone.Faint));
         var (tone, health) = overview.Health switch
         {
             _ when isOld => (Tone.Critical, $"No news since {overview.Time.ToLocalTime().ToString("T", CultureInfo.InvariantCulture)}"),
@@ -106,7 +106,7 @@ internal static class TopDrawing
     {
         yield return new Line(("TIME            WHAT", Tone.Faint));
         if (place.Count == 0)
-            yield return new Line(("Nothing is known of that.", Tone.Faint));
+            yield return new Line(("No entries.", Tone.Faint));
         for (var line = place.Top; line < Math.Min(place.Top + height, place.Count); line++)
         {
             var entry = place.Entries[line];

@@ -17,9 +17,15 @@ internal static class BackupCommands
     public static Command CreateBackup(Option<string?> host)
     {
         var (volumes, place, options) = (Volumes(), new StorageOptions(), new VolumeOptions(host));
-        var key = new Option<string?>("--key-file") { Description = "Write there what opens the backups without the cluster", HelpName = "file" };
+        var key = new Option<string?>("--key-file")
+        {
+            Description = "Append the credentials for restoring without the cluster to this file",
+            HelpName = "file",
+        };
         var running = new Option<bool>("--running") { Description = "Do not stop the services. For files, and not for databases, which may not start from such a copy" };
-        return options.Does(new("backup", "Save volumes now, encrypted, with restic. Their services stop for a moment only, and just what changed is sent.") { volumes, place.To, key, place.SshKey, place.KnownHosts, running, options.Socket }, async (arguments, work, cancellation) =>
+        return options.Does(new("backup", """
+            Back up volumes now. Backups are encrypted and incremental, with restic. Services stop only briefly.
+            """) { volumes, place.To, key, place.SshKey, place.KnownHosts, running, options.Socket }, async (arguments, work, cancellation) =>
         {
             var (storage, mayStop) = (await place.ReadAsync(arguments, work.Api, cancellation), !arguments.GetValue(running));
             var known = await new SchedulerService(work.Api).RecordsAsync(work.Progress.Show, cancellation);
@@ -27,7 +33,7 @@ internal static class BackupCommands
             if (plans.Count == 0)
                 return;
             if (storage is null && plans.SelectMany(plan => plan.Volumes).FirstOrDefault(volume => !known.ContainsKey(volume.Source)) is { } without)
-                throw new CommandException($"{without.Source} has no backups yet: say with --to where they are kept, or give its service x-backup after 'skep volume up'. For instance: skep volume backup {without.Source} --to s3:https://s3.example.com/backups");
+                throw new CommandException($"{without.Source} has no backups yet: say with --to where they are kept, or give its service x-backup after 'skep volume enable-backups'. For instance: skep volume backup {without.Source} --to s3:https://s3.example.com/backups");
             foreach (var plan in plans)
             {
                 var stops = mayStop && VolumeBackups.Stops(plan);
@@ -39,7 +45,8 @@ internal static class BackupCommands
                 if (stops)
                     work.Say($"stop  {plan.ServiceNames}  for what changes meanwhile, and start it again");
             }
-            work.Confirm();
+            if (!work.Proceed(plans))
+                return;
             var backups = await work.BackupsAsync(cancellation);
             if (!plans.SelectMany(plan => plan.Volumes).All(volume => Stays(known.GetValueOrDefault(volume.Source))))
                 await StorageOptions.PrepareAsync(work.Api, await work.SavingProgramAsync(cancellation), storage, cancellation);
@@ -68,12 +75,20 @@ internal static class BackupCommands
     public static Command CreateVerify(Option<string?> host)
     {
         var volumes = Volumes();
-        return new VolumeOptions(host).Does(new("verify", "Try a restore: the newest backup comes back beside the real data, and a second task of its service, cut off from all networks, must get healthy with it.") { volumes }, async (arguments, work, cancellation) =>
+        return new VolumeOptions(host).Does(new("verify", """
+            Test the latest backup. It is restored beside the real data, and an isolated task of the service must
+            become healthy with it.
+            """) { volumes }, async (arguments, work, cancellation) =>
         {
             var known = await BackupRecord.ListAsync(work.Api, cancellation);
             await work.EachAsync(await PlansAsync(work, arguments.GetValue(volumes), known.Values, cancellation), async plan =>
             {
                 var records = RecordsOf(plan, known);
+                if (!work.Proceed([plan], asks: false))
+                {
+                    work.Say($"verify  {plan.VolumeNames}");
+                    return;
+                }
                 work.Done(await (await work.BackupsAsync(cancellation)).VerifyAsync(plan, records, cancellation), [], plan);
             });
         });
@@ -83,14 +98,22 @@ internal static class BackupCommands
     {
         var volume = new Argument<string>("VOLUME") { Description = "The volume" };
         var node = new Option<string?>("--to") { Description = "Another node, where the services run from then on", HelpName = "node" };
-        var before = new Option<DateTime?>("--before") { Description = "The newest backup up to this time (UTC), such as 2026-12-24T03:00 (default: the newest of all)", HelpName = "time" };
-        return new VolumeOptions(host).Does(new("restore", "Bring a volume back from its backup, with those that the same services use beside it. If the services do not start with it, they get the former data back.") { volume, node, before }, async (arguments, work, cancellation) =>
+        var before = new Option<DateTime?>("--before")
+        {
+            Description = "Use the latest backup before this time: a duration ago such as 2h, or a UTC time such as 2026-12-24T03:00",
+            HelpName = "time", CustomParser = ParseTime,
+        };
+        return new VolumeOptions(host).Does(new("restore", """
+            Restore a volume from its backup. Other volumes of the same services are restored with it. If the services
+            do not start, the previous data is put back.
+            """) { volume, node, before }, async (arguments, work, cancellation) =>
         {
             var plan = await MovePlan.ReadAsync(work.Api, arguments.GetValue(volume)!, arguments.GetValue(node), isSaved: true, cancellation);
             var records = RecordsOf(plan, await new SchedulerService(work.Api).RecordsAsync(work.Progress.Show, cancellation));
             var until = arguments.GetValue(before) is { } given ? new DateTimeOffset(given.Kind == DateTimeKind.Local ? given.ToUniversalTime() : given, TimeSpan.Zero) : DateTimeOffset.MaxValue;
             ShowRestore(work, plan, records, until);
-            work.Confirm();
+            if (!work.Proceed([plan]))
+                return;
             await RestoreAsync(work, plan, records, until, cancellation);
         });
     }
@@ -125,7 +148,23 @@ internal static class BackupCommands
     /// <summary>Nothing was written after a node went down, which was its last change or before.</summary>
     private static TimeSpan Lost(MovePlan plan, DateTimeOffset saved) => (plan.IsSourceLost && plan.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > saved ? down : DateTimeOffset.UtcNow) - saved;
 
-    private static Argument<string[]> Volumes() => new("VOLUME") { Description = "Volumes; none for all that have a place for backups", Arity = ArgumentArity.ZeroOrMore };
+    /// <summary>A time, or a duration before now.</summary>
+    private static DateTime? ParseTime(System.CommandLine.Parsing.ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        if (DateTime.TryParse(text, out var time))
+            return time;
+        if (Docker.GoDuration.TryParse(text, out var nanoseconds, hasDays: true))
+            return DateTime.UtcNow.AddTicks(-nanoseconds / TimeSpan.NanosecondsPerTick);
+        result.AddError($"invalid time '{text}' for --before: use a duration such as 2h, or a time such as 2026-12-24T03:00");
+        return null;
+    }
+
+    private static Argument<string[]> Volumes() => new("VOLUME")
+    {
+        Description = "Volumes (default: all that have backup storage)",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
 
     private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, string[]? names, IEnumerable<BackupRecord> records, CancellationToken cancellation)
     {
@@ -137,7 +176,7 @@ internal static class BackupCommands
             names = [.. records.Select(record => record.Volume).Where(used.Contains).Order(StringComparer.Ordinal)];
         }
         if (names.Length == 0)
-            throw new CommandException("no volume has a place for backups yet: give a service x-backup after 'skep volume up', or type skep volume backup VOLUME --to STORAGE");
+            throw new CommandException("no volume has a place for backups yet: give a service x-backup after 'skep volume enable-backups', or type skep volume backup VOLUME --to STORAGE");
         var plans = new List<MovePlan>();
         await work.EachAsync(names.Where(name => !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == name))), async name =>
         {

@@ -12,7 +12,10 @@ internal static class MoveCommand
         var volume = new Argument<string>("VOLUME") { Description = "The volume, as 'skep volume ls' shows it" };
         var node = new Argument<string>("NODE") { Description = "The name or id of the node that gets it" };
         var replace = Replace();
-        return new VolumeOptions(host).Does(new("move", "Move a volume to another node, with the services that use it. They stop for the last changes only, and run where they were if anything fails.") { volume, node, replace }, async (arguments, work, cancellation) =>
+        return new VolumeOptions(host).Does(new("move", """
+            Move a volume and its services to another node. The services stop only for the final sync, and return to
+            the old node if anything fails.
+            """) { volume, node, replace }, async (arguments, work, cancellation) =>
         {
             var plan = await MovePlan.ReadAsync(work.Api, arguments.GetValue(volume)!, arguments.GetValue(node), isSaved: false, cancellation);
             if (plan.Stays)
@@ -21,7 +24,8 @@ internal static class MoveCommand
                 return;
             }
             Show(work, plan);
-            work.Confirm();
+            if (!work.Proceed([plan]))
+                return;
             await MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
         });
     }
@@ -41,5 +45,8 @@ internal static class MoveCommand
         work.Say($"stop  {plan.ServiceNames}  for the last changes, and start it there");
     }
 
-    public static Option<bool> Replace() => new("--replace") { Description = "Lose other data that the other node has in a volume of the same name" };
+    public static Option<bool> Replace() => new("--replace")
+    {
+        Description = "Overwrite a volume of the same name on the target node",
+    };
 }

@@ -9,7 +9,7 @@ namespace Skep.Cli.Volumes;
 internal static class NodeCommand
 {
     public static Command Create(Option<string?> host) => new("node", """
-        Take the data off a node, or bring back that of a lost one.
+        Empty, recover or expel a node.
 
         Examples:
           skep node empty w1          before maintenance
@@ -19,7 +19,9 @@ internal static class NodeCommand
     private static Command CreateEmpty(Option<string?> host)
     {
         var (node, to, replace) = (Node(), To(), MoveCommand.Replace());
-        return new VolumeOptions(host).Does(new("empty", "Move all data of a node elsewhere, with the services that use it, and drain the node: for maintenance, or before it goes.") { node, to, replace }, async (arguments, work, cancellation) =>
+        return new VolumeOptions(host).Does(new("empty", """
+            Move all volumes and their services off a node, and drain it.
+            """) { node, to, replace }, async (arguments, work, cancellation) =>
         {
             var all = await NodePlan.ReadAsync(work.Api, arguments.GetValue(node)!, arguments.GetValue(to), isSaved: false, cancellation);
             var name = all.Node.Description.Hostname;
@@ -30,7 +32,8 @@ internal static class NodeCommand
             if (all.HasBackups)
                 work.Say($"note: {name} keeps backups of other nodes, which stay there. None is made or restored while it is drained");
             work.Say($"drain  {name}");
-            work.Confirm();
+            if (!work.Proceed(all.Plans))
+                return;
             foreach (var plan in all.Plans)
                 await PlaceAsync(work, all, plan, placed => MoveCommand.MoveAsync(work, placed, arguments.GetValue(replace), cancellation), cancellation);
             await work.Api.UpdateAsync<Types.NodeSpec>($"/nodes/{all.Node.ID}", spec => spec.Availability = "drain", cancellation);
@@ -41,7 +44,10 @@ internal static class NodeCommand
     private static Command CreateRecover(Option<string?> host)
     {
         var (node, to) = (Node(), To());
-        return new VolumeOptions(host).Does(new("recover", "Bring the services of a node that is lost for good back on others, from the newest backups. It says first what is lost of each volume.") { node, to }, async (arguments, work, cancellation) =>
+        return new VolumeOptions(host).Does(new("recover", """
+            Restore the services of a lost node from their latest backups. It first shows how much data each volume
+            loses.
+            """) { node, to }, async (arguments, work, cancellation) =>
         {
             var all = await NodePlan.ReadAsync(work.Api, arguments.GetValue(node)!, arguments.GetValue(to), isSaved: true, cancellation);
             var (name, known, saved) = (all.Node.Description.Hostname, await BackupRecord.ListAsync(work.Api, cancellation), new List<MovePlan>());
@@ -59,9 +65,9 @@ internal static class NodeCommand
                 saved.Add(plan);
                 BackupCommands.ShowRestore(work, plan, BackupCommands.RecordsOf(plan, known), DateTimeOffset.MaxValue);
             }
-            if (saved.Count > 0)
-                work.Confirm();
-            else if (work.Faults.Count == 0)
+            if (saved.Count > 0 && !work.Proceed(saved))
+                return;
+            if (saved.Count == 0 && work.Faults.Count == 0)
                 work.Say($"no service waits for data on {name}: nothing to do. One that was not tied to it has started elsewhere without its data, which 'skep volume restore' brings");
             await work.EachAsync(saved, plan => PlaceAsync(work, all, plan, placed => BackupCommands.RestoreAsync(work, placed, BackupCommands.RecordsOf(placed, known), DateTimeOffset.MaxValue, cancellation), cancellation));
         });
@@ -88,5 +94,9 @@ internal static class NodeCommand
 
     private static Argument<string> Node() => new("NODE") { Description = "The name or id of the node" };
 
-    private static Option<string?> To() => new("--to") { Description = "The node that gets all (default: the emptiest ones)", HelpName = "node" };
+    private static Option<string?> To() => new("--to")
+    {
+        Description = "Target node (default: the least used ones)",
+        HelpName = "node",
+    };
 }

@@ -15,17 +15,26 @@ internal static class SchedulerCommands
     {
         var (place, options) = (new StorageOptions(), new VolumeOptions(host));
         var keyFile = new Option<string?>("--key-file") { Description = "The key to all backups, which is written there unless the file has one. Needed the first time; keep it outside of the cluster", HelpName = "file" };
-        return options.Does(new("enable-backups", "Let the cluster save the volumes of services with x-backup or the label skep.backup, and try their restores. Again for another storage, or after an upgrade of skep.") { place.To, keyFile, place.SshKey, place.KnownHosts, options.Socket }, async (arguments, work, cancellation) =>
+        return options.Does(new("enable-backups", """
+            Enable scheduled backups and restore tests. They cover services with x-backup or the skep.backup label.
+            Run it again to change the storage, or after upgrading skep.
+            """) { place.To, keyFile, place.SshKey, place.KnownHosts, options.Socket }, async (arguments, work, cancellation) =>
         {
             var scheduler = new SchedulerService(work.Api);
             var (storage, former, file, hasKey) = (await place.ReadAsync(arguments, work.Api, cancellation), await scheduler.StorageAsync(cancellation), arguments.GetValue(keyFile), await scheduler.HasKeyAsync(cancellation));
             var address = storage?.Address ?? former;
             if (address is null || (file is null && !hasKey))
                 throw new CommandException($"say where backups are kept, and where their key is written: {VolumeLabels.UpCommand}");
-            if (former is not null && former != address)
+            var isNewStorage = former is not null && former != address;
+            if (isNewStorage)
             {
-                work.Say($"The backups in {former} stay there, and only restic and the key file open them. No volume has a backup in {address} until its next one.");
-                work.Confirm();
+                work.Say($"The backups in {former} stay there, and can only be read with restic and the key file. "
+                    + $"No volume has a backup in {address} until its next one.");
+            }
+            if (!work.Proceed([], asks: isNewStorage))
+            {
+                work.Done($"enable  scheduled backups to {address}", new() { ["storage"] = address });
+                return;
             }
             await DrainedNodes.NeedAsync(work.Api, Constraint.OnManager, "the scheduler of backups", work.Say, cancellation);
             var program = await work.SavingProgramAsync(cancellation, isNewStorage: former != address);
@@ -41,13 +50,15 @@ internal static class SchedulerCommands
 
     public static Command CreateDown(Option<string?> host)
     {
-        var yes = VolumeOptions.Yes();
-        return new Command("disable-backups", "End the backups that the cluster makes itself. Those that there are stay, and can be restored.") { yes }.Does(async (arguments, cancellation) =>
+        var confirmation = new Confirmation();
+        return new Command("disable-backups", """
+            Disable scheduled backups. Existing backups can still be restored.
+            """) { confirmation.DryRun, confirmation.Yes }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             Console.WriteLine("No volume will be saved by its schedule any more.");
-            if (!arguments.GetValue(yes))
-                Agreement.Ask();
+            if (!confirmation.Proceed(arguments))
+                return;
             await new SchedulerService(api).DownAsync(cancellation);
         });
     }

@@ -13,12 +13,12 @@ internal static class VolumeCommand
     public static Command Create(Option<string?> host)
     {
         var command = new Command("volume", """
-            See the data of services, save it, and move it with them to another node.
+            List, back up, restore and move volumes.
 
             Examples:
               skep volume ls
               skep volume move shop_data w2
-              skep volume up --to s3:https://s3.example.com/backups --key-file backups.key
+              skep volume enable-backups --to s3:https://s3.example.com/backups --key-file backups.key
               skep volume backup shop_data
               skep volume restore shop_data
             """);
@@ -32,7 +32,7 @@ internal static class VolumeCommand
     {
         var image = VolumeOptions.Image();
         var root = new Option<string?>("--docker-root") { Description = "The engines' data folder (default: as on the manager)", HelpName = "folder" };
-        var json = new Option<bool>("--json") { Description = "JSON instead of text" };
+        var json = CommonOptions.Json();
         return new Command("ls", "List the volumes of all nodes, with their sizes, their newest backups and the services that use them.") { image, root, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));

@@ -10,21 +10,20 @@ namespace Skep.Cli.Volumes;
 internal sealed class VolumeOptions(Option<string?> host)
 {
     private readonly Option<string?> _image = Image();
-    private readonly Option<int> _limit = new("--timeout") { Description = "Seconds that a service may take to stop, and to start", DefaultValueFactory = _ => 300 };
-    private readonly Option<bool> _json = new("--json") { Description = "What was done as a JSON list; what happens is told on standard error" };
-    private readonly Option<bool> _yes = Yes();
+    private readonly Option<int> _limit = CommonOptions.Seconds("--timeout", "How long to wait for a service to stop or start", 300);
+    private readonly Option<bool> _json = CommonOptions.Json();
+    private readonly Option<bool> _yes = CommonOptions.Yes();
+    private readonly Option<bool> _dryRun = CommonOptions.DryRun();
 
     /// <summary>For commands that need it.</summary>
     public Option<string> Socket { get; } = new("--docker-socket") { Description = "Where nodes have their Docker API", DefaultValueFactory = _ => VolumeProgram.UsualSocket };
-
-    public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask" };
 
     public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
 
     /// <summary>Gives a command these options and its work. Services that an earlier command left stopped when it was cut off are started first.</summary>
     public Command Does(Command command, Func<ParseResult, VolumeWork, CancellationToken, Task> action)
     {
-        foreach (var option in (Option[])[_image, _limit, _json, _yes])
+        foreach (var option in (Option[])[_image, _limit, _json, _dryRun, _yes])
             command.Add(option);
         return command.Does(async (arguments, cancellation) =>
         {
@@ -34,9 +33,14 @@ internal sealed class VolumeOptions(Option<string?> host)
                 Image = arguments.GetValue(_image),
                 Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,
                 IsAgreed = arguments.GetValue(_yes),
+                IsDryRun = arguments.GetValue(_dryRun),
             };
-            await work.Pause.ContinueAsync(cancellation);
+            // Resuming an interrupted operation changes services.
+            if (!work.IsDryRun)
+                await work.Pause.ContinueAsync(cancellation);
             await action(arguments, work, cancellation);
+            if (work.IsDryRun)
+                Confirmation.ReportDryRun();
             if (arguments.GetValue(_json))
                 Console.WriteLine(work.Results.ToJsonString());
             if (work.Faults.Count > 0)

@@ -38,6 +38,8 @@ internal sealed class VolumeWork
 
     public bool IsAgreed { get; init; }
 
+    public bool IsDryRun { get; init; }
+
     public JsonArray Results { get; } = [];
 
     /// <summary>With any, the command fails at its end.</summary>
@@ -47,16 +49,29 @@ internal sealed class VolumeWork
 
     public void SayNotes(MovePlan plan) => plan.Notes.ToList().ForEach(note => Say($"note: {note}"));
 
-    public void Confirm()
+    /// <summary>Asks for confirmation. In a dry run, records the plans as the results instead, and returns false.</summary>
+    public bool Proceed(IEnumerable<MovePlan> plans, bool asks = true)
     {
-        if (!IsAgreed)
+        if (IsDryRun)
+        {
+            foreach (var plan in plans)
+                Record([], plan);
+            return false;
+        }
+        if (asks && !IsAgreed)
             Agreement.Ask();
+        return true;
     }
 
     /// <summary>Tells a result, for people and for programs.</summary>
     public void Done(string line, JsonObject result, MovePlan? plan = null)
     {
         Say(line);
+        Record(result, plan);
+    }
+
+    private void Record(JsonObject result, MovePlan? plan)
+    {
         if (plan is not null)
             (result["volumes"], result["node"]) = (new JsonArray([.. plan.Volumes.Select(volume => (JsonNode)volume.Source)]), plan.To.Description.Hostname);
         Results.Add((JsonNode)result);
