@@ -25,7 +25,8 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         await LookAsync(cancellation);
         if (FirstOf(facts => facts.Skepd) is not { } manager)
         {
-            manager = FirstOf(facts => facts.Engine) ?? throw new CommandException("none of these hosts is a manager of a swarm");
+            manager = FirstOf(facts => facts.Engine) ?? throw new CommandException(
+                "none of these hosts is a swarm manager");
             manager = await LeaderAsync(manager, HostFacts.EngineSocket, cancellation);
             using var stock = LinkTo(manager, HostFacts.EngineSocket);
             var others = await OtherManagersAsync(stock, manager, cancellation);
@@ -38,12 +39,12 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
             if (!CanExchange(await skepd.LookAsync(cancellation), isTrial))
                 return;
             await DemoteAsync(stock, others, cancellation);
-            await HostLoop.UntilAsync("the other managers were demoted and did not all get a worker's certificate", async () => (await skepd.LookAsync(cancellation)).OtherManagers.Count == 0, cancellation);
+            await HostLoop.UntilAsync("timed out waiting for the demoted managers to get worker certificates", async () => (await skepd.LookAsync(cancellation)).OtherManagers.Count == 0, cancellation);
             Tell(manager, await skepd.ExchangeAsync(cancellation), "skepd");
         }
         else if (isTrial)
         {
-            tell($"{manager} is managed by skepd already; the others would be promoted");
+            tell($"{manager} already runs skepd as its manager; the other hosts would be promoted");
             return;
         }
         using var managers = LinkTo(manager, HostFacts.SkepSocket);
@@ -82,7 +83,8 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         }
         else
         {
-            manager = FirstOf(facts => facts.Engine) ?? throw new CommandException("none of these hosts is a manager of a swarm");
+            manager = FirstOf(facts => facts.Engine) ?? throw new CommandException(
+                "none of these hosts is a swarm manager");
         }
         if (isTrial)
             return;
@@ -97,7 +99,9 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         var failures = new ConcurrentDictionary<SshTarget, string>();
         await HostLoop.AskAsync(hosts, host => host, async (host, stop) => _facts[host] = HostFacts.Parse(await ssh.RunAsync(host, HostFacts.Script, cancellation: stop)), (host, reason) => failures[host] = reason, cancellation);
         if (!failures.IsEmpty)
-            throw new CommandException($"nothing was changed, because not all hosts can be asked: {string.Join("; ", failures.Select(failure => $"{failure.Key}: {failure.Value}"))}");
+            throw new CommandException(
+                "cannot inspect all hosts, so nothing was changed: "
+                + $"{string.Join("; ", failures.Select(failure => $"{failure.Key}: {failure.Value}"))}");
     }
 
     private SshTarget? FirstOf(Func<HostFacts, SwarmPart> part) => hosts.FirstOrDefault(host => part(_facts[host]) is { IsActive: true, IsManager: true });
@@ -116,14 +120,17 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         var known = _facts.Values.Select(facts => facts.Engine.NodeId).ToHashSet();
         var others = (await managers.NodesAsync(cancellation)).Where(node => node.Role == HostRole.Manager && node.Id != _facts[host].Engine.NodeId).ToList();
         var missing = others.Where(node => !known.Contains(node.Id)).Select(node => node.Hostname).ToList();
-        return missing.Count == 0 ? others : throw new CommandException($"nothing was changed. The cluster has more managers: give these hosts too: {string.Join(", ", missing)}");
+        return missing.Count == 0 ? others : throw new CommandException(
+            $"nothing was changed. Name all managers of the cluster; these are missing: {string.Join(", ", missing)}");
     }
 
     private async Task InstallAsync(SshTarget host, bool isTrial, CancellationToken cancellation)
     {
         if (packages is null)
-            throw new CommandException($"{host} has no skepd, and its packages are not on this machine. Make them with ./package, and name their folder with --packages");
-        tell($"{host}: skepd is {(isTrial ? "to be installed first; then this can say more" : "installed")}");
+            throw new CommandException(
+                $"{host} needs skepd, but no packages were found on this machine. Pass --packages with an unpacked "
+                + "release archive or the folder that ./package made");
+        tell($"{host}: skepd is {(isTrial ? "not installed yet, so the dry run cannot check the migration" : "installed")}");
         if (isTrial)
             return;
         await using var package = await packages.ForAsync(_facts[host], cancellation);
@@ -134,7 +141,7 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
     {
         tell($"cluster {plan.ClusterID}: {Amounts.Say((plan.Services, "service"), (plan.Tasks, "task"), (plan.Nodes, "node"))}");
         foreach (var text in plan.Losses)
-            tell($"not carried over: {text}");
+            tell($"not migrated: {text}");
         if (plan.Obstacles.Count > 0)
             throw new CommandException($"nothing was changed. {string.Join(' ', plan.Obstacles)}");
         return !isTrial;
@@ -150,19 +157,22 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
                 if ((spec.Labels ??= []).TryAdd(ExchangeLabel, spec.Availability) && spec.Availability == "active")
                     spec.Availability = "pause";
             }, cancellation);
-            await HostLoop.UntilAsync($"{node.Hostname} was demoted and is still a manager", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.Reachability is null), cancellation);
-            tell($"{node.Hostname}: demoted for now");
+            await HostLoop.UntilAsync($"timed out waiting for {node.Hostname} to be demoted", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.Reachability is null), cancellation);
+            tell($"{node.Hostname}: temporarily demoted");
         }
     }
 
     private void Tell(SshTarget host, Types.ExchangeReport result, string newManager) =>
-        tell(string.Create(CultureInfo.InvariantCulture, $"{host}: {newManager} manages the cluster, which had no manager for {result.AwaySeconds:0.0} s; the former manager's files are in {result.Backup}"));
+        tell(string.Create(CultureInfo.InvariantCulture,
+            $"{host}: {newManager} now manages the cluster, after {result.AwaySeconds:0.0} s without a manager; the "
+            + $"previous manager's files are in {result.Backup}"));
 
     /// <summary>Lets skepd stand by beside an engine that is a worker, so that it can be promoted.</summary>
     private async Task StandByAsync(SshTarget host, ManagerLink managers, CancellationToken cancellation)
     {
         var nodes = await managers.NodesAsync(cancellation);
-        var node = nodes.FirstOrDefault(node => node.Id == _facts[host].Engine.NodeId) ?? throw new CommandException($"the engine of {host} is no node of this cluster");
+        var node = nodes.FirstOrDefault(node => node.Id == _facts[host].Engine.NodeId) ?? throw new CommandException(
+            $"{host} is not a node of this cluster");
         using var api = DockerApi.Connect(ssh, host, HostFacts.SkepSocket);
         if (await api.HasPartAsync(cancellation))
             return; // An earlier run got this far.
@@ -183,7 +193,7 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         using var api = DockerApi.Connect(ssh, host, HostFacts.SkepSocket);
         var skepd = new ExchangedManager(api, "/skep/return", askUnlockKey);
         // Only managers name their cluster. This one hears of its demotion a moment later than the others.
-        await HostLoop.UntilAsync($"{host} was demoted and still works as a manager", async () => (await skepd.LookAsync(cancellation)).ClusterID.Length == 0, cancellation);
+        await HostLoop.UntilAsync($"timed out waiting for {host} to be demoted", async () => (await skepd.LookAsync(cancellation)).ClusterID.Length == 0, cancellation);
         await skepd.ExchangeAsync(cancellation);
     }
 
@@ -192,13 +202,14 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         foreach (var id in hosts.Where(host => host != first).Select(host => _facts[host].Engine.NodeId))
         {
             await managers.UpdateAsync(id, spec => spec.Role = "manager", cancellation);
-            await HostLoop.UntilAsync($"node {id} was promoted and does not work as a manager yet", async () => (await managers.NodesAsync(cancellation)).Any(node => node.Id == id && node.Reachability == "reachable"), cancellation);
+            await HostLoop.UntilAsync(
+                $"timed out waiting for {hosts.First(host => _facts[host].Engine.NodeId == id)} to become a manager", async () => (await managers.NodesAsync(cancellation)).Any(node => node.Id == id && node.Reachability == "reachable"), cancellation);
             await managers.UpdateAsync(id, spec =>
             {
                 if (spec.Labels?.Remove(ExchangeLabel, out var before) == true)
                     spec.Availability = before;
             }, cancellation);
-            tell($"{hosts.First(host => _facts[host].Engine.NodeId == id)}: a manager again");
+            tell($"{hosts.First(host => _facts[host].Engine.NodeId == id)}: promoted to manager again");
         }
     }
 }

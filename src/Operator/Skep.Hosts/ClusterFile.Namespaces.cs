@@ -14,9 +14,10 @@ public static partial class ClusterFile
         var withNodes = spec.Hosts.Select(host => host.Labels).Concat(spec.Groups.Select(group => group.Labels)).Select(labels => labels.GetValueOrDefault(DockerLabels.Namespace)).OfType<string>().ToHashSet();
         var all = reader.Mapping(node, "namespaces");
         if (withNodes.Except(all.Keys).FirstOrDefault() is { } unknown)
-            throw new CommandException($"hosts are in the namespace '{unknown}', which the file does not have. Add it: namespaces: {{{unknown}: {{}}}}");
+            throw new CommandException(
+                $"hosts use the namespace '{unknown}', which is not defined. Add it: namespaces: {{{unknown}: {{}}}}");
         if (all.Count > 0 && spec.HasStockManagers)
-            throw reader.Wrong(node!, "stock managers have no namespaces");
+            throw reader.Wrong(node!, "stock managers do not support namespaces");
         return [.. all.Select(space =>
         {
             var rules = reader.Mapping(space.Value, "a namespace", NamespaceKeys);

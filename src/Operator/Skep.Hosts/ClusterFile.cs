@@ -22,7 +22,9 @@ public static partial class ClusterFile
 
     /// <exception cref="CommandException">There is no such file.</exception>
     public static string Read(string path) =>
-        File.Exists(path) ? TextFile.Read(path) : throw new CommandException($"there is no {path}. 'skep up HOST…' writes one, also for hosts that are a cluster already; or name yours with -f");
+        File.Exists(path) ? TextFile.Read(path) : throw new CommandException(
+            $"{path} not found. Name your file with -f, or create one with 'skep up HOST…' (this works for an existing "
+            + "cluster too)");
 
     /// <param name="name">The name of the file, for messages.</param>
     /// <param name="environment">Finds the environment variables that values refer to.</param>
@@ -35,13 +37,13 @@ public static partial class ClusterFile
         var root = reader.Mapping(whole, "the file", Keys);
         string? Text(string key) => root.GetValueOrDefault(key) is { } node ? reader.Text(node) : null;
         string? OneOf(string key, params string[] values) => Text(key) is not { } value || values.Contains(value) ? Text(key)
-            : throw reader.Wrong(root[key], $"{key} is one of {string.Join(", ", values)}, not '{value}'");
+            : throw reader.Wrong(root[key], $"{key} must be one of {string.Join(", ", values)}, not '{value}'");
         bool? Flag(string key) => Text(key) switch
         {
             null => null,
             "false" or "False" or "FALSE" => false,
             "true" or "True" or "TRUE" => true,
-            var other => throw reader.Wrong(root[key], $"{key} is one of true, false, not '{other}'"),
+            var other => throw reader.Wrong(root[key], $"{key} must be true or false, not '{other}'"),
         };
         var clusterName = Text("name") ?? "swarm";
         IEnumerable<MachineGroup> Groups(string key, HostRole role) => root.GetValueOrDefault(key) is not { } node ? []
@@ -62,13 +64,15 @@ public static partial class ClusterFile
             Hosts = root.GetValueOrDefault("hosts") is { } hosts ? [.. reader.List(hosts).SelectMany(host => HostsOf(host, reader))] : [],
         };
         if (!ContextName().IsMatch(spec.Name))
-            throw reader.Wrong(root["name"], $"the name '{spec.Name}' {(spec.Name.Length == 1 ? "is too short: docker wants two characters for a context" : "may have the letters a to z, digits, dots, dashes and underscores, and begins with a letter or digit")}");
+            throw reader.Wrong(root["name"], $"the name '{spec.Name}' {(spec.Name.Length == 1 ? "is too short: a Docker context name needs at least two characters" : "is invalid: use the letters a to z, digits, dots, dashes and underscores, and start with a letter or digit")}");
         if (spec is { Rebalances: true, HasStockManagers: true })
-            throw reader.Wrong(root["rebalance"], "stock managers do not rebalance");
+            throw reader.Wrong(root["rebalance"], "stock managers do not support rebalancing");
         var twice = spec.Hosts.GroupBy(host => host.Target).FirstOrDefault(group => group.Count() > 1);
         if (spec.Groups.FirstOrDefault(group => spec.Groups.Any(other => other != group && other.Name == group.Name)) is { } same)
-            throw new CommandException($"{name}: two groups of machines are called '{same.Name}'. Give one of them another name, as in name: db");
-        return twice is null ? spec with { Namespaces = NamespacesOf(root.GetValueOrDefault("namespaces"), spec, reader) } : throw reader.Wrong(root["hosts"], $"the host {twice.Key} stands here twice");
+            throw new CommandException(
+                $"{name}: two machine groups are named '{same.Name}'. Rename one of them, for example name: db");
+        return twice is null ? spec with { Namespaces = NamespacesOf(root.GetValueOrDefault("namespaces"), spec, reader) } : throw reader.Wrong(root["hosts"],
+            $"the host {twice.Key} is listed twice");
     }
 
     /// <summary>A mark for the machines of a cluster. Providers take small letters, digits, dashes and underscores.</summary>
@@ -77,7 +81,7 @@ public static partial class ClusterFile
 
     /// <summary>The text of a new file.</summary>
     public static string Write(ClusterSpec spec) => Add($"""
-        # The hosts of the cluster '{spec.Name}'. Edit this file, then type: skep apply
+        # The hosts of the cluster '{spec.Name}'. Edit this file, then run: skep apply
         # All keys are explained in docs/guides/hosts.md. Values may name environment variables: $[VARIABLE]
         version: {Version}
         name: {spec.Name}{(spec.HasStockManagers ? "\nstock: true" : "")}{(spec.SkepVersion is { } skep ? $"\nskep: {skep}" : "")}{(spec.EngineVersion is { } engine ? $"\nengine: \"{engine}\"" : "")}
@@ -184,7 +188,8 @@ public static partial class ClusterFile
         var ssh = (item as YamlScalarNode ?? (item as YamlMappingNode)?.Children.FirstOrDefault(pair => pair.Key is YamlScalarNode { Value: "ssh" }).Value as YamlScalarNode)?.Value ?? "";
         if (ssh.Contains("${", StringComparison.Ordinal) || HostPattern.Expand(ssh).ToList() is not { } targets || !targets.Any(hosts.Contains))
             return false;
-        return targets.All(hosts.Contains) ? true : throw new CommandException($"the file has {ssh} in one line: change that line by hand, then type skep apply");
+        return targets.All(hosts.Contains) ? true : throw new CommandException(
+            $"{ssh} lists several hosts on one line: edit that line by hand, then run skep apply");
     }
 
     private static IEnumerable<string> Values(HostSpec host)
@@ -217,7 +222,8 @@ public static partial class ClusterFile
         {
             // The parser names the line where the block began.
             var tab = text.Split('\n').Index().FirstOrDefault(line => line.Index + 1 >= e.Start.Line && line.Item.TrimStart(' ').StartsWith('\t'));
-            throw new CommandException(tab.Item is null ? $"{name}:{e.Start.Line}: {e.Message}" : $"{name}:{tab.Index + 1}: this line is indented with a tab. YAML takes only spaces");
+            throw new CommandException(tab.Item is null ? $"{name}:{e.Start.Line}: {e.Message}"
+                : $"{name}:{tab.Index + 1}: this line is indented with a tab. YAML allows only spaces");
         }
     }
 
@@ -227,18 +233,23 @@ public static partial class ClusterFile
         if (file is not YamlMappingNode root || !root.Children.TryGetValue("version", out var node))
             return;
         if (!int.TryParse(reader.Text(node), NumberStyles.None, CultureInfo.InvariantCulture, out var version) || version < 1)
-            throw reader.Wrong(node, $"version is the number of the file's form, which is {Version} today. The version of skepd has the key skep");
+            throw reader.Wrong(node,
+                $"version must be the file format version, currently {Version}. To set the skepd version, use the key "
+                + $"'skep'");
         if (version > Version)
-            throw reader.Wrong(node, $"this file has the form {version}, and this skep knows only {Version}: upgrade skep on this machine (docs/getting-started/install.md)");
+            throw reader.Wrong(node,
+                $"this file has format version {version}, but this skep supports only {Version}: upgrade skep on this "
+                + "machine (docs/getting-started/install.md)");
     }
 
     private static MachineGroup GroupOf(YamlNode node, HostRole role, string name, Reader reader)
     {
-        var values = reader.Mapping(node, "a group of machines");
+        var values = reader.Mapping(node, "a machine group");
         string? Take(string key) => values.Remove(key, out var value) ? reader.Text(value) : null;
-        var driver = Take("driver") ?? throw reader.Wrong(node, $"a group of machines needs a driver: {string.Join(", ", MachineDrivers.Names)}");
+        var driver = Take("driver") ?? throw reader.Wrong(node,
+            $"a machine group needs a driver: {string.Join(", ", MachineDrivers.Names)}");
         if (!int.TryParse(Take("count"), NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count > MachineGroup.MostMachines)
-            throw reader.Wrong(node, $"a group of machines needs a count from 0 to {MachineGroup.MostMachines}");
+            throw reader.Wrong(node, $"a machine group needs a count from 0 to {MachineGroup.MostMachines}");
         var labels = values.Remove("labels", out var given) ? reader.Texts(given) : [];
         if (Take("namespace") is { } space)
             labels[DockerLabels.Namespace] = space;
@@ -246,12 +257,14 @@ public static partial class ClusterFile
             labels[SiteLabel] = site;
         var availability = Take("availability");
         if (availability is not (null or "active" or "pause" or "drain"))
-            throw reader.Wrong(node, $"availability is one of active, pause, drain, not '{availability}'");
+            throw reader.Wrong(node, $"availability must be one of active, pause, drain, not '{availability}'");
         var most = 0;
         if (Take("max") is { } max && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out most) || most < count || most > MachineGroup.MostMachines || role != HostRole.Worker || availability is "pause" or "drain"))
-            throw reader.Wrong(node, $"max is for groups of workers that take tasks: a number from the count to {MachineGroup.MostMachines}");
+            throw reader.Wrong(node,
+                $"max must be a number from count to {MachineGroup.MostMachines}, and applies only to groups of active "
+                + $"workers");
         if (!Docker.GoDuration.TryParse(Take("idle") ?? "10m", out var idle, hasDays: true) || idle < 1_000_000_000)
-            throw reader.Wrong(node, "idle is a time such as 10m");
+            throw reader.Wrong(node, "idle must be a duration of at least 1s, such as 10m");
         decimal? cost = values.Remove("cost", out var stated) ? reader.Cost(stated) : null;
         name = Take("name") ?? name;
         var settings = values.Aggregate(MachineTemplate.Empty, (template, pair) => template.With(pair.Key, reader.Text(pair.Value)));
@@ -267,7 +280,7 @@ public static partial class ClusterFile
         {
             null => null,
             var value when values.Contains(value) => value,
-            var value => throw reader.Wrong(host[key], $"{key} is one of {string.Join(", ", values)}, not '{value}'"),
+            var value => throw reader.Wrong(host[key], $"{key} must be one of {string.Join(", ", values)}, not '{value}'"),
         };
         var role = OneOf("role", "manager", "worker") == "manager" ? HostRole.Manager : HostRole.Worker;
         var labels = host.GetValueOrDefault("labels") is { } given ? reader.Texts(given) : [];
@@ -275,10 +288,10 @@ public static partial class ClusterFile
             labels[DockerLabels.Namespace] = space;
         if (Text("site") is { } site)
             labels[SiteLabel] = site;
-        var ssh = Text("ssh") ?? throw reader.Wrong(node, "a host needs the key ssh, as in ssh: root@10.0.0.1");
+        var ssh = Text("ssh") ?? throw reader.Wrong(node, "a host needs the key 'ssh', for example ssh: root@10.0.0.1");
         var targets = reader.Try(host["ssh"], () => HostPattern.Expand(ssh).ToList());
         if (targets.Count > 1 && Text("address") is not null)
-            throw reader.Wrong(host["address"], "an address belongs to one host, not to a pattern");
+            throw reader.Wrong(host["address"], "address can be set only for a single host, not for a pattern");
         return targets.Select(target => new HostSpec(target, role) { Address = Text("address"), Availability = OneOf("availability", "active", "pause", "drain"), Labels = labels });
     }
 
@@ -304,19 +317,20 @@ public static partial class ClusterFile
             if (node is null or YamlScalarNode { Value: null or "" })
                 return [];
             if (node is not YamlMappingNode mapping)
-                throw Wrong(node, $"{what} needs keys and values");
+                throw Wrong(node, $"{what} must be a mapping of keys and values");
             var values = new Dictionary<string, YamlNode>();
             foreach (var (key, value) in mapping.Children)
             {
                 var name = (key as YamlScalarNode)?.Value ?? "";
                 if (keys is not null && !keys.Contains(name))
-                    throw Wrong(key, $"{what} has no key '{name}'. The keys are {string.Join(", ", keys)}");
+                    throw Wrong(key, $"unknown key '{name}' in {what}. Valid keys: {string.Join(", ", keys)}");
                 values[name] = value;
             }
             return values;
         }
 
-        public decimal Cost(YamlNode node) => ClusterMachines.CostIn(Text(node)) ?? throw Wrong(node, "a cost is a number for one hour, such as 0.25");
+        public decimal Cost(YamlNode node) => ClusterMachines.CostIn(Text(node)) ?? throw Wrong(node,
+            "a cost must be a price per hour, such as 0.25");
 
         public Dictionary<string, string> Texts(YamlNode node) => Mapping(node, "this").ToDictionary(pair => pair.Key, pair => Text(pair.Value));
 
@@ -324,12 +338,12 @@ public static partial class ClusterFile
         {
             YamlSequenceNode list => list.Children,
             YamlScalarNode { Value: null or "" } => [],
-            _ => throw Wrong(node, "this needs a list: lines that begin with a dash"),
+            _ => throw Wrong(node, "expected a list (lines that start with a dash)"),
         };
 
         public string Text(YamlNode node) => node is YamlScalarNode scalar
             ? Variable().Replace(scalar.Value ?? "", match => match.Value == "$$" ? "$" : ValueOf(node, match))
-            : throw Wrong(node, "this needs one value");
+            : throw Wrong(node, "expected a single value");
 
         private string ValueOf(YamlNode node, Match match) =>
             environment(match.Groups["name"].Value) is { Length: > 0 } value ? value

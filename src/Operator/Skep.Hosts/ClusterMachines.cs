@@ -52,9 +52,9 @@ public sealed class ClusterMachines : IDisposable
     public IReadOnlyDictionary<string, string> Lost => Away.ToDictionary(name => name, name =>
         _refused.GetValueOrDefault(name) ?? _machines.FirstOrDefault(pair => pair.Machine.Name == name).Machine switch
         {
-            null => "it does not exist. Make it with: skep apply",
-            { State: MachineState.Off } => $"it is switched off. Start it with: skep start {name}",
-            _ => $"it was made and did not come up. Make it anew with: skep rm {name} && skep apply",
+            null => "the machine does not exist. Create it with: skep apply",
+            { State: MachineState.Off } => $"the machine is stopped. Start it with: skep machine start {name}",
+            _ => $"the machine was created but did not start. Recreate it with: skep machine rm {name} && skep apply",
         });
 
     /// <summary>Whether machines may still come up, of this run or of one that was cut off a moment ago.</summary>
@@ -98,7 +98,10 @@ public sealed class ClusterMachines : IDisposable
         foreach (var missing in Missing.GroupBy(pair => pair.Group))
         {
             var (size, price) = await PriceAsync(missing.Key, cancellation);
-            lines.Add($"{missing.Count()} machines of {missing.Key.Driver}{(size.Length > 0 ? $", size {size}" : "")}{(price is null ? "" : $", {price} an hour each")}: {missing.First().Name}{(missing.Count() > 1 ? $" to {missing.Last().Name}" : "")}");
+            lines.Add(
+                $"{Amounts.Say((missing.Count(), "machine"))} at "
+                + $"{missing.Key.Driver}{(size.Length > 0 ? $", size {size}" : "")}{(price is null ? "" : $", {price} per machine and hour")}: "
+                + $"{missing.First().Name}{(missing.Count() > 1 ? $" to {missing.Last().Name}" : "")}");
         }
         return lines;
     }
@@ -109,7 +112,9 @@ public sealed class ClusterMachines : IDisposable
     {
         var costs = new Dictionary<string, decimal>();
         foreach (var (group, _) in _groups)
-            costs[group.Name] = group.Cost ?? CostIn((await PriceAsync(group, cancellation)).Price) ?? throw new CommandException($"max-cost needs the price of {group.Name}, which its provider does not tell: add to the group a line such as cost: 0.05");
+            costs[group.Name] = group.Cost ?? CostIn((await PriceAsync(group, cancellation)).Price) ?? throw new CommandException(
+                $"max-cost needs the price of {group.Name}, but its provider does not report one. Set it in the group, "
+                + "for example cost: 0.05");
         return costs;
     }
 
@@ -118,7 +123,8 @@ public sealed class ClusterMachines : IDisposable
     public async Task OrderAsync(MachineGroup group, IReadOnlyList<string> names, CancellationToken cancellation)
     {
         if (await _groups.First(pair => pair.Group.Name == group.Name).Driver.CreateAsync(new MachineOrder(names, _tag), cancellation) is { Count: > 0 } refused)
-            throw new CommandException($"the provider refuses {string.Join(", ", refused.Keys)}: {refused.Values.First()}");
+            throw new CommandException(
+                $"the provider refused to create {string.Join(", ", refused.Keys)}: {refused.Values.First()}");
     }
 
     /// <summary>Begins to order the missing machines. It goes on while the first ones join already; <see cref="LookAsync"/> tells if it fails.</summary>

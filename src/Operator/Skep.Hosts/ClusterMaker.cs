@@ -74,7 +74,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
 
     /// <summary>After <see cref="PlanAsync"/>: what would change of the namespaces.</summary>
     public async Task<IReadOnlyList<string>> PlanNamespacesAsync(CancellationToken cancellation) => _managers is null
-        ? [.. spec.Namespaces.Select(space => $"make namespace {space.Name}")]
+        ? [.. spec.Namespaces.Select(space => $"create namespace {space.Name}")]
         : await new ClusterNamespaces(_managers.Api).ApplyAsync(spec.Namespaces, isDryRun: true, cancellation);
 
     /// <param name="scope">The hosts that may be changed; null for all.</param>
@@ -113,7 +113,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             if (changes.Count == 0 && isComplete)
             {
                 foreach (var waiting in ClusterPlan.Waiting(spec, seen, scope))
-                    tell(waiting.Host.Target, "is no longer in cluster.yaml, and stays in the cluster until all hosts of the file have joined");
+                    tell(waiting.Host.Target,
+                        "is no longer in cluster.yaml; it stays in the cluster until all listed hosts have joined");
                 return seen.Nodes;
             }
             if (changes.Count == 0)
@@ -148,7 +149,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         foreach (var host in changes.OfType<HostChange.InstallSkepd>().Select(install => install.Host.Target))
         {
             if (packages is null)
-                throw new CommandException($"{host} needs skepd, and its packages are not on this machine. Name an unpacked release archive, or the folder that ./package made, with --packages");
+                throw new CommandException(
+                    $"{host} needs skepd, but no packages were found on this machine. Pass --packages with an unpacked "
+                    + "release archive or the folder that ./package made");
             packages.FilesFor(_facts[host]);
         }
     }
@@ -169,7 +172,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     {
         var upgrades = changes.OfType<HostChange.UpgradeEngine>().Where(upgrade => !_failures.ContainsKey(upgrade.Host.Target) && _prepared.Add(upgrade.Host.Target)).ToList();
         if (upgrades.Count > 0)
-            tell(null, $"{Amounts.Say((upgrades.Count, "host"))} look for Docker Engine {upgrades[0].To}, and fetch it");
+            tell(null, $"downloading Docker Engine {upgrades[0].To} on {Amounts.Say((upgrades.Count, "host"))}");
         var work = new HostWork(spec, ssh, packages);
         await HostLoop.AskAsync(upgrades, upgrade => upgrade.Host.Target, work.PrepareAsync, (host, reason) =>
         {
@@ -198,7 +201,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         {
             var key = (change.Host.Target, change.GetType());
             if ((_made[key] = _made.GetValueOrDefault(key) + 1) > MostRepeats)
-                _failures.TryAdd(change.Host.Target, $"this had to be done again and again: {(change.Text.Length > 0 ? change.Text : "note on its node which host it is")}");
+                _failures.TryAdd(change.Host.Target,
+                    "this step keeps repeating without effect: "
+                    + $"{(change.Text.Length > 0 ? change.Text : "label the node with its host")}");
         }
         await LookAsync(_changed.Keys.Where(host => _wanted.Contains(host) && !_failures.ContainsKey(host)), cancellation);
         _changed.Clear();
@@ -322,7 +327,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                     return new Observation(_facts, NodeFacts.From(await _managers.Api.ListAsync<Types.Node>("/nodes", cancellation), await _managers.Api.ListAsync<Types.Service>("/services", cancellation)), ClusterId);
                 if (ClusterId is null)
                     return new Observation(_facts, [], null);
-                throw new CommandException("no manager answers any more. See on a manager: journalctl -u skepd");
+                throw new CommandException(
+                    "no manager is responding any more. Check the log on a manager: journalctl -u skepd");
             }
             catch (CommandException) when (ClusterId is not null && tries < MostTries)
             {

@@ -47,7 +47,7 @@ public static class ClusterPlan
     {
         ArgumentNullException.ThrowIfNull(spec);
         if (!spec.Managers.Any() && !spec.Groups.Any(group => group is { Role: HostRole.Manager, Count: > 0 }))
-            throw new CommandException("no host in cluster.yaml is a manager: give one of them 'role: manager'");
+            throw new CommandException("cluster.yaml has no manager: set 'role: manager' on a host");
     }
 
     /// <exception cref="CommandException">One machine stands in the file twice.</exception>
@@ -86,9 +86,9 @@ public static class ClusterPlan
             return null;
         var managers = nodes.Where(other => other.Role == HostRole.Manager).ToList();
         if (managers.Count == 1)
-            return isForGood ? "it is the last manager: make another one first" : null;
+            return isForGood ? "it is the last manager: promote another node first" : null;
         if (isForGood && managers.Count <= spec.Managers.Count())
-            return "another host must become a manager first, and did not";
+            return "another host must become a manager first";
         // Two managers cannot be restarted without a short break.
         if (managers.Count == 2 && !isForGood)
             return null;
@@ -96,7 +96,8 @@ public static class ClusterPlan
         // For a demotion, the manager that goes still counts until the others have agreed.
         return others > managers.Count / 2 - (isForGood && managers.Count % 2 == 0 ? 1 : 0)
             ? null
-            : $"only {others} of {managers.Count} managers would be left that can be reached: repair the others first (docker node ls)";
+            : $"only {others} of {managers.Count} managers would remain reachable: repair the others first (docker "
+                + "node ls)";
     }
 
     /// <summary>How many neighbours the kernel of each host must be able to remember.</summary>
@@ -160,17 +161,23 @@ public static class ClusterPlan
     {
         // So it is after skep return-to-stock, too.
         if (!spec.HasStockManagers && seen.Hosts.Where(host => host.Value.Engine is { IsActive: true, IsManager: true }).Select(host => host.Key.ToString()).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } stock)
-            throw new CommandException($"the engines of {string.Join(", ", stock)} manage a stock swarm. Let skepd take it over: skep adopt --all {string.Join(' ', stock)}; or write \"stock: true\" into cluster.yaml");
+            throw new CommandException(
+                $"a stock swarm is managed by {string.Join(", ", stock)}. Migrate it with 'skep adopt --all "
+                + $"{string.Join(' ', stock)}', or set \"stock: true\" in cluster.yaml");
         var away = spec.Managers.Where(host => !seen.Hosts.ContainsKey(host.Target)).Select(host => host.Target.ToString()).ToList();
         var waiting = spec.Managers.Where(host => Manager(spec, seen, host.Target) is { State: "pending" or "locked" or "error" }).Select(host => host.Target.ToString()).ToList();
         if (waiting.Count > 0)
-            throw new CommandException($"there is a cluster, but its managers do not work: {string.Join(", ", waiting)}. See what 'docker info' says there; a locked manager needs 'docker swarm unlock'");
+            throw new CommandException(
+                $"a cluster exists, but its managers are not active: {string.Join(", ", waiting)}. Check 'docker info' "
+                + "there; a locked manager needs 'docker swarm unlock'");
         if (spec.ClusterId is { } id)
-            throw new CommandException($"no manager of the cluster {id} answers. Start its managers; if they are lost for good, restore a backup, or remove the line 'cluster:' to make a new cluster");
+            throw new CommandException(
+                $"no manager of cluster {id} is responding. Start its managers. If they are permanently lost, restore "
+                + "a backup, or remove the line 'cluster:' to create a new cluster");
         // A manager that does not answer may hold a cluster already, and a second one must not be made beside it.
         return spec.Managers.FirstOrDefault(host => seen.Hosts.ContainsKey(host.Target)) is { } first
             ? [new HostChange.Init(first)]
-            : throw new CommandException($"no manager can be reached: {string.Join(", ", away)}");
+            : throw new CommandException($"no manager is reachable: {string.Join(", ", away)}");
     }
 
     private static SwarmPart? Manager(ClusterSpec spec, Observation seen, SshTarget host) =>
@@ -183,8 +190,9 @@ public static class ClusterPlan
         {
             if (facts.Engine.IsActive)
             {
-                yield return new HostChange.Stuck(host, "its engine belongs to another swarm. If that is the cluster you mean, name its cluster.yaml with -f. "
-                    + "If that swarm is no longer in use, run on the host: docker swarm leave --force");
+                yield return new HostChange.Stuck(host,
+                    "its engine belongs to another swarm. To manage that cluster, name its cluster.yaml with -f. If "
+                    + "that swarm is no longer in use, run on the host: docker swarm leave --force");
                 yield break;
             }
             // The first manager of a new cluster does not join it.
@@ -247,7 +255,11 @@ public static class ClusterPlan
         // A host may stand in the file under a new name.
         var known = spec.Hosts.Select(host => seen.NodeOf(host.Target)?.Id).ToHashSet();
         return seen.Nodes.Where(node => node.Host is { } host && !known.Contains(node.Id) && (hosts.Contains(host) ? HasJoinedAnew(node, SshTarget.Parse(host)) : IsUnwanted(node)))
-            .Select(node => new HostChange.Remove(new HostSpec(SshTarget.Parse(node.Host!), node.Role), node)).Where(removal => scope?.Contains(removal.Host.Target) != false);
+            .Select(node => new HostChange.Remove(new HostSpec(SshTarget.Parse(node.Host!), node.Role), node)
+            {
+                IsStale = hosts.Contains(node.Host!),
+            })
+            .Where(removal => scope?.Contains(removal.Host.Target) != false);
 
         // Such a host has a new node, and the former one is never heard of again.
         bool HasJoinedAnew(NodeFacts node, SshTarget host) => !node.IsReady && seen.Hosts.ContainsKey(host) && seen.NodeOf(host) is not null;

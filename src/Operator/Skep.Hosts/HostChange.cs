@@ -42,17 +42,18 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
     public sealed record InstallEngine(HostSpec Host, string? Version) : HostChange(Phase.Engine, Host)
     {
-        public override string Text => Version is null ? "install the Docker Engine" : $"install the Docker Engine {Version}";
+        public override string Text => Version is null ? "install Docker Engine" : $"install Docker Engine {Version}";
     }
 
     public sealed record StartEngine(HostSpec Host) : HostChange(Phase.Engine, Host)
     {
-        public override string Text => "start the Docker Engine, which does not answer";
+        public override string Text => "start Docker Engine, which is not responding";
     }
 
     public sealed record RaiseNeighbourLimit(HostSpec Host, int Limit) : HostChange(Phase.Engine, Host)
     {
-        public override string Text => $"let the kernel remember {Limit.ToString(CultureInfo.InvariantCulture)} neighbours, for a cluster of this size";
+        public override string Text =>
+            $"raise the kernel's neighbour table limit to {Limit.ToString(CultureInfo.InvariantCulture)}";
     }
 
     public sealed record InstallSkepd(HostSpec Host) : HostChange(Phase.Skepd, Host)
@@ -73,14 +74,14 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     /// <summary>Gives skepd the certificates for its API with TLS.</summary>
     public sealed record CertifySkepd(HostSpec Host) : HostChange(Phase.Certificates, Host)
     {
-        public override string Text => "give skepd a certificate and the list of those who have access";
+        public override string Text => "install the TLS certificate and user list for skepd";
     }
 
     /// <summary>Serves the engine's API with TLS, or no longer. The engine restarts for it.</summary>
     /// <param name="Node">Null if the host is no node yet.</param>
     public sealed record ChangeEngineTls(HostSpec Host, NodeFacts? Node, bool IsServed) : HostChange(PhaseOf(Host, Node, IsServed), Host)
     {
-        public override string Text => $"{(Node is null ? "" : "drain it, ")}{(IsServed ? "serve its Docker API with TLS to those who have access" : "serve its Docker API no longer with TLS")}{(Node is null ? "" : ", and use it again")}";
+        public override string Text => $"{(Node is null ? "" : "drain the node, ")}{(IsServed ? "enable TLS access to the Docker API" : "disable TLS access to the Docker API")}{(Node is null ? "" : ", and restore the node's availability")}";
 
         /// <summary>skepd takes over the port of a worker that becomes a manager, so the engine gives it up before.</summary>
         private static Phase PhaseOf(HostSpec host, NodeFacts? node, bool isServed) =>
@@ -89,7 +90,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
     public sealed record Init(HostSpec Host) : HostChange(Phase.Init, Host)
     {
-        public override string Text => "make a new cluster";
+        public override string Text => "create a new cluster";
     }
 
     public sealed record Join(HostSpec Host) : HostChange(Host.Role == HostRole.Manager ? Phase.JoinManager : Phase.JoinWorker, Host)
@@ -104,20 +105,21 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public bool Moves => Labels.ContainsKey(DockerLabels.Namespace);
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
-            .Select(label => label.Key == DockerLabels.Namespace ? $"drain it and move it to {(label.Value is null ? "the common nodes" : $"namespace {label.Value}")}" : $"label {label.Key}={label.Value}")
+            .Select(label => label.Key == DockerLabels.Namespace
+                ? $"drain the node and move it to {(label.Value is null ? "the shared nodes" : $"namespace {label.Value}")}" : $"label {label.Key}={label.Value}")
             .Concat(Availability is null ? [] : [$"availability {Availability}"]));
     }
 
     public sealed record ChangeRole(HostSpec Host, NodeFacts Node) : HostChange(Host.Role == HostRole.Manager ? Phase.Promotion : Phase.Demotion, Host)
     {
-        public override string Text => Host.Role == HostRole.Manager ? "promote it to a manager" : "demote it to a worker";
+        public override string Text => Host.Role == HostRole.Manager ? "promote to manager" : "demote to worker";
     }
 
     public sealed record UpgradeSkepd(HostSpec Host, NodeFacts Node, string From, string To) : HostChange(Phase.Manager, Host)
     {
         public bool IsBack => Versions.IsOlder(To, than: From);
 
-        public override string Text => $"{(IsBack ? "go back with" : "upgrade")} skepd from {From} to {To}";
+        public override string Text => $"{(IsBack ? "downgrade" : "upgrade")} skepd from {From} to {To}";
     }
 
     public sealed record UpgradeEngine(HostSpec Host, NodeFacts Node, string From, string To) : HostChange(Host.Role == HostRole.Manager ? Phase.Manager : Phase.Worker, Host)
@@ -125,11 +127,18 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         /// <summary>Whether the wanted version is older, as far as its beginning tells.</summary>
         public bool IsBack => Versions.IsOlder(To, than: From) && !Versions.Fits(From, To);
 
-        public override string Text => $"drain it, {(IsBack ? "go back with" : "upgrade")} the Docker Engine from {From} to {To}, and use it again";
+        public override string Text =>
+            $"drain the node, {(IsBack ? "downgrade" : "upgrade")} Docker Engine from {From} to {To}, and restore the "
+            + "node's availability";
     }
 
     public sealed record Remove(HostSpec Host, NodeFacts Node) : HostChange(Node.Role == HostRole.Manager ? Phase.ManagerRemoval : Phase.WorkerRemoval, Host)
     {
-        public override string Text => "drain it, let it leave, and remove its node";
+        /// <summary>Whether the host stays in the cluster, which it has joined again as another node.</summary>
+        public bool IsStale { get; init; }
+
+        public override string Text => IsStale ? "remove the stale node entry from before the host rejoined"
+            : Node.IsReady ? "drain the node and remove it from the cluster"
+            : "remove the node, which is down, from the cluster";
     }
 }

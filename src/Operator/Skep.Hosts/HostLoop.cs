@@ -52,7 +52,7 @@ internal static class HostLoop
             }
             catch (OperationCanceledException) when (!stop.IsCancellationRequested)
             {
-                failed(target(host), $"it did not answer within {(limit ?? AnswerLimit).TotalSeconds} s");
+                failed(target(host), $"no response within {(limit ?? AnswerLimit).TotalSeconds} s");
             }
         });
 }

@@ -46,7 +46,7 @@ internal static class HostScripts
             [ -z "$wanted" ] || version="=$(zypper -n -q search -s --match-exact docker | awk -F ' *[|] *' '$4 ~ /^[0-9]/ { print $4 }' | fitting)"
             log=$(zypper -n -q install --oldpackage ${step:+--download-only} "docker$version" 2>&1) || fail "zypper could not install docker$version: $(echo "$log" | tail -n 1)"
         else
-            fail "skep does not know this distribution's packages. Install the Docker Engine by hand: https://docs.docker.com/engine/install/"
+            fail "this distribution's package manager is not supported. Install Docker Engine by hand: https://docs.docker.com/engine/install/"
         fi
         [ -z "$step" ] || exit 0
         [ ! -d /run/systemd/system ] || systemctl enable --now --quiet docker
@@ -54,13 +54,13 @@ internal static class HostScripts
         running=$(docker -H unix:///var/run/docker.sock version --format '{{.Server.Version}}' 2>/dev/null || true)
         [ -z "$running" ] || dockerd --version | grep -qF "$running," || systemctl restart docker
         for i in $(seq 60); do docker -H unix:///var/run/docker.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
-        fail "the Docker Engine was installed and does not answer. See: journalctl -u docker"
+        fail "Docker Engine was installed but is not responding. See: journalctl -u docker"
         """;
 
     public const string StartEngine = """
         systemctl start docker 2>/dev/null || service docker start >/dev/null
         for i in $(seq 60); do docker -H unix:///var/run/docker.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
-        echo "the Docker Engine does not answer. See: journalctl -u docker" >&2; exit 1
+        echo "Docker Engine is not responding. See: journalctl -u docker" >&2; exit 1
         """;
 
     /// <summary>$1 is the limit. The two lower thresholds follow it as in Linux' defaults.</summary>
@@ -83,7 +83,7 @@ internal static class HostScripts
         tool=skep; ! command -v dpkg >/dev/null || ls "$work"/skep[_-]* >/dev/null 2>&1 || tool=
         log=$(SKEP_NO_PACKAGE_CACHE=1 sh "$work/install" --from "$work" skepd $tool 2>&1) || { echo "$log" | sed -n 's/^install: //p' | tail -n 1 >&2; exit 1; }
         for i in $(seq 60); do docker -H unix:///run/skep.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
-        echo "skepd was installed and does not answer. See: journalctl -u skepd" >&2; exit 1
+        echo "skepd was installed but is not responding. See: journalctl -u skepd" >&2; exit 1
         """;
 
     /// <summary>Standard input is the archive of the system image. The packages run the same script.</summary>
@@ -111,7 +111,7 @@ internal static class HostScripts
     /// </summary>
     public const string ServeEngine = """
         set -e
-        [ -d /run/systemd/system ] || { echo "there is no systemd, which opens the engine's port" >&2; exit 1; }
+        [ -d /run/systemd/system ] || { echo "TLS access to the engine requires systemd" >&2; exit 1; }
 
         """ + KeepEngineSettings + """
 
@@ -146,8 +146,8 @@ internal static class HostScripts
         }
         if ! restart 2>/dev/null; then
             rm -f $settings; tar -xPf "$former"
-            restart || { echo "the Docker Engine does not start. See: journalctl -u docker" >&2; exit 1; }
-            echo "the Docker Engine does not start with its new settings, and runs with the former ones again. See: journalctl -u docker" >&2; exit 1
+            restart || { echo "Docker Engine failed to start. See: journalctl -u docker" >&2; exit 1; }
+            echo "Docker Engine failed to start with the new settings, so the previous ones were restored. See: journalctl -u docker" >&2; exit 1
         fi
         """;
 
@@ -156,7 +156,7 @@ internal static class HostScripts
         set -e
         mkdir -p /etc/skep
         cat >/etc/skep/skepd.json.new
-        said=$(skepd --config /etc/skep/skepd.json.new --validate 2>&1) || { echo "the settings in cluster.yaml are wrong: $said" >&2; exit 1; }
+        said=$(skepd --config /etc/skep/skepd.json.new --validate 2>&1) || { echo "skepd rejected the settings for this host: $said" >&2; exit 1; }
         [ -z "$1" ] || { rm /etc/skep/skepd.json.new; exit 0; }
         mv /etc/skep/skepd.json.new /etc/skep/skepd.json
         systemctl restart skepd

@@ -54,13 +54,16 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     public static string AddressOf(HostSpec host, HostFacts facts) =>
         host.Address ?? (facts.Addresses.Contains(host.Target.Host) ? host.Target.Host
             : facts.Addresses.Count > 0 ? facts.Addresses[0]
-            : throw new CommandException("it has no address that other hosts could reach. Give one in cluster.yaml: address: 10.0.0.1"));
+            : throw new CommandException(
+                "it has no address that other hosts can reach. Set one in cluster.yaml, for example address: 10.0.0.1"));
 
     private Task<string> RunAsync(HostChange change, string script, IReadOnlyList<string> arguments, CancellationToken cancellation) => ssh.RunAsync(change.Host.Target, script, arguments, cancellation: cancellation);
 
     private async Task InstallSkepdAsync(SshTarget host, HostFacts facts, CancellationToken cancellation)
     {
-        await using var package = await (packages ?? throw new CommandException("skepd's packages are not on this machine. Make them with ./package, and name their folder with --packages")).ForAsync(facts, cancellation);
+        await using var package = await (packages ?? throw new CommandException(
+            "no skepd packages were found on this machine. Pass --packages with an unpacked release archive or the "
+            + "folder that ./package made")).ForAsync(facts, cancellation);
         await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
     }
 
@@ -95,7 +98,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         }
         catch (Exception e) when (e is System.Text.Json.JsonException or InvalidOperationException)
         {
-            throw new CommandException($"its /etc/docker/daemon.json is damaged: {e.Message}");
+            throw new CommandException($"its /etc/docker/daemon.json is invalid: {e.Message}");
         }
         foreach (var (key, value) in ((string, JsonNode)[])[("tlsverify", true), ("tlscacert", "/etc/docker/tls/people.pem"), ("tlscert", "/etc/docker/tls/cert.pem"), ("tlskey", "/etc/docker/tls/key.pem")])
         {
@@ -179,14 +182,17 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     {
         var isPromotion = change.Host.Role == HostRole.Manager;
         await managers.UpdateAsync(change.Node.Id, node => node.Role = isPromotion ? "manager" : "worker", cancellation);
-        await HostLoop.UntilAsync(isPromotion ? "it was promoted and does not work as a manager yet" : "it was demoted and is still a manager", async () =>
+        await HostLoop.UntilAsync(isPromotion ? "timed out waiting for the node to become a manager"
+            : "timed out waiting for the node to be demoted", async () =>
             (await managers.NodesAsync(cancellation)).FirstOrDefault(node => node.Id == change.Node.Id) is { } node && node.Reachability == (isPromotion ? "reachable" : null), cancellation);
     }
 
     private async Task UpgradeSkepdAsync(HostChange.UpgradeSkepd upgrade, HostFacts facts, ManagerLink managers, CancellationToken cancellation)
     {
         if (packages?.Version != upgrade.To)
-            throw new CommandException($"cluster.yaml wants skepd {upgrade.To}, and the packages on this machine are {packages?.Version ?? "missing"}. Name the right folder with --packages");
+            throw new CommandException(
+                $"cluster.yaml requires skepd {upgrade.To}, but the packages on this machine are "
+                + $"{packages?.Version ?? "missing"}. Pass the right folder with --packages");
         if (spec.Between is null)
             await InstallSkepdAsync(upgrade.Host.Target, facts, cancellation);
         else
@@ -204,9 +210,11 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         {
             await between.WaitForExitAsync(cancellation);
             if (between.ExitCode != 0)
-                throw new CommandException($"the command between ended with exit code {between.ExitCode}. This manager is demoted; 'skep apply' promotes it again");
+                throw new CommandException(
+                    $"the --between command exited with code {between.ExitCode}. This manager is still demoted; 'skep "
+                    + "apply' promotes it again");
         }
-        await HostLoop.UntilAsync("it does not come back", async () => await ssh.RunAsync(host, "true", cancellation: cancellation) is not null, cancellation);
+        await HostLoop.UntilAsync("timed out waiting for the host to come back", async () => await ssh.RunAsync(host, "true", cancellation: cancellation) is not null, cancellation);
         await InstallSkepdAsync(host, facts, cancellation);
         await ChangeRoleAsync(new HostChange.ChangeRole(upgrade.Host, upgrade.Node), managers, cancellation);
     }
@@ -221,7 +229,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         await WithoutTasksAsync(node, managers, async () =>
         {
             await restart();
-            await HostLoop.UntilAsync("its engine was restarted and does not come back to the cluster", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.IsReady), cancellation);
+            await HostLoop.UntilAsync("timed out waiting for the restarted engine to reconnect to the cluster", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.IsReady), cancellation);
         }, isForGood: false, cancellation);
         await ManagersWorkAsync(managers, cancellation);
     }
@@ -259,7 +267,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         var isDrained = await managers.DrainAsync(node.Id, cancellation);
         try
         {
-            await HostLoop.UntilAsync("its tasks did not move to other nodes", async () => await managers.TasksOnAsync(node.Id, cancellation) == 0, cancellation);
+            await HostLoop.UntilAsync("timed out waiting for its tasks to move to other nodes", async () => await managers.TasksOnAsync(node.Id, cancellation) == 0, cancellation);
             await work();
         }
         catch when (isDrained)
@@ -289,7 +297,8 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         }
     }
 
-    private static Task ManagersWorkAsync(ManagerLink managers, CancellationToken cancellation) => HostLoop.UntilAsync("the managers do not all work again. See: docker node ls", async () =>
+    private static Task ManagersWorkAsync(ManagerLink managers, CancellationToken cancellation) => HostLoop.UntilAsync(
+        "timed out waiting for all managers to become reachable. See: docker node ls", async () =>
     {
         var nodes = await managers.NodesAsync(cancellation);
         return nodes.Any(node => node.IsLeader) && nodes.All(node => node.Role == HostRole.Worker || node.Reachability == "reachable");

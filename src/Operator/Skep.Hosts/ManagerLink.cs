@@ -15,7 +15,9 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     {
         var managers = hosts.Select(host => (Target: host.Key, Swarm: spec.HasStockManagers ? host.Value.Engine : host.Value.Skepd)).Where(host => host.Swarm is { IsActive: true, IsManager: true }).ToList();
         if (managers.DistinctBy(host => host.Swarm.ClusterId).ToList() is [var one, var other, ..])
-            throw new CommandException($"{one.Target} and {other.Target} are managers of different clusters. Let one of them leave its own: docker swarm leave --force");
+            throw new CommandException(
+                $"{one.Target} and {other.Target} are managers of different clusters. Remove one of them from its "
+                + "cluster: docker swarm leave --force");
         foreach (var (target, swarm) in managers)
         {
             var link = new ManagerLink(DockerApi.Connect(ssh, target, spec.ManagerSocket), target);
@@ -51,7 +53,7 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
             }
             link.Dispose();
         }
-        throw new CommandException($"no manager of {spec.Name} answers{reason}");
+        throw new CommandException($"no manager of {spec.Name} is responding{reason}");
     }
 
     public async Task<IReadOnlyList<NodeFacts>> NodesAsync(CancellationToken cancellation) =>

@@ -11,6 +11,8 @@ public static class OlderClients
         var names = (await api.ListAsync<Types.ContainerSummary>("/containers/json", cancellation))
             .Where(container => container.Created < since && container.Mounts?.Exists(mount => mount.Source is "/var/run/docker.sock" or "/run/docker.sock") == true)
             .SelectMany(container => container.Names?.Take(1) ?? [], (_, name) => name.TrimStart('/')).Order(StringComparer.Ordinal).ToList();
-        return names.Count == 0 ? "" : $"These containers have the docker socket from before skepd, and reach the engine alone until they are restarted: {string.Join(", ", names)}";
+        return names.Count == 0 ? ""
+            : "These containers mounted the Docker socket before skepd was installed, and reach only the engine until "
+            + $"they are restarted: {string.Join(", ", names)}";
     }
 }

@@ -50,7 +50,8 @@ public sealed class PackageFolder
     public static PackageFolder? Find(string? given) => given is null
         ? Newest(PackagePlaces.Defaults())
         : Newest([given]) ?? throw new CommandException(
-            $"there are no packages in {given}. Name an unpacked release archive, or a folder with {Checksums} as ./package makes it");
+            $"no packages found in {given}. Name an unpacked release archive, or a folder with {Checksums} that "
+            + "./package made");
 
     /// <summary>Of equal versions, the first one wins.</summary>
     internal static PackageFolder? Newest(IEnumerable<string> places) => places
@@ -95,8 +96,9 @@ public sealed class PackageFolder
             return Deb("skep") is { } skep ? [skepd, skep] : [skepd];
         return _files.FirstOrDefault(file => IsArchive(file) && file.EndsWith($"-linux-{architecture}.tar.gz", StringComparison.Ordinal)) is { } archive
             ? [archive]
-            : throw new CommandException($"{Folder} has no package of skepd for {host.System} on {host.Architecture}. "
-                + $"Name the release for {architecture} with --packages");
+            : throw new CommandException(
+                $"{Folder} has no skepd package for {host.System} on {host.Architecture}. Pass the release for "
+                + $"{architecture} with --packages");
     }
 
     private static bool IsArchive(string file) =>

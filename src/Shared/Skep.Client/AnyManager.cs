@@ -67,7 +67,8 @@ internal sealed class AnyManager(IReadOnlyList<(Uri Address, HttpMessageHandler 
                 return manager;
             }
             // One that answers and is no manager just now says best why.
-            return await first is HttpRequestException { StatusCode: not null } ? 0 : throw new HttpRequestException("none of the managers answers", await first);
+            return await first is HttpRequestException { StatusCode: not null } ? 0 : throw new HttpRequestException(
+                "no manager is responding", await first);
         }
         finally
         {
@@ -83,7 +84,7 @@ internal sealed class AnyManager(IReadOnlyList<(Uri Address, HttpMessageHandler 
             using var ping = new HttpRequestMessage(HttpMethod.Get, new Uri(managers[manager].Address, "/_ping"));
             using var answer = await _managers[manager].SendAsync(ping, cancellation);
             // Newer engines say what they are in the swarm. One that was demoted cannot help.
-            return answer.IsSuccessStatusCode && !(answer.Headers.TryGetValues("Swarm", out var role) && role.First() != "active/manager") ? null : new HttpRequestException("it is no manager", null, answer.StatusCode);
+            return answer.IsSuccessStatusCode && !(answer.Headers.TryGetValues("Swarm", out var role) && role.First() != "active/manager") ? null : new HttpRequestException("not a swarm manager", null, answer.StatusCode);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
         {

@@ -34,7 +34,9 @@ internal sealed class CallerHeaders(IReadOnlyDictionary<string, string> headers,
         if (headers.TryGetValue(Permit.NamespaceHeader, out var space) && request.RequestUri!.AbsolutePath == "/_ping" && answer.IsSuccessStatusCode && !answer.Headers.Contains(Permit.NamespaceHeader))
         {
             answer.Dispose();
-            throw new CommandException($"this manager has no namespaces, so nothing is done in {space}. Stock managers have none; upgrade Skep's");
+            throw new CommandException(
+                $"cannot use namespace {space}: this manager does not support namespaces. It is a stock manager, or "
+                + "its skepd needs an upgrade");
         }
         return answer;
     }

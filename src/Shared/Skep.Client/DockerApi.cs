@@ -63,7 +63,8 @@ public sealed class DockerApi : IDisposable
         }
         return new DockerApi(new AnyManager([.. managers.Select(manager => ConnectionsTo(endpoint with { Address = manager }, ssh))], found =>
         {
-            Console.Error.WriteLine($"skep: {managers[0]} does not answer as a manager. skep and docker go to {managers[found]} from now on");
+            Console.Error.WriteLine(
+                $"skep: {managers[0]} is not responding as a manager. Switched skep and docker to {managers[found]}");
             endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
         }), endpoint.Address, ssh: own, headers: headers);
     }
@@ -84,7 +85,9 @@ public sealed class DockerApi : IDisposable
                 var target = SshTarget.Parse(path < 0 ? parts[1] : parts[1][..path]);
                 return (Local, Over(_ => ValueTask.FromResult(path < 0 ? ssh!.OpenDocker(target) : ssh!.OpenSocket(target, parts[1][path..]))));
             default:
-                throw new CommandException($"'{address}' is none of unix://PATH, tcp://HOST:PORT and ssh://USER@HOST; give one with -H or in DOCKER_HOST");
+                throw new CommandException(
+                    $"invalid Docker host '{address}': use unix://PATH, tcp://HOST:PORT or ssh://USER@HOST with -H or "
+                    + "DOCKER_HOST");
         }
     }
 
@@ -111,7 +114,8 @@ public sealed class DockerApi : IDisposable
     /// <summary>Reads an answer of another form.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<T> ReadAsync<T>(string path, JsonTypeInfo<T> form, CancellationToken cancellation) =>
-        await ReadAsync(path, (answer, limit) => answer.ReadFromJsonAsync(form, limit), cancellation) ?? throw new CommandException($"{_host} answered nothing to {path}");
+        await ReadAsync(path, (answer, limit) => answer.ReadFromJsonAsync(form, limit), cancellation) ?? throw new CommandException(
+            $"{_host} returned an empty response for {path}");
 
     /// <summary>Reads an answer as it is.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
@@ -140,7 +144,8 @@ public sealed class DockerApi : IDisposable
     public async Task<string> CreateAsync<T>(string path, T body, CancellationToken cancellation)
     {
         var answer = await CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>()), cancellation);
-        return Parse<Types.IdResponse>(answer)?.ID is { Length: > 0 } id ? id : throw new CommandException($"{_host} answered to {path} without an id");
+        return Parse<Types.IdResponse>(answer)?.ID is { Length: > 0 } id ? id : throw new CommandException(
+            $"{_host} returned no ID for {path}");
     }
 
     /// <summary>Changes the settings of an object. Those that skep does not know stay. If somebody else changes it at the same moment, both changes are made.</summary>
@@ -221,7 +226,7 @@ public sealed class DockerApi : IDisposable
         }
         catch (HttpIOException e)
         {
-            throw new CommandException($"{_host} ended its answer early ({e.Message}): try again");
+            throw new CommandException($"the response from {_host} was cut short ({e.Message}): try again");
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
@@ -307,11 +312,14 @@ public sealed class DockerApi : IDisposable
             if (cause is SshException ssh)
                 return ssh;
         }
-        return new CommandException($"no manager answers on {_host} ({failure.Message}); is skepd running, and is this the right -H?");
+        return new CommandException(
+            $"cannot connect to a manager at {_host} ({failure.Message}). Check that skepd is running and that the "
+            + "host (-H) is correct");
     }
 
     private CommandException Refusal(HttpResponseMessage answer, string text) =>
-        new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message ? message : $"{_host} answered {(int)answer.StatusCode}");
+        new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message ? message
+            : $"{_host} returned HTTP {(int)answer.StatusCode}");
 
     /// <returns>Null if the text has another form.</returns>
     private static T? Parse<T>(string text)

@@ -34,7 +34,8 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
             return new DockerEndpoint(Whole(address), isVerified || Variable("DOCKER_TLS") is not null ? Variable("DOCKER_CERT_PATH") ?? settings : null) { TrustsAnybody = !isVerified };
         }
         if ((Variable("DOCKER_CONTEXT") ?? DockerSettings.Read<Types.CommandConfig>(Path.Combine(settings, DockerSettings.ConfigFile))?.CurrentContext) is { Length: > 0 } context and not "default")
-            return OfContext(settings, context) ?? throw new CommandException($"there is no docker context '{context}'. List them with 'docker context ls', or give -H");
+            return OfContext(settings, context) ?? throw new CommandException(
+                $"Docker context '{context}' not found. List contexts with 'docker context ls', or use -H");
         return new DockerEndpoint("unix://" + (File.Exists(SkepSocket) || !File.Exists(EngineSocket) ? SkepSocket : EngineSocket), null);
     }
 

@@ -27,7 +27,7 @@ internal static class DockerSettings
         }
         catch (JsonException e)
         {
-            throw new CommandException($"{from} is damaged: {e.Message}");
+            throw new CommandException($"cannot parse {from}: {e.Message}");
         }
     }
 }

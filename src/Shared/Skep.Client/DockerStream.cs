@@ -19,7 +19,9 @@ public static class DockerStream
         }
         catch (Win32Exception)
         {
-            throw new CommandException("the docker command is missing on this machine: install docker-cli (docker-ce-cli in Docker's own packages)");
+            throw new CommandException(
+                "the docker command is not installed on this machine: install docker-cli (docker-ce-cli in Docker's "
+                + "own packages)");
         }
     }
 }

@@ -38,7 +38,7 @@ internal static class DockerTls
         }
         catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
         {
-            throw new CommandException($"the TLS files ca.pem, cert.pem and key.pem in {folder} cannot be used: {e.Message}");
+            throw new CommandException($"cannot load the TLS files ca.pem, cert.pem and key.pem in {folder}: {e.Message}");
         }
     }
 }

@@ -22,10 +22,12 @@ public static class DrainedNodes
     {
         var managers = (await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"))).Where(node => Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(node))).OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
         if (managers is [{ Description.Hostname: var first }, ..] && !managers.Exists(node => IsSpare(node) || node.Spec.Availability == "active"))
-            throw new CommandException($"{who} needs a task on a manager, and {first} takes none: docker node update --availability active {first}. If cluster.yaml gives it another availability, remove that line");
+            throw new CommandException(
+                $"{who} must run on a manager, but no manager is active. Run: docker node update --availability active "
+                + $"{first}. If cluster.yaml sets another availability for it, remove that line");
         foreach (var node in managers.Where(IsSpare))
         {
-            say($"{node.Description.Hostname} takes tasks again, since {who} needs one on a manager");
+            say($"{node.Description.Hostname} is active again, because {who} must run on a manager");
             await UseAgainAsync(api, node.ID, cancellation);
         }
     }

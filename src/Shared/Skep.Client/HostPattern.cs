@@ -18,7 +18,9 @@ public static class HostPattern
             return [SshTarget.Parse(text)];
         var ends = text[(open + 1)..close].Split(':');
         if (!int.TryParse(ends[0], NumberStyles.None, CultureInfo.InvariantCulture, out var first) || !int.TryParse(ends[1], NumberStyles.None, CultureInfo.InvariantCulture, out var last) || last < first || last - first >= MostHosts)
-            throw new CommandException($"'{text}': [FROM:TO] needs two numbers, the smaller one first, as in node[1:40]");
+            throw new CommandException(
+                $"invalid host pattern '{text}': [FROM:TO] needs two numbers, the smaller one first, for example "
+                + $"node[1:40]");
         var digits = ends[0].StartsWith('0') ? ends[0].Length : 1;
         return Enumerable.Range(first, last - first + 1)
             .SelectMany(number => Expand($"{text[..open]}{number.ToString(CultureInfo.InvariantCulture).PadLeft(digits, '0')}{text[(close + 1)..]}"));

@@ -12,14 +12,17 @@ public sealed class HttpFigures(TimeSpan limit) : IDisposable
     /// <param name="field">The way to the number in a JSON answer, such as queues.0.length; empty if the answer is the number.</param>
     public Task<double> NumberAsync(Uri address, string field, CancellationToken cancellation) => AskAsync(address, answer =>
         NumberOf(field.Split('.', StringSplitOptions.RemoveEmptyEntries).Aggregate(answer, (node, key) => node is JsonArray list && int.TryParse(key, out var index) ? list.ElementAtOrDefault(index) : node?[key]))
-        ?? throw new CommandException($"the answer of {address.Authority} {(field.Length == 0 ? "is no number" : $"has no number in '{field}'")}"), cancellation);
+        ?? throw new CommandException(
+            $"the response from {address.Authority} "
+            + $"{(field.Length == 0 ? "is not a number" : $"has no number in '{field}'")}"), cancellation);
 
     /// <summary>The sum of all series of a query.</summary>
     public Task<double> QueryAsync(Uri prometheus, string query, CancellationToken cancellation) => AskAsync(Api(prometheus, "query", query), answer =>
     {
         var result = answer?["data"]?["result"]?.AsArray() ?? [];
         var numbers = (result is [JsonValue, var scalar] ? [scalar] : result.Select(series => series?["value"]?[1])).Select(NumberOf).OfType<double>().ToList();
-        return numbers.Count > 0 ? numbers.Sum() : throw new CommandException($"{prometheus.Authority} has no value for the query");
+        return numbers.Count > 0 ? numbers.Sum() : throw new CommandException(
+            $"{prometheus.Authority} returned no value for the query");
     }, cancellation);
 
     /// <summary>The same for each minute of a time.</summary>
@@ -42,15 +45,18 @@ public sealed class HttpFigures(TimeSpan limit) : IDisposable
         try
         {
             using var answer = await _http.SendAsync(request, cancellation);
-            return answer.IsSuccessStatusCode ? read(JsonNode.Parse(await answer.Content.ReadAsStringAsync(cancellation))) : throw new CommandException($"{address.Authority} answers {(int)answer.StatusCode}");
+            return answer.IsSuccessStatusCode ? read(JsonNode.Parse(await answer.Content.ReadAsStringAsync(cancellation))) : throw new CommandException(
+                $"{address.Authority} returned HTTP {(int)answer.StatusCode}");
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            throw new CommandException($"{address.Authority} does not answer ({(e is HttpRequestException failure ? failure.HttpRequestError : "timeout")})");
+            throw new CommandException(
+                $"{address.Authority} is not responding "
+                + $"({(e is HttpRequestException failure ? failure.HttpRequestError : "timeout")})");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
-            throw new CommandException($"the answer of {address.Authority} is not the number or the JSON that was expected");
+            throw new CommandException($"the response from {address.Authority} is not the expected number or JSON");
         }
     }
 }

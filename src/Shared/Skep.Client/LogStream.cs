@@ -32,7 +32,8 @@ public static class LogStream
         {
             var length = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4));
             if (length > LongestLine)
-                throw new CommandException($"the managers' answer is no log: it has a line of {length} bytes. Is -H the Docker API of a manager?");
+                throw new CommandException(
+                    $"invalid log stream: it has a line of {length} bytes. Check that -H names a manager's Docker API");
             var line = new byte[length];
             await stream.ReadExactlyAsync(line, cancellation);
             yield return (header[0], line);

@@ -74,7 +74,7 @@ internal sealed class ProcessStream(Process process, Func<(int ExitCode, string 
     {
         await process.WaitForExitAsync(cancellation);
         if (process.ExitCode != 0)
-            throw new IOException("the connection ended", failure((process.ExitCode, await _errors)));
+            throw new IOException("the connection was closed", failure((process.ExitCode, await _errors)));
     }
 
     protected override void Dispose(bool disposing)

@@ -60,7 +60,8 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
         }
         catch (FormatException)
         {
-            throw new CommandException($"{from} has damaged credentials for {registry}. Type 'docker login {registry}' again");
+            throw new CommandException(
+                $"{from} has invalid credentials for {registry}. Run 'docker login {registry}' again");
         }
     }
 
@@ -73,7 +74,8 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            throw new CommandException($"docker keeps its credentials with docker-credential-{helper}, which is not installed here");
+            throw new CommandException(
+                $"Docker's credential helper docker-credential-{helper} is not installed on this machine");
         }
         await process.StandardInput.WriteAsync(address.AsMemory(), cancellation);
         process.StandardInput.Close();
@@ -82,7 +84,7 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
         if (process.ExitCode != 0)
             return null;
         // Helpers mark an identity token by this name.
-        return DockerSettings.Parse<Types.HelperAnswer>(said, $"the answer of docker-credential-{helper}") is { Secret.Length: > 0 } found
+        return DockerSettings.Parse<Types.HelperAnswer>(said, $"the output of docker-credential-{helper}") is { Secret.Length: > 0 } found
             ? new RegistryCredentials(registry, found.Username, found.Secret, IsToken: found.Username == "<token>")
             : null;
     }

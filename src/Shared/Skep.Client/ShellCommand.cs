@@ -33,11 +33,11 @@ public static class ShellCommand
             var output = await ReadAsync(process.StandardOutput, timer.Token);
             var said = await errors;
             await process.WaitForExitAsync(timer.Token);
-            return process.ExitCode == 0 ? output : throw new CommandException($"{what}: {ReasonIn(said) ?? $"it ended with exit code {process.ExitCode} and said nothing"}");
+            return process.ExitCode == 0 ? output : throw new CommandException($"{what}: {ReasonIn(said) ?? $"exited with code {process.ExitCode} and no error message"}");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new CommandException($"{what}: it did not end within {limit.TotalMinutes:0.#} min");
+            throw new CommandException($"{what}: timed out after {limit.TotalMinutes:0.#} min");
         }
         finally
         {
@@ -65,7 +65,7 @@ public static class ShellCommand
         while (await reader.ReadAsync(buffer, cancellation) is > 0 and var read)
         {
             if (text.Length + read > MostLetters)
-                throw new CommandException("a command prints more than 16 MB: it must print only what skep needs");
+                throw new CommandException("a command printed more than 16 MB: it must print only what skep needs");
             text.Append(buffer, 0, read);
         }
         return text.ToString();

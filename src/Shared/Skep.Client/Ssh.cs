@@ -115,7 +115,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         }
         catch (Win32Exception)
         {
-            throw new CommandException("the ssh command is missing on this machine: install openssh-client");
+            throw new CommandException("the ssh command is not installed on this machine: install openssh-client");
         }
     }
 

@@ -15,23 +15,29 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
     /// <summary>Parts of ssh's messages, and what the user should do. Placeholders: 0 the target as the user wrote it, 1 the host alone, 2 the name of its key.</summary>
     private static readonly (string Sign, string Remedy)[] OfSsh =
     [
-        ("REMOTE HOST IDENTIFICATION HAS CHANGED", "its host key is not the known one. If the machine was made anew, type: ssh-keygen -R '{2}'"),
-        ("Host key verification failed", "its host key is not known on this machine yet. Type 'ssh {0}' once and compare the key, or add --accept-new-hosts"),
-        ("Permission denied", "it refused the key. Name another one with --identity FILE, or type: ssh-copy-id {0}"),
-        ("Too many authentication failures", "the ssh agent offered too many keys. Name the right one with --identity FILE"),
-        ("Could not resolve hostname", "its name is unknown here. Give its address, or add it to /etc/hosts or ~/.ssh/config"),
-        ("Connection refused", "nothing listens on its ssh port. Is sshd running, and is this the port?"),
-        (TimedOut, "it does not answer. Is it switched on, and does a firewall let ssh through?"),
-        (NoRoute, "there is no way to it. Is it switched on, and is this the address?"),
+        ("REMOTE HOST IDENTIFICATION HAS CHANGED",
+            "the host key has changed. If the machine was reinstalled, run: ssh-keygen -R '{2}'"),
+        ("Host key verification failed",
+            "unknown host key. Run 'ssh {0}' once and verify the key, or add --accept-new-hosts"),
+        ("Permission denied", "the SSH key was rejected. Use another with --identity FILE, or run: ssh-copy-id {0}"),
+        ("Too many authentication failures", "the SSH agent offered too many keys. Select one with --identity FILE"),
+        ("Could not resolve hostname",
+            "cannot resolve the hostname. Use its IP address, or add it to /etc/hosts or ~/.ssh/config"),
+        ("Connection refused", "SSH connection refused. Check that sshd is running and that the port is correct"),
+        (TimedOut, "SSH connection timed out. Check that the host is running and that the firewall allows SSH"),
+        (NoRoute, "no route to host. Check that the host is running and that the address is correct"),
     ];
 
     /// <summary>The same for the commands that ssh runs there.</summary>
     private static readonly (string Sign, string Remedy)[] OfHost =
     [
-        ("permission denied while trying to connect to the docker", "this user may not use the Docker API there. Use root@{1}, or type there: usermod -aG docker USER"),
-        ("a password is required", "the user needs sudo without a password. Type there: echo \"$USER ALL=(ALL) NOPASSWD: ALL\" | sudo tee /etc/sudoers.d/skep"),
-        ("sudo: not found", "there is no sudo. Use root@{1}"),
-        ("not in the sudoers file", "the user may not use sudo. Use another user, or root@{1}"),
+        ("permission denied while trying to connect to the docker",
+            "this user has no permission to use the Docker API. Use root@{1}, or run on the host: usermod -aG docker USER"),
+        ("a password is required",
+            "the user needs passwordless sudo. Run on the host: echo \"$USER ALL=(ALL) NOPASSWD: ALL\" | sudo tee "
+            + "/etc/sudoers.d/skep"),
+        ("sudo: not found", "sudo is not installed. Use root@{1}"),
+        ("not in the sudoers file", "the user is not allowed to use sudo. Use another user, or root@{1}"),
     ];
 
     public override string Reason { get; } = reason;
@@ -49,6 +55,7 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
                 return new SshException(target, string.Format(System.Globalization.CultureInfo.InvariantCulture, remedy, target, target.Host, target.KnownHost), exitCode == SshFailed) { IsSilent = sign is TimedOut or NoRoute };
         }
         var lines = errors.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return new SshException(target, lines.Length > 0 ? lines[^1] : $"a command ended with exit code {exitCode} and said nothing", exitCode == SshFailed);
+        return new SshException(target, lines.Length > 0 ? lines[^1]
+            : $"a remote command exited with code {exitCode} and no error message", exitCode == SshFailed);
     }
 }

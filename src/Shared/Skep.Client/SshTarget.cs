@@ -39,5 +39,6 @@ public sealed record SshTarget(string? User, string Host, int? Port)
 
     private static bool IsName(string text) => text.Length > 0 && text[0] != '-' && !text.Any(letter => char.IsWhiteSpace(letter) || char.IsControl(letter) || letter is '/' or '\'' or '"' or '[' or ']');
 
-    private static CommandException Bad(string text) => new($"'{text}' is no host: give HOST, USER@HOST or USER@HOST:PORT");
+    private static CommandException Bad(string text) => new(
+        $"invalid host '{text}': use HOST, USER@HOST or USER@HOST:PORT");
 }

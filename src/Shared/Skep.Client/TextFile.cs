@@ -57,5 +57,6 @@ public static class TextFile
         }
     }
 
-    private static CommandException Unreadable(string path) => new($"{path} is not in UTF-8. Save it in this encoding, which every editor offers");
+    private static CommandException Unreadable(string path) => new(
+        $"{path} is not valid UTF-8. Save it with UTF-8 encoding");
 }

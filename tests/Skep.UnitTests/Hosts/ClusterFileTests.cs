@@ -114,14 +114,14 @@ public sealed class ClusterFileTests
     }
 
     [Theory]
-    [InlineData("workers: {count: 3}", "cluster.yaml:1: a group of machines needs a driver")]
-    [InlineData("workers: {driver: local}", "cluster.yaml:1: a group of machines needs a count")]
-    [InlineData("workers: {driver: local, count: 20001}", "cluster.yaml:1: a group of machines needs a count")]
-    [InlineData("workers: [{driver: local, count: 1}, {driver: local, count: 1}]", "cluster.yaml: two groups of machines are called 'swarm-worker'")]
-    [InlineData("tls: yes", "cluster.yaml:1: tls is one of none, managers, all, not 'yes'")]
-    [InlineData("stock: maybe", "cluster.yaml:1: stock is one of true, false")]
+    [InlineData("workers: {count: 3}", "cluster.yaml:1: a machine group needs a driver")]
+    [InlineData("workers: {driver: local}", "cluster.yaml:1: a machine group needs a count")]
+    [InlineData("workers: {driver: local, count: 20001}", "cluster.yaml:1: a machine group needs a count")]
+    [InlineData("workers: [{driver: local, count: 1}, {driver: local, count: 1}]", "cluster.yaml: two machine groups are named 'swarm-worker'")]
+    [InlineData("tls: yes", "cluster.yaml:1: tls must be one of none, managers, all, not 'yes'")]
+    [InlineData("stock: maybe", "cluster.yaml:1: stock must be true or false")]
     [InlineData("hosts:\n  - ssh: a\n    rolle: manager", "cluster.yaml:3: a host has no key 'rolle'")]
-    [InlineData("hosts:\n  - ssh: a\n    role: boss", "cluster.yaml:3: role is one of manager, worker, not 'boss'")]
+    [InlineData("hosts:\n  - ssh: a\n    role: boss", "cluster.yaml:3: role must be one of manager, worker, not 'boss'")]
     [InlineData("hosts:\n  - role: manager", "cluster.yaml:2: a host needs the key ssh")]
     [InlineData("hosts:\n  - a\n  - a", "cluster.yaml:2: the host a stands here twice")]
     [InlineData("name: ${NOPE}", "cluster.yaml:1: the environment variable NOPE is not set")]
@@ -132,8 +132,8 @@ public sealed class ClusterFileTests
     [InlineData("name: xy\nhosts:\n  - ssh: a\n\trole: manager", "cluster.yaml:4: this line is indented with a tab")]
     [InlineData("name: xy\nhosts:\n\t- ssh: a\n", "cluster.yaml:3: this line is indented with a tab")]
     [InlineData("hosts:\n  - ssh: ${NOPE}", "cluster.yaml:2: the environment variable NOPE is not set")]
-    [InlineData("version: 2\nnews: true", "cluster.yaml:1: this file has the form 2, and this skep knows only 1: upgrade skep")]
-    [InlineData("version: 0.1.0", "cluster.yaml:1: version is the number of the file's form")]
+    [InlineData("version: 2\nnews: true", "cluster.yaml:1: this file has format version 2, but this skep supports only 1: upgrade skep")]
+    [InlineData("version: 0.1.0", "cluster.yaml:1: version must be the file format version")]
     public void A_mistake_is_named_with_its_line(string text, string message) =>
         Assert.StartsWith(message, Assert.Throws<CommandException>(() => Parse(text)).Message, StringComparison.Ordinal);
 

@@ -57,7 +57,7 @@ public sealed class ClusterSchemaTests
         Assert.Equal(Keys("nothing: 1"), Schema["properties"]!.AsObject().Select(key => key.Key).Order());
         Assert.Equal(Keys("hosts: [{nothing: 1}]"), Schema["properties"]!["hosts"]!["items"]!["anyOf"]![1]!["properties"]!.AsObject().Select(key => key.Key).Order());
 
-        static IEnumerable<string> Keys(string wrong) => Assert.Throws<CommandException>(() => ClusterFile.Parse(wrong, "cluster.yaml", _ => null)).Message.Split("The keys are ")[1].Split(", ").Order();
+        static IEnumerable<string> Keys(string wrong) => Assert.Throws<CommandException>(() => ClusterFile.Parse(wrong, "cluster.yaml", _ => null)).Message.Split("Valid keys: ")[1].Split(", ").Order();
     }
 
     /// <summary>As much of JSON Schema as the file uses.</summary>

@@ -86,7 +86,7 @@ public sealed class SshTests
         }, (host, reason) => failures[host.Host] = reason, TestContext.Current.CancellationToken, TimeSpan.FromSeconds(0.1));
         Assert.Equal(["works"], answers);
         Assert.Equal("no space", failures["fails"]);
-        Assert.Equal("it did not answer within 0.1 s", failures["hangs"]);
+        Assert.Equal("no response within 0.1 s", failures["hangs"]);
     }
 
     [Fact]

@@ -29,7 +29,8 @@ public sealed partial class AccessFolder
 
     /// <exception cref="CommandException">There is no such folder.</exception>
     public static AccessFolder Open(string path) => File.Exists(Path.Combine(path, "ca-key.pem")) ? new AccessFolder(path) : throw new CommandException(
-        $"cluster.yaml has 'tls', and its certificates are not on this machine. Copy {path} from the machine where 'skep access grant' was used, or use it here for the first time");
+        $"cluster.yaml sets 'tls', but its certificates are not on this machine. Copy {path} from the machine where "
+        + "'skep access grant' was first run");
 
     /// <summary>Opens the folder, and makes it with a new CA if there is none.</summary>
     public static AccessFolder Create(string path, DateTimeOffset now)
@@ -65,9 +66,13 @@ public sealed partial class AccessFolder
     public (string Certificate, string Key) Grant(string name, int days, DateTimeOffset now, Permit? permit = null, string? token = null)
     {
         if (!Name().IsMatch(name))
-            throw new CommandException($"the name '{name}' may have letters, digits, dots, dashes and underscores, and begins with a letter or digit");
+            throw new CommandException(
+                $"invalid name '{name}': use letters, digits, dots, dashes and underscores, and start with a letter or "
+                + "digit");
         if (!File.Exists(FileOf(name)) && People.Count >= MostPeople)
-            throw new CommandException($"{MostPeople} people have access already, which is the most. Revoke those who need it no longer: skep access ls");
+            throw new CommandException(
+                $"the limit of {MostPeople} users is reached. List them with 'skep access ls', and revoke those who no "
+                + "longer need access");
         var units = new[] { permit is null || permit == Permit.All ? null : PersonCertificate.UnitOf(permit), token is null ? null : PersonCertificate.UnitOfToken(token) }.OfType<string>().ToList();
         var (certificate, key) = Certificates.Person(name, units, now, days);
         Write(FileOf(name), units.Count == 0 ? certificate : certificate.Replace(" CERTIFICATE-", $" {PersonCertificate.GuardedLabel}-", StringComparison.Ordinal));
@@ -78,7 +83,9 @@ public sealed partial class AccessFolder
     public void Revoke(string name)
     {
         if (!Name().IsMatch(name) || !File.Exists(FileOf(name)))
-            throw new CommandException($"'{name}' has no access. Those who have it: {string.Join(", ", People.Select(person => person.Name).DefaultIfEmpty("nobody"))}");
+            throw new CommandException(
+                $"no such user: '{name}'. Users with access: "
+                + $"{string.Join(", ", People.Select(person => person.Name).DefaultIfEmpty("none"))}");
         File.Delete(FileOf(name));
     }
 

@@ -14,7 +14,7 @@ public static class ContextFile
         var meta = new Types.ContextFile
         {
             Name = cluster,
-            Metadata = new() { Description = "a cluster made by skep", Managers = addresses },
+            Metadata = new() { Description = "Skep cluster", Managers = addresses },
             Endpoints = { ["docker"] = new() { Host = addresses[0] } },
         };
         using var archive = new MemoryStream();

@@ -22,7 +22,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
         var (hosts, unreachable) = await LookAsync(silent, cancellation);
         var (cluster, silence) = await AskAsync(hosts, unseen, cancellation);
         if (spec is null)
-            unseen.Add("the hosts themselves, because there is no cluster.yaml here that says how to reach them (-f names one, and 'skep up' writes one)");
+            unseen.Add("the hosts, because no cluster.yaml was found (name one with -f, or create one with 'skep up')");
         return new Examination
         {
             Now = DateTimeOffset.UtcNow,
@@ -83,7 +83,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
             var services = await ReadAsync<IEnumerable<Types.Service>>("the services", "/services?status=true");
             var count = services?.Sum(service => (long)(service.ServiceStatus?.DesiredTasks ?? 0)) ?? 0;
             if (count > MostTasks)
-                unseen.Add($"the tasks, because there are {count} of them");
+                unseen.Add($"the tasks, because there are too many ({count})");
             var version = await ReadAsync<Types.SystemVersion>("the managers' version", "/version");
             var tasks = count > MostTasks ? null : await ReadAsync<IEnumerable<Types.Task>>("the tasks", "/tasks");
             return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm")) with
@@ -116,8 +116,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
     private string Idle(List<SeenHost> hosts)
     {
         var managers = hosts.Where(host => host.Spec.Role == HostRole.Manager).Select(host => (host.Name, Swarm: spec!.HasStockManagers ? host.Facts.Engine : host.Facts.Skepd))
-            .Select(manager => $"{manager.Name} {(manager.Swarm.State.Length == 0 ? "does not answer" : $"says \"{manager.Swarm.State}\"")}").ToList();
-        return managers.Count > 0 ? string.Join(", ", managers) : "none of the managers in cluster.yaml could be reached";
+            .Select(manager => $"{manager.Name} {(manager.Swarm.State.Length == 0 ? "is not responding" : $"reports \"{manager.Swarm.State}\"")}").ToList();
+        return managers.Count > 0 ? string.Join(", ", managers) : "none of the managers in cluster.yaml is reachable";
     }
 
     /// <summary>Lets hosts try each other's ports.</summary>

@@ -15,24 +15,31 @@ internal static class DataChecks
         var volumes = cluster.Services.SelectMany(service => service.Volumes).Distinct().ToList();
         var never = volumes.Where(volume => !backups.ContainsKey(volume)).ToList();
         if (never.Count > 0)
-            yield return new Finding(Severity.Advice, "data", $"nothing saves {Checks.Some(never)}: with {(never.Count == 1 ? "its node, the data is lost" : "their nodes, the data is lost")}", $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://..., or regularly: skep volume up, and 'x-backup: daily' in the Compose file (see docs/guides/volumes.md)");
+            yield return new Finding(Severity.Advice, "data",
+                $"no backup is configured for {Checks.Some(never)}: "
+                + $"{(never.Count == 1 ? "if its node is lost, so is the data" : "if their nodes are lost, so is the data")}",
+                    $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://..., or on a "
+                    + "schedule: skep volume enable-backups, and 'x-backup: daily' in the Compose file (see "
+                    + "docs/guides/volumes.md)");
         foreach (var backup in backups.Values.Where(backup => volumes.Contains(backup.Volume)).OrderBy(backup => backup.Volume, StringComparer.Ordinal))
         {
             foreach (var (text, command) in backup.Faults(NodeOf(seen, cluster.Services.First(service => service.Volumes.Contains(backup.Volume)))?.Hostname, seen.Now))
                 yield return new Finding(Severity.Trouble, backup.Volume, text, command);
             if (backup is { Due: null, Failure: null } && !(seen.Now - backup.Saved <= BackupState.Old))
-                yield return new Finding(Severity.Trouble, backup.Volume, $"it was saved {(backup.Saved is { } saved ? $"last on {saved:yyyy-MM-dd}" : "never, though it has a place for backups")}", $"skep volume backup {backup.Volume}, and 'x-backup: daily' in its Compose file");
+                yield return new Finding(Severity.Trouble, backup.Volume,
+                    backup.Saved is { } saved ? $"its last backup was on {saved:yyyy-MM-dd}" : "it has a backup destination, but has never been backed up", $"skep volume backup {backup.Volume}, and 'x-backup: daily' in its Compose file");
         }
     }
 
     public static IEnumerable<Finding> Stopped(Examination seen) => (seen.Cluster?.Services ?? []).Where(service => service.StoppedSince is { } since && seen.Now - since > Patience)
-        .Select(service => new Finding(Severity.Trouble, service.Name, "skep volume has stopped it, and was cut off", "the same command again starts it"));
+        .Select(service => new Finding(Severity.Trouble, service.Name,
+            "it was stopped by a 'skep volume' command that did not finish", "repeat that command to start the service"));
 
     public static IEnumerable<Finding> LostNodes(Examination seen) => (seen.Cluster?.Services ?? []).Where(service => HasLostNode(seen, service)).Select(service =>
     {
         var node = NodeOf(seen, service)!;
         var isSaved = service.Volumes.All(volume => seen.Cluster!.Backups?.GetValueOrDefault(volume)?.Saved is not null);
-        return new Finding(Severity.Trouble, service.Name, $"it waits for {node.Hostname}, which has its data and is down", $"start {node.Hostname} again{(isSaved ? $". If it is lost for good: skep node recover {node.Hostname}" : "; its data was never saved")}");
+        return new Finding(Severity.Trouble, service.Name, $"its data is on {node.Hostname}, which is down", $"start {node.Hostname} again{(isSaved ? $". If it is permanently lost: skep node recover {node.Hostname}" : "; not all of the service's data has a backup")}");
     });
 
     public static bool HasLostNode(Examination seen, ServiceFacts service) => service.Volumes.Count > 0 && NodeOf(seen, service) is { IsReady: false };

@@ -11,12 +11,19 @@ internal static class FaultyEngines
 
     private static readonly Fault[] Faults =
     [
-        new(new(26, 1, 0), new(28, 1, 99), Severity.Trouble, cluster => cluster.Services.Any(service => service.HasClusterVolume), "volumes of storage plugins (CSI) do not work with it", "upgrade it to 28.2.0 or newer", 48133),
-        new(new(28, 2, 2), new(28, 2, 2), Severity.Trouble, IsLarge, "services do not find each other, and overlay networks have no routes", "take another version", 50129),
-        new(new(29, 0, 0), new(29, 7, 2), Severity.Advice, IsLarge, "after 10 to 30 s without its network, containers here do not find services by name any more", "then type: docker service update --force SERVICE. Versions after 29.7.2 do not have this fault", 53141),
-        new(new(29, 6, 0), new(29, 6, 2), Severity.Advice, _ => true, "when the registry answers \"unauthorized\", tasks are rejected though their image is there", "upgrade it to 29.7.0 or newer", 0),
-        new(new(0, 0), new(29, 7, 2), Severity.Trouble, cluster => cluster.Nodes.Any(node => node.Address.Contains(':', StringComparison.Ordinal)) && cluster.Services.Any(service => service.IsPublished), "published ports do not answer over IPv6", "take a version after 29.7.2, or reach the ports over IPv4", 53091),
-        new(new(29, 8, 0), new(29, 8, 0), Severity.Trouble, _ => true, "containers cannot reach the address of their own host", "take another version", 53713),
+        new(new(26, 1, 0), new(28, 1, 99), Severity.Trouble, cluster => cluster.Services.Any(service => service.HasClusterVolume),
+            "cluster volumes (CSI) do not work", "upgrade it to 28.2.0 or newer", 48133),
+        new(new(28, 2, 2), new(28, 2, 2), Severity.Trouble, IsLarge,
+            "service discovery fails, and overlay networks have no routes", "install another version", 50129),
+        new(new(29, 0, 0), new(29, 7, 2), Severity.Advice, IsLarge,
+            "after a network outage of 10 to 30 s, containers on this node can no longer resolve service names",
+                "when that happens, run: docker service update --force SERVICE. Versions after 29.7.2 are not affected", 53141),
+        new(new(29, 6, 0), new(29, 6, 2), Severity.Advice, _ => true,
+            "when the registry responds \"unauthorized\", tasks are rejected even if the node has their image", "upgrade it to 29.7.0 or newer", 0),
+        new(new(0, 0), new(29, 7, 2), Severity.Trouble, cluster => cluster.Nodes.Any(node => node.Address.Contains(':', StringComparison.Ordinal)) && cluster.Services.Any(service => service.IsPublished),
+            "published ports are unreachable over IPv6", "upgrade to a version after 29.7.2, or use IPv4", 53091),
+        new(new(29, 8, 0), new(29, 8, 0), Severity.Trouble, _ => true, "containers cannot reach their own host's address",
+            "install another version", 53713),
     ];
 
     /// <summary>These compute the keys of encrypted networks in a way of their own. All others understand each other.</summary>
@@ -31,14 +38,19 @@ internal static class FaultyEngines
         {
             var nodes = engines.Where(node => Has(node, fault.First, fault.Last)).ToList();
             if (nodes.Count > 0)
-                yield return new Finding(fault.Severity, Checks.Some(nodes.Select(node => node.Hostname)), $"Docker Engine {Checks.Some(nodes.Select(node => node.EngineVersion))} has a fault: {fault.Problem}", fault.Remedy + (fault.Issue > 0 ? $". See {Issue(fault.Issue)}" : ""));
+                yield return new Finding(fault.Severity, Checks.Some(nodes.Select(node => node.Hostname)),
+                    $"Docker Engine {Checks.Some(nodes.Select(node => node.EngineVersion))} has a known bug: "
+                    + $"{fault.Problem}", fault.Remedy + (fault.Issue > 0 ? $". See {Issue(fault.Issue)}" : ""));
         }
         var odd = engines.Where(node => OddKeys.Any(range => Has(node, range.First, range.Last))).ToList();
         var encrypted = cluster.Networks.Where(network => network.IsEncrypted).Select(network => network.Name).ToList();
         if (odd.Count > 0 && odd.Count < engines.Count && encrypted.Count > 0)
         {
-            yield return new Finding(Severity.Trouble, Checks.Some(odd.Select(node => node.Hostname)), $"in the encrypted networks ({Checks.Some(encrypted)}), containers here cannot speak with those on other hosts: engines {Checks.Some(odd.Select(node => node.EngineVersion))} do not mix with {Checks.Some(engines.Except(odd).Select(node => node.EngineVersion))}",
-                $"upgrade the engines here to 29.2.1 or newer. See {Issue(51798)}");
+            yield return new Finding(Severity.Trouble, Checks.Some(odd.Select(node => node.Hostname)),
+                $"on encrypted networks ({Checks.Some(encrypted)}), containers on this node cannot reach those on "
+                + $"other nodes: Docker Engine {Checks.Some(odd.Select(node => node.EngineVersion))} is incompatible "
+                + $"with {Checks.Some(engines.Except(odd).Select(node => node.EngineVersion))}",
+                $"upgrade these engines to 29.2.1 or newer. See {Issue(51798)}");
         }
     }
 

@@ -20,31 +20,40 @@ internal static class HostChecks
         var hosts = seen.HostsOfNodes();
         var leader = seen.Cluster?.Nodes.FirstOrDefault(node => node.IsLeader)?.Id ?? "";
         foreach (var (host, reason) in seen.Unreachable)
-            yield return new Finding(Severity.Trouble, host.ToString(), $"it could not be looked at: {reason}", $"try 'ssh {host}' by hand, then run skep doctor again");
+            yield return new Finding(Severity.Trouble, host.ToString(), $"cannot inspect the host: {reason}",
+                $"check that 'ssh {host}' works, then run skep doctor again");
         foreach (var host in seen.Hosts.Where(host => !host.HasWorkingEngine))
         {
             var leads = hosts.GetValueOrDefault(leader) == host;
             yield return host.Facts.EngineVersion is null
-                ? new Finding(Severity.Trouble, host.Name, "it has no Docker Engine", "skep apply")
-                : new Finding(Severity.Trouble, host.Name, $"its Docker Engine does not answer{(leads ? ", though it leads the cluster. So nothing seems to be wrong, and its containers are gone" : "")}", $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker", new Repair.Run(host.Target, HostScripts.StartEngine));
+                ? new Finding(Severity.Trouble, host.Name, "Docker Engine is not installed", "skep apply")
+                : new Finding(Severity.Trouble, host.Name,
+                    "Docker Engine is not "
+                    + $"responding{(leads ? ", although this host is the leader. The cluster may look healthy while this host's containers are down" : "")}", $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker", new Repair.Run(host.Target, HostScripts.StartEngine));
         }
         foreach (var node in seen.Cluster?.Nodes.Where(node => !node.IsReady) ?? [])
         {
             // The reason was named above.
             if (hosts.GetValueOrDefault(node.Id) is { HasWorkingEngine: false } || seen.Unreachable.Keys.Any(host => host.ToString() == node.Host))
                 continue;
-            var problem = node.Reachability == "reachable" ? "its manager works, and the managers do not hear from its engine. So it may even lead the cluster, while its containers are gone" : "the managers do not hear from its engine";
+            var problem = node.Reachability == "reachable"
+                ? "its manager is reachable, so it may even be the leader while its containers are down: its engine "
+                + "sends no heartbeats" : "its engine sends no heartbeats to the managers";
             if (node.Message.Length > 0)
                 problem = $"{problem} ({node.Message})";
             yield return hosts.GetValueOrDefault(node.Id) is { } host
-                ? new Finding(Severity.Trouble, node.Hostname, $"{problem}, though that answers here", $"see why: ssh {host.Target} journalctl -u docker -n 50")
-                : new Finding(Severity.Trouble, node.Hostname, problem, $"see there whether it runs: systemctl status docker. If the machine is gone for good: docker node rm --force {seen.Cluster!.NameOf(node)}");
+                ? new Finding(Severity.Trouble, node.Hostname, $"{problem}, although the engine responds locally",
+                    $"check its log: ssh {host.Target} journalctl -u docker -n 50")
+                : new Finding(Severity.Trouble, node.Hostname, problem,
+                    "check the engine on that host: systemctl status docker. If the machine is permanently lost: "
+                    + $"docker node rm --force {seen.Cluster!.NameOf(node)}");
         }
     }
 
     /// <summary>Finds machines of providers that should be nodes and are not.</summary>
     public static IEnumerable<Finding> Machines(Examination seen) => seen.LostMachines.GroupBy(machine => machine.Value.Replace(machine.Key, "NAME", StringComparison.Ordinal))
-        .Select(machines => new Finding(Severity.Trouble, Checks.Some(machines.Select(machine => machine.Key)), $"{(machines.Count() == 1 ? "this machine is" : "these machines are")} in cluster.yaml and no part of the cluster", machines.First().Value));
+        .Select(machines => new Finding(Severity.Trouble, Checks.Some(machines.Select(machine => machine.Key)),
+            $"{(machines.Count() == 1 ? "this machine is" : "these machines are")} in cluster.yaml but not in the cluster", machines.First().Value));
 
     public static IEnumerable<Finding> Availability(Examination seen)
     {
@@ -52,10 +61,13 @@ internal static class HostChecks
             yield break;
         var ready = cluster.Nodes.Where(node => node.IsReady).OrderBy(node => node.Role).ToList();
         if (ready.Count > 0 && !cluster.HasRoom)
-            yield return new Finding(Severity.Trouble, "nodes", "none of them takes tasks: those that are ready are all drained or paused", $"docker node update --availability active {cluster.NameOf(ready[0])}");
+            yield return new Finding(Severity.Trouble, "nodes",
+                "no node can run tasks: all ready nodes are drained or paused", $"docker node update --availability active {cluster.NameOf(ready[0])}");
         // Managers stay drained as long as there are enough workers.
         foreach (var node in ready.Where(node => node is { Role: HostRole.Worker, Formerly: not null }))
-            yield return new Finding(Severity.Trouble, node.Hostname, "skep drained it for some work, and it takes no tasks. If no skep command is at work now, that one was cut off", seen.Hosts.Count > 0 ? "skep apply" : $"docker node update --availability {node.Formerly} --label-rm {NodeFacts.DrainedLabel} {cluster.NameOf(node)}");
+            yield return new Finding(Severity.Trouble, node.Hostname,
+                "skep drained it temporarily and has not reactivated it. Unless a skep command is still running, that "
+                + "command was interrupted", seen.Hosts.Count > 0 ? "skep apply" : $"docker node update --availability {node.Formerly} --label-rm {NodeFacts.DrainedLabel} {cluster.NameOf(node)}");
     }
 
     public static IEnumerable<Finding> Clocks(Examination seen)
@@ -71,7 +83,10 @@ internal static class HostChecks
         {
             var ahead = clock.Middle - right;
             if (ahead.Duration() - clock.Doubt > MostAhead)
-                yield return new Finding(Severity.Trouble, name, string.Create(CultureInfo.InvariantCulture, $"its clock is {ahead.Duration().TotalSeconds:0} s {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the others. Certificates and logs need the right time"), remedy);
+                yield return new Finding(Severity.Trouble, name, string.Create(CultureInfo.InvariantCulture,
+                    $"its clock is {ahead.Duration().TotalSeconds:0} s "
+                    + $"{(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the others. Certificates and logs depend on "
+                    + $"the correct time"), remedy);
         }
     }
 
@@ -80,9 +95,14 @@ internal static class HostChecks
         foreach (var host in seen.Hosts)
         {
             if (host.Signs.Sync > SlowSync)
-                yield return new Finding(Severity.Trouble, host.Name, string.Create(CultureInfo.InvariantCulture, $"the disk with the managers' log takes {host.Signs.Sync.Value.TotalMilliseconds:0} ms for a synced write, and every change in the cluster waits for it"), "move the manager to a machine with a faster disk (SSD), or what else writes there to another disk");
+                yield return new Finding(Severity.Trouble, host.Name, string.Create(CultureInfo.InvariantCulture,
+                    $"a synced write to the Raft log's disk takes {host.Signs.Sync.Value.TotalMilliseconds:0} ms, "
+                    + $"which delays every change to the cluster"),
+                        "move the manager to a faster disk (SSD), or move other write-heavy workloads off this disk");
             if (host.Signs.Free < LeastFree)
-                yield return new Finding(Severity.Trouble, host.Name, $"only {host.Signs.Free.Value / 1024} MiB are free on the disk of the engine or the manager", $"ssh {host.Target} docker system prune, or a larger disk");
+                yield return new Finding(Severity.Trouble, host.Name,
+                    $"only {host.Signs.Free.Value / 1024} MiB free on the engine's or the manager's disk",
+                        $"ssh {host.Target} docker system prune, or enlarge the disk");
         }
     }
 
@@ -96,26 +116,36 @@ internal static class HostChecks
                 continue;
             // The remedy lowers none of them.
             var limit = new[] { needed, UsualNeighbours, first * 8, second * 2, third }.Max();
-            yield return new Finding(Severity.Trouble, host.Name, $"its kernel remembers too few neighbours for a cluster of this size (gc_thresh1 to 3 are {string.Join(", ", host.Signs.Thresholds)}). Connections then fail now and then",
+            yield return new Finding(Severity.Trouble, host.Name,
+                "the kernel's neighbour (ARP) table is too small for a cluster of this size (gc_thresh1 to 3 are "
+                + $"{string.Join(", ", host.Signs.Thresholds)}), which causes intermittent connection failures",
                 $"ssh {host.Target} sysctl -w net.ipv4.neigh.default.gc_thresh3={limit} net.ipv4.neigh.default.gc_thresh2={limit / 2} net.ipv4.neigh.default.gc_thresh1={limit / 8}", new Repair.Run(host.Target, HostScripts.RaiseNeighbourLimit, limit.ToString(CultureInfo.InvariantCulture)));
         }
     }
 
     public static IEnumerable<Finding> Firewall(Examination seen) => seen.Hosts.Where(host => host.Signs.WantsNftables).Select(host =>
-        new Finding(Severity.Trouble, host.Name, "its engine is told to use nftables for its firewall, and then it can be in no cluster",
-            "remove \"firewall-backend\": \"nftables\" from /etc/docker/daemon.json there, or, from Docker Engine 29.6 on, add \"features\": {\"swarm-nftables\": true}. Then type: systemctl restart docker"));
+        new Finding(Severity.Trouble, host.Name,
+            "its engine uses the nftables firewall backend, which does not support Swarm mode",
+            "remove \"firewall-backend\": \"nftables\" from /etc/docker/daemon.json on that host or, with Docker "
+            + "Engine 29.6 or newer, add \"features\": {\"swarm-nftables\": true}. Then run: systemctl restart docker"));
 
     public static IEnumerable<Finding> Certificates(Examination seen)
     {
         if (seen.Cluster is { } cluster && cluster.RootEnd - seen.Now < TimeSpan.FromDays(180))
-            yield return new Finding(Severity.Trouble, "managers", $"the certificate of the cluster's CA {End(cluster.RootEnd, seen.Now)}. Then no node trusts another any more", "docker swarm ca --rotate");
+            yield return new Finding(Severity.Trouble, "managers",
+                $"the cluster's CA certificate {End(cluster.RootEnd, seen.Now)}. Without a valid one, nodes cannot "
+                + "authenticate each other", "docker swarm ca --rotate");
         foreach (var host in seen.Hosts)
         {
             var life = host.Signs.Certificates.Where(certificate => certificate.End - seen.Now < (certificate.End - certificate.Begin) * LeastLife).MinBy(certificate => certificate.End);
             if (life is not null)
-                yield return new Finding(Severity.Trouble, host.Name, $"its certificate {End(life.End, seen.Now)}, and was not renewed as it should have been. Without one it is no part of the cluster", $"see whether it reaches the managers: ssh {host.Target} journalctl -u docker -u skepd. New certificates for all nodes: docker swarm ca --rotate");
+                yield return new Finding(Severity.Trouble, host.Name,
+                    $"its certificate {End(life.End, seen.Now)} and was not renewed in time. Without a valid one, the "
+                    + "node cannot connect to the cluster",
+                        $"check that it can reach the managers: ssh {host.Target} journalctl -u docker -u skepd. To "
+                        + "reissue all node certificates: docker swarm ca --rotate");
         }
 
-        static string End(DateTimeOffset end, DateTimeOffset now) => string.Create(CultureInfo.InvariantCulture, $"{(end < now ? "ended" : "ends")} on {end:yyyy-MM-dd}");
+        static string End(DateTimeOffset end, DateTimeOffset now) => string.Create(CultureInfo.InvariantCulture, $"{(end < now ? "expired" : "expires")} on {end:yyyy-MM-dd}");
     }
 }

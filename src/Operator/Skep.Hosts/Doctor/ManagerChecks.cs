@@ -12,7 +12,8 @@ internal static class ManagerChecks
     public static IEnumerable<Finding> Quorum(Examination seen)
     {
         if (seen.Silence is { } reason)
-            yield return new Finding(Severity.Trouble, "managers", $"no manager does its work, so nothing in the cluster can be changed: {reason}", WakeManagers(seen));
+            yield return new Finding(Severity.Trouble, "managers",
+                $"no manager is available, so the cluster cannot be changed: {reason}", WakeManagers(seen));
         if (seen.Cluster is not { } cluster)
             yield break;
         var count = cluster.Managers.Count();
@@ -20,8 +21,11 @@ internal static class ManagerChecks
         var spare = count - lost.Count - (count / 2 + 1);
         foreach (var manager in lost)
         {
-            yield return new Finding(Severity.Trouble, manager.Hostname, $"the other managers do not reach it. {(spare <= 0 ? "The quorum is at risk: if one more is lost, nothing in the cluster can be changed" : $"The cluster stands the loss of {spare} more")}",
-                $"start it again. If it is gone for good: docker node demote {cluster.NameOf(manager)} && docker node rm --force {cluster.NameOf(manager)}, and then promote another node");
+            yield return new Finding(Severity.Trouble, manager.Hostname,
+                "the other managers cannot reach it. "
+                + $"{(spare <= 0 ? "The quorum is at risk: if one more manager fails, the cluster cannot be changed" : $"The cluster can tolerate the loss of {spare} more")}",
+                $"start it again. If it is permanently lost: docker node demote {cluster.NameOf(manager)} && docker "
+                + $"node rm --force {cluster.NameOf(manager)}, then promote another node");
         }
     }
 
@@ -29,9 +33,12 @@ internal static class ManagerChecks
     {
         var count = seen.Cluster?.Managers.Count() ?? 0;
         if (count > 0 && count % 2 == 0)
-            yield return new Finding(Severity.Trouble, "managers", $"there are {count}, an even number. They survive no more failures than {count - 1} would{(count == 2 ? ": if either one is lost, nothing in the cluster can be changed" : "")}", Promote(seen, 1));
+            yield return new Finding(Severity.Trouble, "managers",
+                $"there are {count}, an even number, which tolerates no more failures than "
+                + $"{count - 1}{(count == 2 ? ": if either one fails, the cluster cannot be changed" : "")}", Promote(seen, 1));
         else if (count == 1 && seen.Cluster!.Nodes.Count >= 3)
-            yield return new Finding(Severity.Advice, "managers", "there is only one. While it is away, nothing in the cluster can be changed", Promote(seen, 2));
+            yield return new Finding(Severity.Advice, "managers",
+                "there is only one. While it is down, the cluster cannot be changed", Promote(seen, 2));
     }
 
     public static IEnumerable<Finding> Drained(Examination seen)
@@ -48,32 +55,40 @@ internal static class ManagerChecks
     public static IEnumerable<Finding> Snapshots(Examination seen)
     {
         if (seen.Cluster?.OldSnapshots is > 0 and var count)
-            yield return new Finding(Severity.Advice, "managers", $"they keep {count} old snapshot{(count == 1 ? "" : "s")} of the cluster's state, which nothing ever reads. They fill the disk, and keep deleted secrets", "docker swarm update --max-snapshots 0");
+            yield return new Finding(Severity.Advice, "managers",
+                $"they retain {count} old Raft snapshot{(count == 1 ? "" : "s")}. Old snapshots are never read, use "
+                + "disk space, and still contain deleted secrets", "docker swarm update --max-snapshots 0");
     }
 
     public static IEnumerable<Finding> Processors(Examination seen) => seen.Hosts.Where(host => host.Signs.Busy > BusyShare * host.Signs.Cores).Select(host =>
-        new Finding(Severity.Advice, host.Name, string.Create(CultureInfo.InvariantCulture, $"its manager keeps {host.Signs.Busy:0.0} of {host.Signs.Cores} processors busy on average. When a manager comes back after a failure, it needs several times as much for a moment"),
-            "give the managers' machines more processors, and run no containers there. 'skep plan capacity --help' says how many they need"));
+        new Finding(Severity.Advice, host.Name, string.Create(CultureInfo.InvariantCulture,
+            $"its manager uses {host.Signs.Busy:0.0} of {host.Signs.Cores} CPUs on average. Recovery after a manager "
+            + $"failure briefly needs several times as much"),
+            "give the managers more CPUs, and run no containers on them. To size them, see 'skep cluster plan "
+            + "capacity --help'"));
 
     public static IEnumerable<Finding> Distance(Examination seen) => seen.Connections
         .Where(connection => connection.Port == NetworkChecks.ClusterPort && connection.Time > Far && connection.From.IsManager)
         .Select(connection => (Pair: Checks.Some([connection.From.Name, connection.To.Name]), Time: connection.Time!.Value))
         .GroupBy(way => way.Pair, way => way.Time)
-        .Select(way => new Finding(Severity.Advice, way.Key, string.Create(CultureInfo.InvariantCulture, $"these managers are {way.Min().TotalMilliseconds:0} ms apart. Changes wait until a majority of the managers has them"),
-            "keep a majority of the managers near each other. 'skep plan capacity --sites' compares places"));
+        .Select(way => new Finding(Severity.Advice, way.Key, string.Create(CultureInfo.InvariantCulture,
+            $"the latency between these managers is {way.Min().TotalMilliseconds:0} ms. Every change waits for a "
+            + $"majority of the managers"),
+            "keep a majority of the managers close together. 'skep cluster plan capacity --sites' compares placements"));
 
     /// <summary>A drain would restart tasks with local data on empty volumes elsewhere, so it is neither advised nor done.</summary>
     private static Finding DrainAdvice(NodeFacts manager, string name, List<LocalData> data)
     {
-        const string Problem = "it is a manager and runs containers too, though there are enough workers. "
-            + "A container that takes all memory or processors disturbs the whole cluster";
+        const string Problem =
+            "this manager also runs tasks, although there are enough workers. A container that exhausts its memory or "
+            + "CPU affects the whole cluster";
         if (data.Count == 0)
             return new Finding(Severity.Advice, manager.Hostname, Problem, $"docker node update --availability drain {name}", new Repair.Drain(manager.Id));
 
         var unmovable = data.FindAll(one => !one.IsMovable);
         var remedy = unmovable.Count == 0
             ? $"skep node empty {name}, which moves the volumes with their services"
-            : $"move {List(unmovable)} by hand, which skep cannot do. Only then: skep node empty {name}";
+            : $"move {List(unmovable)} by hand (skep cannot move this data), and only then run: skep node empty {name}";
         return new Finding(Severity.Advice, manager.Hostname, $"{Problem}. Do not drain it, or this data stays behind: {List(data)}", remedy);
 
         static string List(List<LocalData> data) => string.Join(", ", data.Select(one => $"{one}").Order(StringComparer.Ordinal));
@@ -85,12 +100,12 @@ internal static class ManagerChecks
         if (seen.Hosts.FirstOrDefault(host => host.Facts.Skepd.State == "locked" || host.Facts.Engine.State == "locked") is { } locked)
             return $"unlock it: ssh {locked.Target} docker swarm unlock";
         if (seen.Managers.Count == 0)
-            return "name a manager that runs, as in: skep -H ssh://USER@HOST doctor; or start the managers";
+            return "start the managers, or connect to a running one: skep -H ssh://USER@HOST doctor";
         var gone = seen.Managers.Where(seen.Silent.Contains).ToList();
         var left = seen.Managers.FirstOrDefault(manager => !seen.Unreachable.ContainsKey(manager));
-        return gone.Count == 0 && left is null ? "see below why none of them can be looked at"
-            : gone.Count == 0 ? $"see why: ssh {left} journalctl -u skepd -u docker -n 50"
-            : $"start {string.Join(" and ", gone)} again{(left is not null && gone.Count > seen.Managers.Count / 2 ? $". Only if they are gone for good, go on without them: ssh {left} docker swarm init --force-new-cluster" : "")}";
+        return gone.Count == 0 && left is null ? "see below why none of them can be inspected"
+            : gone.Count == 0 ? $"check the log: ssh {left} journalctl -u skepd -u docker -n 50"
+            : $"start {string.Join(" and ", gone)} again{(left is not null && gone.Count > seen.Managers.Count / 2 ? $". Only if they are permanently lost, recover without them: ssh {left} docker swarm init --force-new-cluster" : "")}";
     }
 
     /// <summary>What makes managers of so many workers.</summary>
@@ -99,12 +114,20 @@ internal static class ManagerChecks
         var cluster = seen.Cluster!;
         var hosts = seen.HostsOfNodes();
         if (hosts.Any(host => host.Value.Spec is { Role: HostRole.Manager, Machine: not null }))
-            return seen.LostMachines.Count > 0 ? "skep apply, which makes the machines that are missing" : $"raise the count of 'managers' in cluster.yaml by {count}, and type: skep apply";
+            return seen.LostMachines.Count > 0 ? "skep apply, which creates the missing machines"
+                : $"raise the count of 'managers' in cluster.yaml by {count}, then run: skep apply";
         var workers = cluster.Workers.Where(worker => worker is { IsReady: true, Availability: "active" }).Take(count).ToList();
-        return workers.Count < count ? seen.Hosts.Count > 0 ? "add a host with 'role: manager' to cluster.yaml, and type: skep apply" : "let another host join with the token of: docker swarm join-token manager"
+        return workers.Count < count ? seen.Hosts.Count > 0
+            ? "add a host with 'role: manager' to cluster.yaml, then run: skep apply"
+                : "join another host as a manager; for the command, run: docker swarm join-token manager"
             // A worker needs skepd before it can be promoted, and skep apply sees to that.
-            : seen.Hosts.Count > 0 ? $"give {string.Join(" and ", workers.Select(worker => hosts.GetValueOrDefault(worker.Id)?.Target.ToString() ?? worker.Hostname))} 'role: manager' in cluster.yaml, and type: skep apply"
-            : cluster.IsSkep ? $"install skepd on {string.Join(" and ", workers.Select(worker => worker.Hostname))}, let it join there too, and type: docker node promote {string.Join(' ', workers.Select(cluster.NameOf))}"
+            : seen.Hosts.Count > 0
+                ? "set 'role: manager' for "
+                + $"{string.Join(" and ", workers.Select(worker => hosts.GetValueOrDefault(worker.Id)?.Target.ToString() ?? worker.Hostname))} "
+                + "in cluster.yaml, then run: skep apply"
+            : cluster.IsSkep
+                ? $"install skepd on {string.Join(" and ", workers.Select(worker => worker.Hostname))}, join it to the "
+                + $"cluster, then run: docker node promote {string.Join(' ', workers.Select(cluster.NameOf))}"
             : $"docker node promote {string.Join(' ', workers.Select(cluster.NameOf))}";
     }
 }

@@ -19,16 +19,23 @@ internal static class NetworkChecks
             if (shut.Count == 0)
                 continue;
             var parts = port.Key.Port.Split('/');
-            yield return new Finding(Severity.Trouble, port.First().To.Name, $"its port {port.Key.Port} cannot be reached from {Checks.Some(shut)}. {(port.Key.Port == ClusterPort ? "Nodes need it to speak with this manager" : port.Key.Port == DataPort ? "Containers on different hosts speak through it" : "Hosts need it to find each other's containers")}",
-                $"open it in the firewalls between them, also the provider's. On the host itself: ssh {port.Key.Target} iptables -I INPUT -p {parts[1]} --dport {parts[0]} -j ACCEPT");
+            yield return new Finding(Severity.Trouble, port.First().To.Name,
+                $"port {port.Key.Port} is unreachable from {Checks.Some(shut)}. "
+                + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : port.Key.Port == DataPort ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
+                "open it in all firewalls between them, including the provider's. On the host itself: ssh "
+                + $"{port.Key.Target} iptables -I INPUT -p {parts[1]} --dport {parts[0]} -j ACCEPT");
         }
         var complaining = seen.Hosts.Where(host => host.Signs.Complaints > 0).ToList();
         if (complaining.Count > 0)
         {
             // The host with the closed port hears none of the others, so its engine complains about the most hosts.
             var most = complaining.MaxBy(host => host.Signs.Complaints)!;
-            yield return new Finding(Severity.Trouble, most.Name, $"its port 7946/udp seems to be closed, or that of a neighbour: the engine{(complaining.Count == 1 ? "" : "s")} of {Checks.Some(complaining.Select(host => host.Name))} reached others by TCP and not by UDP in the last minute",
-                $"open it in the firewalls between the hosts, also the provider's. On the host itself: ssh {most.Target} iptables -I INPUT -p udp --dport 7946 -j ACCEPT");
+            yield return new Finding(Severity.Trouble, most.Name,
+                "port 7946/udp seems to be blocked on this host or a peer: in the last minute, the "
+                + $"engine{(complaining.Count == 1 ? "" : "s")} of "
+                + $"{Checks.Some(complaining.Select(host => host.Name))} reached peers over TCP but not UDP",
+                "open it in all firewalls between the hosts, including the provider's. On the host itself: ssh "
+                + $"{most.Target} iptables -I INPUT -p udp --dport 7946 -j ACCEPT");
         }
     }
 
@@ -41,8 +48,13 @@ internal static class NetworkChecks
                 continue;
             var first = hosts.First();
             var all = seen.Hosts.All(host => host.Signs.Mtu <= hosts.Key);
-            yield return new Finding(Severity.Trouble, Checks.Some(hosts.Select(host => host.Name)), $"packets of at most {hosts.Key} bytes pass (MTU of {first.Signs.Device}), and the networks {Checks.Some(large.Select(network => network.Name))} send up to {large.Max(network => network.Mtu)}. Small requests work, and large answers get lost",
-                $"{(all ? "" : $"ssh {first.Target} ip link set {first.Signs.Device} mtu {large.Max(network => network.Mtu)}, if the wires carry that. Otherwise ")}make the networks anew with: docker network create -d overlay --opt com.docker.network.driver.mtu={hosts.Key}");
+            yield return new Finding(Severity.Trouble, Checks.Some(hosts.Select(host => host.Name)),
+                $"the MTU of {first.Signs.Device} is {hosts.Key}, but packets of up to "
+                + $"{large.Max(network => network.Mtu)} bytes are sent on "
+                + $"{Checks.Some(large.Select(network => network.Name))}. Small requests work, but large responses are "
+                + "dropped",
+                $"{(all ? "" : $"ssh {first.Target} ip link set {first.Signs.Device} mtu {large.Max(network => network.Mtu)}, if the physical network supports it. Otherwise ")}recreate "
+                + $"the networks with: docker network create -d overlay --opt com.docker.network.driver.mtu={hosts.Key}");
         }
     }
 
@@ -54,13 +66,17 @@ internal static class NetworkChecks
                 continue;
             var wanted = host.Spec.Address;
             // Hosts of a simulated cloud have addresses of the loopback as their own.
-            var problem = IPAddress.TryParse(advertised, out var address) && IPAddress.IsLoopback(address) && !host.Facts.Addresses.Contains(advertised) ? "which no other host reaches"
-                : wanted is not null && wanted != advertised ? $"and cluster.yaml says {wanted}"
+            var problem = IPAddress.TryParse(advertised, out var address) && IPAddress.IsLoopback(address) && !host.Facts.Addresses.Contains(advertised)
+                ? "which no other host can reach"
+                : wanted is not null && wanted != advertised ? $"but cluster.yaml specifies {wanted}"
                 // An address that the host does not have may be right, if cluster.yaml names it: that of a router with address translation.
-                : wanted is null && host.Facts.Addresses.Count > 0 && !host.Facts.Addresses.Contains(advertised) ? $"which it does not have (it has {Checks.Some(host.Facts.Addresses)})"
+                : wanted is null && host.Facts.Addresses.Count > 0 && !host.Facts.Addresses.Contains(advertised)
+                    ? $"which is not one of the host's addresses ({Checks.Some(host.Facts.Addresses)})"
                 : null;
             if (problem is not null)
-                yield return new Finding(Severity.Trouble, host.Name, $"its engine tells others to reach it at {advertised}, {problem}. Containers elsewhere cannot speak with those here", Rejoin(host.Name));
+                yield return new Finding(Severity.Trouble, host.Name,
+                    $"its engine advertises the address {advertised}, {problem}. Containers on other nodes cannot "
+                    + "reach those on this one", Rejoin(host.Name));
         }
         // Without cluster.yaml, only addresses that cannot be right are wrong.
         var hosts = seen.HostsOfNodes();
@@ -68,10 +84,13 @@ internal static class NetworkChecks
         {
             // Where all have such an address, all are on one machine.
             if (seen.Cluster!.Nodes.Any(other => IPAddress.TryParse(other.Address, out var there) && !IPAddress.IsLoopback(there) && !there.Equals(IPAddress.Any)))
-                yield return new Finding(Severity.Trouble, node.Hostname, $"its address in the cluster is {node.Address}, which no other host reaches", Rejoin(node.Hostname));
+                yield return new Finding(Severity.Trouble, node.Hostname,
+                    $"its advertise address is {node.Address}, which no other host can reach", Rejoin(node.Hostname));
         }
 
-        static string Rejoin(string name) => $"let it join again: docker swarm leave on {name}, then docker swarm join --advertise-addr with the right address";
+        static string Rejoin(string name) =>
+            $"rejoin the node: run docker swarm leave on {name}, then docker swarm join --advertise-addr with the "
+            + "correct address";
     }
 
     public static IEnumerable<Finding> Subnets(Examination seen)
@@ -85,7 +104,11 @@ internal static class NetworkChecks
             var nodes = network.IsIngress ? cluster.Nodes.Count : tasks.Select(task => task.NodeId).Distinct().Count();
             var taken = tasks.Count + nodes + cluster.Services.Sum(service => service.VirtualAddresses.Count(id => id == network.Id));
             if (network.Addresses is { } addresses && taken > addresses * MostTaken)
-                yield return new Finding(Severity.Trouble, network.Name, $"{Math.Min(taken, addresses)} of the {addresses} addresses of this network are taken. When there are none left, new tasks wait for ever", "make a network with a larger subnet, as in: docker network create -d overlay --subnet 10.20.0.0/20 NAME, and move the services to it");
+                yield return new Finding(Severity.Trouble, network.Name,
+                    $"{Math.Min(taken, addresses)} of this network's {addresses} addresses are in use. When none are "
+                    + "left, new tasks cannot start",
+                        "create a network with a larger subnet (docker network create -d overlay --subnet "
+                        + "10.20.0.0/20 NAME), and move the services to it");
         }
     }
 
@@ -93,6 +116,7 @@ internal static class NetworkChecks
     {
         var managers = seen.Hosts.Where(host => host.Spec.Role == HostRole.Manager && host.Facts.SkepVersion is not null).ToList();
         if (managers.DistinctBy(host => host.Facts.SkepVersion).Count() > 1)
-            yield return new Finding(Severity.Advice, "managers", $"they run different versions of skepd: {string.Join(", ", managers.Select(host => $"{host.Name} {host.Facts.SkepVersion}"))}", "name one version as 'skep:' in cluster.yaml, and type: skep apply");
+            yield return new Finding(Severity.Advice, "managers", $"they run different versions of skepd: {string.Join(", ", managers.Select(host => $"{host.Name} {host.Facts.SkepVersion}"))}",
+                "set one version as 'skep:' in cluster.yaml, then run: skep apply");
     }
 }

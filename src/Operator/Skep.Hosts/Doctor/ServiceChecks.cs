@@ -14,19 +14,23 @@ internal static class ServiceChecks
 
     public static IEnumerable<Finding> Flapping(Examination seen) => OfServices(seen, task => task.HasFailed && seen.Now - task.Since < Lately)
         .Where(service => service.Tasks.CountBy(task => task.Place).Max(place => place.Value) >= ManyFailures)
-        .Select(service => new Finding(Severity.Trouble, service.Name, $"its tasks fail again and again{Reason(service.Tasks)}", $"docker service logs {service.Name}, and docker service ps --no-trunc {service.Name}"));
+        .Select(service => new Finding(Severity.Trouble, service.Name, $"its tasks fail repeatedly{Reason(service.Tasks)}", $"docker service logs {service.Name}, and docker service ps --no-trunc {service.Name}"));
 
     /// <summary>Where no node takes tasks, that is said, and not that each service wants one.</summary>
     public static IEnumerable<Finding> Homeless(Examination seen) => seen.Cluster?.HasRoom != true ? [] : OfServices(seen, task => task.State == "pending" && seen.Now - task.Since > Patience)
         .Where(service => !seen.Cluster.Services.Any(other => other.Name == service.Name && DataChecks.HasLostNode(seen, other)))
-        .Select(service => new Finding(Severity.Trouble, service.Name, $"{(service.Tasks.Count == 1 ? "one task finds" : $"{service.Tasks.Count} tasks find")} no node{Reason(service.Tasks)}", $"add nodes, or ask for less: docker service inspect --pretty {service.Name}"));
+        .Select(service => new Finding(Severity.Trouble, service.Name,
+            $"{(service.Tasks.Count == 1 ? "1 task has" : $"{service.Tasks.Count} tasks have")} no suitable "
+            + $"node{Reason(service.Tasks)}",
+                $"add nodes, or relax its constraints and reservations: docker service inspect --pretty {service.Name}"));
 
     public static IEnumerable<Finding> Constraints(Examination seen) => (seen.Cluster?.Services ?? []).SelectMany(service => service.Impossible.Select(constraint =>
-        new Finding(Severity.Trouble, service.Name, $"no node can ever meet its constraint {constraint}, since nodes have no such key", $"docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}")));
+        new Finding(Severity.Trouble, service.Name, $"no node can satisfy its constraint {constraint}: the key is unknown", $"docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}")));
 
     /// <summary>A task gets its addresses and ports before it gets a node.</summary>
     public static IEnumerable<Finding> Unprepared(Examination seen) => OfServices(seen, task => task.State == "new" && seen.Now - task.Since > Patience)
-        .Select(service => new Finding(Severity.Trouble, service.Name, $"{(service.Tasks.Count == 1 ? "one task gets" : $"{service.Tasks.Count} tasks get")} no address, port or volume{Reason(service.Tasks)}", $"skep why {service.Name}. Often the subnet of one of its networks is full, or is in use by another network"));
+        .Select(service => new Finding(Severity.Trouble, service.Name, $"{(service.Tasks.Count == 1 ? "1 task has" : $"{service.Tasks.Count} tasks have")} no address, port or volume{Reason(service.Tasks)}",
+            $"skep why {service.Name}. A common cause is a network whose subnet is full or overlaps another"));
 
     /// <summary>Finds services whose data is in another site.</summary>
     public static IEnumerable<Finding> Sites(Examination seen)
@@ -44,7 +48,9 @@ internal static class ServiceChecks
             {
                 var away = placed[user.Id].Where(site => !home.Contains(site)).ToList();
                 if (away.Count > 0)
-                    yield return new Finding(Severity.Advice, user.Name, $"{away.Count} of its {placed[user.Id].Count()} tasks run in {Checks.Some(away)}, and the data of {data.Name} is in {Checks.Some(home)}. Each request travels between them", $"docker service update --constraint-add node.labels.{SiteLabel}=={home.Order(StringComparer.Ordinal).First()} {user.Name}");
+                    yield return new Finding(Severity.Advice, user.Name,
+                        $"{away.Count} of its {placed[user.Id].Count()} tasks run in {Checks.Some(away)}, but the data "
+                        + $"of {data.Name} is in {Checks.Some(home)}. Their requests cross sites", $"docker service update --constraint-add node.labels.{SiteLabel}=={home.Order(StringComparer.Ordinal).First()} {user.Name}");
             }
         }
     }

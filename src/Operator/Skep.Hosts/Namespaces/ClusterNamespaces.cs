@@ -14,13 +14,16 @@ public sealed class ClusterNamespaces(DockerApi api)
         }
         catch (CommandException e) when (e.Message.Contains("page not found", StringComparison.Ordinal))
         {
-            throw new CommandException("these managers have no namespaces. 'skep adopt' exchanges stock managers for Skep's, and 'skep upgrade' renews those");
+            throw new CommandException(
+                "these managers do not support namespaces. Migrate stock managers with 'skep adopt', or upgrade skepd "
+                + "with 'skep upgrade'");
         }
     }
 
     /// <exception cref="CommandException">There is none of this name.</exception>
     public async Task<Types.ClusterNamespace> FindAsync(string name, CancellationToken cancellation) =>
-        (await ListAsync(cancellation)).FirstOrDefault(space => space.ID == name) ?? throw new CommandException($"there is no namespace {name}. 'skep namespace ls' shows them");
+        (await ListAsync(cancellation)).FirstOrDefault(space => space.ID == name) ?? throw new CommandException(
+            $"no such namespace: {name}. List them with 'skep namespace ls'");
 
     public Task CreateAsync(Types.NamespaceSpec spec, CancellationToken cancellation) => api.CreateAsync($"{Path}/create", spec, cancellation);
 
@@ -52,7 +55,7 @@ public sealed class ClusterNamespaces(DockerApi api)
             spec.OwnNodes |= present?.Spec.OwnNodes == true;
             if (present?.Spec is { } old && old.OwnNodes == spec.OwnNodes && old.Limits == spec.Limits && old.Allow.ToHashSet().SetEquals(spec.Allow))
                 continue;
-            changes.Add($"{(present is null ? "make" : "change the rules of")} namespace {spec.Name}");
+            changes.Add($"{(present is null ? "create" : "update")} namespace {spec.Name}");
             present?.Spec = spec;
             if (!isDryRun)
                 await (present is null ? CreateAsync(spec, cancellation) : UpdateAsync(present, cancellation));

@@ -8,11 +8,12 @@ public static class NamespaceLimits
     /// <exception cref="CommandException">The text is no such number. This is the same for all methods here.</exception>
     public static long NanoCpus(string text) => decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var cpus) && cpus is 0 or (>= 0.001m and < 1e9m)
         ? (long)(cpus * 1e9m)
-        : throw new CommandException($"'{text}' is no number of processors, like 8 or 0.5");
+        : throw new CommandException($"invalid number of CPUs '{text}': use a value such as 8 or 0.5");
 
     public static long MemoryBytes(string text) => DockerSize.TryParse(text.Replace(" ", "", StringComparison.Ordinal), out var bytes) && bytes is 0 or >= LeastMemory
         ? bytes
-        : throw new CommandException($"'{text}' is no amount of memory, like 512m or 16g");
+        : throw new CommandException($"invalid amount of memory '{text}': use a value such as 512m or 16g");
 
-    public static long Tasks(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var tasks) ? tasks : throw new CommandException($"'{text}' is no number of tasks");
+    public static long Tasks(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var tasks) ? tasks : throw new CommandException(
+        $"invalid number of tasks '{text}'");
 }

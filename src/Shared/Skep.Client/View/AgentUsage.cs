@@ -73,14 +73,17 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
         try
         {
             if ((await api.ListAsync<Types.Service>("/services", CancellationToken.None, ("name", UsageNotes.Service))).Count == 0)
-                return new ClusterUsage((await api.NamespaceAsync(CancellationToken.None)).Length > 0 ? "What is used is not shown in a namespace" : "What is used is known where an agent runs on every node: `skep monitor up`", []);
+                return new ClusterUsage((await api.NamespaceAsync(CancellationToken.None)).Length > 0
+                    ? "Resource usage is not available in a namespace"
+                        : "Resource usage needs the monitoring agents: `skep monitor up`", []);
             var present = (await api.ReadAsync<Types.SystemInfo>("/info", CancellationToken.None)).SystemTime?.ToDateTimeOffset() ?? time.GetUtcNow();
             var minutes = (await ReadAsync($"services/{UsageNotes.Service}", LinesPerMinute + 1, CancellationToken.None)).Where(minute => present - minute.At < Old).ToList();
-            return new ClusterUsage(minutes.Count > 0 ? "" : "The agents of skep monitor have told nothing yet. If they are older than this page: `skep monitor up`", minutes);
+            return new ClusterUsage(minutes.Count > 0 ? ""
+                : "The monitoring agents have not reported yet. If they run an older version: `skep monitor up`", minutes);
         }
         catch (CommandException e)
         {
-            return new ClusterUsage($"What is used is not known now: {e.Message}", []);
+            return new ClusterUsage($"Resource usage is unavailable: {e.Message}", []);
         }
         finally
         {

@@ -81,7 +81,8 @@ public sealed class StockView : IClusterView, IDisposable
     {
         var swarm = (await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm;
         if (!swarm.ControlAvailable)
-            throw new CommandException("this engine is no manager of a swarm: give a manager with -H, or make one with docker swarm init");
+            throw new CommandException(
+                "this node is not a swarm manager: connect to a manager with -H, or create a swarm with docker swarm init");
         try
         {
             var services = await _api.ListAsync<Types.Service>("/services?status=true", cancellation);
