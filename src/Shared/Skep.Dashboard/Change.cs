@@ -20,24 +20,32 @@ internal sealed record Change(string Title, string Text, string Button, string P
         switch (request.Action)
         {
             case "scale":
-                var replicated = spec.Mode.Replicated ?? throw new CommandException($"{name} has a task on every node that fits, so it cannot be scaled");
+                var replicated = spec.Mode.Replicated ?? throw new CommandException(
+                    $"{name} is not a replicated service, so it cannot be scaled");
                 if (request.Replicas is < 0 or > MostReplicas)
-                    throw new CommandException($"give a number of tasks from 0 to {MostReplicas}");
+                    throw new CommandException($"the number of replicas must be from 0 to {MostReplicas}");
                 return Make($"Scale {name} to {request.Replicas}?", ScaleText(name, (long)(replicated.Replicas ?? 1), request.Replicas), $"Scale to {request.Replicas}", now => now.Mode.Replicated!.Replicas = (ulong)request.Replicas);
             case "image":
-                var container = spec.TaskTemplate.ContainerSpec ?? throw new CommandException($"{name} runs no containers, so it has no image");
+                var container = spec.TaskTemplate.ContainerSpec ?? throw new CommandException(
+                    $"{name} is not a container service, so it has no image");
                 if (request.Image.Length is 0 or > LongestImage || request.Image.Any(char.IsWhiteSpace))
-                    throw new CommandException("that is no name of an image: give one like registry.example.com/shop/web:7.4");
-                var text = container.Image == request.Image ? $"{name} has {request.Image} already, so nothing changes."
-                    : $"{name} gets {request.Image}{(ImageOf(spec) == request.Image ? ", as its registry has it now" : $" instead of {ImageOf(spec)}")}. {Pace(spec)} {AtFailure(spec)}";
-                return Make($"New image for {name}?", text, "Use this image", now => now.TaskTemplate.ContainerSpec!.Image = request.Image);
+                    throw new CommandException("invalid image name: use a name such as registry.example.com/shop/web:7.4");
+                var text = container.Image == request.Image ? $"{name} already uses {request.Image}, so nothing changes."
+                    : $"{name} will be updated to "
+                        + $"{request.Image}{(ImageOf(spec) == request.Image ? ", as currently published in its registry" : $" instead of {ImageOf(spec)}")}. "
+                        + $"{Pace(spec)} {AtFailure(spec)}";
+                return Make($"Change the image of {name}?", text, "Use this image", now => now.TaskTemplate.ContainerSpec!.Image = request.Image);
             case "restart":
-                return Make($"Restart {name}?", $"All tasks of {name} are replaced by new ones with the same settings. {Pace(spec)}", "Restart", now => now.TaskTemplate.ForceUpdate++);
+                return Make($"Restart {name}?",
+                    $"All tasks of {name} will be replaced by new ones with the same settings. {Pace(spec)}", "Restart", now => now.TaskTemplate.ForceUpdate++);
             case "rollback":
-                var previous = service.PreviousSpec ?? throw new CommandException($"{name} has not been updated yet, so there is nothing to go back to");
-                return Make($"Roll back {name}?", $"{name} gets the settings back that it had before its last update{Differences(spec, previous)}. {Pace(spec)} A second rollback undoes this one.", "Roll back", _ => { }, "rollback=previous&");
+                var previous = service.PreviousSpec ?? throw new CommandException(
+                    $"{name} has no previous version to roll back to");
+                return Make($"Roll back {name}?",
+                    $"{name} will return to the settings from before its last update{Differences(spec, previous)}. "
+                    + $"{Pace(spec)} A second rollback undoes this one.", "Roll back", _ => { }, "rollback=previous&");
             default:
-                throw new CommandException($"a service cannot be changed by '{request.Action}'");
+                throw new CommandException($"unknown action for a service: '{request.Action}'");
         }
 
         Change Make(string title, string text, string button, Action<Types.ServiceSpec> change, string query = "") => new(title, text, button, $"services/{request.Id}/update?{query}", Changed(found, change));
@@ -54,9 +62,10 @@ internal sealed record Change(string Title, string Text, string Button, string P
         var (title, text, button) = request.Action switch
         {
             "drain" => ($"Drain {name}?", $"{name} gets no new tasks. {TasksLeave(tasks)}{manager}", "Drain"),
-            "pause" => ($"Pause {name}?", $"{name} gets no new tasks. Those that it has run on.{manager}", "Pause"),
-            "active" => ($"Let {name} work again?", $"{name} takes new tasks again. Tasks that run on other nodes stay there.", "Activate"),
-            _ => throw new CommandException($"a node cannot be changed by '{request.Action}'"),
+            "pause" => ($"Pause {name}?", $"{name} gets no new tasks. Its current tasks keep running.{manager}", "Pause"),
+            "active" => ($"Activate {name}?",
+                $"{name} will accept new tasks again. Tasks on other nodes stay where they are.", "Activate"),
+            _ => throw new CommandException($"unknown action for a node: '{request.Action}'"),
         };
         return new(title, text, button, $"nodes/{request.Id}/update?", Changed<Types.NodeSpec>(found, now => now.Availability = request.Action));
     }
@@ -75,15 +84,17 @@ internal sealed record Change(string Title, string Text, string Button, string P
     {
         0 => $"{name} has {Tasks(now)} already, so nothing changes.",
         > 0 and var more => $"{name} has {Tasks(now)} now. {more.ToString(CultureInfo.InvariantCulture)} more will be started.",
-        _ when then == 0 => $"All {Tasks(now)} of {name} are stopped, so it answers nobody. The service stays, and can be scaled up again.",
+        _ when then == 0 =>
+            $"All tasks of {name} will be stopped, so it will be unavailable. The service is kept, and can be scaled "
+            + $"up again.",
         var fewer => $"{name} has {Tasks(now)} now. {-fewer} of them will be stopped.",
     };
 
     private static string TasksLeave(int tasks) => tasks switch
     {
-        0 => "It has none now.",
-        1 => "Its task is stopped, and started on another node that fits.",
-        _ => $"Its {tasks} tasks are stopped, and started on other nodes that fit.",
+        0 => "It has no tasks.",
+        1 => "Its task will be stopped, and a replicated one rescheduled on another eligible node.",
+        _ => $"Its {tasks} tasks will be stopped, and replicated ones rescheduled on other eligible nodes.",
     };
 
     /// <summary>How the tasks of an update follow each other.</summary>
@@ -91,19 +102,20 @@ internal sealed record Change(string Title, string Text, string Button, string P
     {
         var update = spec.UpdateConfig ?? new() { Parallelism = 1 };
         var delay = TimeSpan.FromTicks(update.Delay / 100);
-        var pace = update.Parallelism == 0 ? "This happens to all at once" : $"This happens to {update.Parallelism} at a time";
-        var pause = delay > TimeSpan.Zero ? $", with {delay.TotalSeconds:0.#} s between" : "";
+        var pace = update.Parallelism == 0 ? "Tasks are replaced all at once"
+            : $"Tasks are replaced {update.Parallelism} at a time";
+        var pause = delay > TimeSpan.Zero ? $", {delay.TotalSeconds:0.#} s apart" : "";
         return update.Order == "start-first"
             ? $"{pace}{pause}. Each new task starts before the old one stops."
-            : $"{pace}{pause}. Each old task stops before the new one starts{(spec.Mode.Replicated?.Replicas == 1 ? ", so the service is away meanwhile" : "")}.";
+            : $"{pace}{pause}. Each old task stops before the new one starts{(spec.Mode.Replicated?.Replicas == 1 ? ", so the service is briefly unavailable" : "")}.";
     }
 
     /// <summary>What becomes of an update whose new tasks fail.</summary>
     private static string AtFailure(Types.ServiceSpec spec) => spec.UpdateConfig?.FailureAction switch
     {
-        "rollback" => "If a new one fails, all go back to the old image.",
-        "continue" => "It goes on even if new ones fail.",
-        _ => "If a new one fails, the update stands still, and the others stay as they are.",
+        "rollback" => "If a new task fails, the update is rolled back.",
+        "continue" => "The update continues even if new tasks fail.",
+        _ => "If a new task fails, the update is paused.",
     };
 
     private static string Differences(Types.ServiceSpec now, Types.ServiceSpec then)

@@ -28,7 +28,8 @@ public sealed class DashboardServer : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         if (options.Token is null && options.Tls is null)
-            throw new ArgumentException("Without TLS, which asks for certificates, a token must say who may see the page.", nameof(options));
+            throw new ArgumentException(
+                "The dashboard needs either TLS with client certificates or a token.", nameof(options));
         _options = options;
         _door = new Door(options);
         _app = WebServer.CreateBuilder(TimeSpan.FromSeconds(1), Configure, logs).Build();
@@ -124,7 +125,8 @@ public sealed class DashboardServer : IAsyncDisposable
     private async Task DataAsync(HttpContext http, PathString what)
     {
         if (!Door.IsOwnPage(http.Request) || _door.AskerOf(http) is not { } asker || DataFor(asker.Permit) is not { } data)
-            await PageData.RefuseAsync(http, StatusCodes.Status403Forbidden, "this page may no longer look at the cluster: open its address anew");
+            await PageData.RefuseAsync(http, StatusCodes.Status403Forbidden,
+                "this session is no longer authorized: open the dashboard's URL again");
         else
             await data.AnswerAsync(http, asker, what);
     }

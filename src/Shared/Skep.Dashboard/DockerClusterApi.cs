@@ -62,7 +62,7 @@ public sealed class DockerClusterApi(DockerApi api, Func<HistoryQuery, Cancellat
     {
         var (change, version) = await FindAsync(request, cancellation);
         if (version != request.Version)
-            throw new CommandException("it has changed in the meantime. Look again, and decide anew");
+            throw new CommandException("it was changed by someone else in the meantime. Review it and try again");
         await api.SendAsync(string.Create(CultureInfo.InvariantCulture, $"/{change.Path}version={version}"), change.Spec, cancellation, asker is null ? null : (Asker.Header, asker.ToHeader()));
     }
 

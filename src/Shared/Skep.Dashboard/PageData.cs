@@ -130,7 +130,9 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
     {
         if (!settings.CanWrite)
         {
-            await RefuseAsync(http, StatusCodes.Status403Forbidden, "this page may only look. To change the cluster, open it with --write");
+            await RefuseAsync(http, StatusCodes.Status403Forbidden,
+                "the dashboard is read-only for this session. Changes need --write (skepd: --dashboard-write) and a "
+                + "role that allows them");
             return;
         }
         if (_shells is not null && what.Value is "/shell" or "/keys" or "/size")
@@ -171,7 +173,8 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
         if (Interlocked.Increment(ref _logs) > MostLogs)
         {
             Interlocked.Decrement(ref _logs);
-            await RefuseAsync(http, StatusCodes.Status503ServiceUnavailable, $"{MostLogs} logs are followed already: close one of those pages");
+            await RefuseAsync(http, StatusCodes.Status503ServiceUnavailable,
+                $"the limit of {MostLogs} open log streams is reached: close one of those pages");
             return;
         }
         try
@@ -234,7 +237,7 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
     private static T NumberOf<T>(HttpRequest request, string name, T usual, T most)
         where T : IBinaryInteger<T> => request.Query[name].ToString() is not { Length: > 0 } text ? usual
         : T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? T.Min(number, most)
-        : throw new FormatException($"'{name}' is no number");
+        : throw new FormatException($"'{name}' is not a number");
 
     private static string IdOf(HttpRequest request, string name, bool mayMiss = false)
     {
@@ -248,7 +251,7 @@ internal sealed class PageData(IClusterView view, IUsageView usage, IClusterApi 
     private static void CheckId(string? id)
     {
         if (id is not { Length: > 0 and <= 64 } || !id.All(char.IsAsciiLetterOrDigit))
-            throw new FormatException("that is no id of an object");
+            throw new FormatException("invalid object ID");
     }
 
     private static Task WriteAsync<T>(HttpContext http, T value, JsonTypeInfo<T> type)

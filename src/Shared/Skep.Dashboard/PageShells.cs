@@ -24,7 +24,7 @@ internal sealed class PageShells(IShells shells)
         try
         {
             if (Interlocked.Increment(ref _count) > MostShells)
-                throw new CommandException($"{MostShells} shells are open already: close one of those pages");
+                throw new CommandException($"the limit of {MostShells} open shells is reached: close one of those pages");
             await using var shell = await shells.OpenAsync(task, columns, rows, end);
             using var open = new Open(shell, new SemaphoreSlim(1));
             _open[name] = open;
@@ -63,7 +63,7 @@ internal sealed class PageShells(IShells shells)
 
     public Task ResizeAsync(string shell, int columns, int rows, CancellationToken end) => Find(shell).Shell.ResizeAsync(columns, rows, end);
 
-    private Open Find(string shell) => _open.GetValueOrDefault(shell) ?? throw new CommandException("that shell has ended");
+    private Open Find(string shell) => _open.GetValueOrDefault(shell) ?? throw new CommandException("the shell has exited");
 
     /// <param name="Typing">Held by one request at a time.</param>
     private sealed record Open(IShell Shell, SemaphoreSlim Typing) : IDisposable

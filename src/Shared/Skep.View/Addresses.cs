@@ -42,10 +42,12 @@ public sealed partial class Addresses
         foreach (var service in all)
         {
             var routes = routesOf[service.Name].ToList();
-            var closed = faultsOf[service.Name].Select(fault => About(service, "warning", $"{service.Name} lacks an address: {fault.TrimEnd('.')}.", "")).ToList();
+            var closed = faultsOf[service.Name].Select(fault => About(service, "warning",
+                $"{service.Name} has a route error: {fault.TrimEnd('.')}.", "")).ToList();
             var isCutOff = !service.IsReachable && routes.Any(route => route.Port > 0);
             if (isCutOff)
-                closed.Add(About(service, "critical", $"The edges do not reach {service.Name}, which is not on their network.", $"`docker service update --network-add {EdgeNames.Network} {service.Name}`"));
+                closed.Add(About(service, "critical",
+                    $"The proxy cannot reach {service.Name}, which is not attached to the proxy's network.", $"`docker service update --network-add {EdgeNames.Network} {service.Name}`"));
             troubles.AddRange(closed);
             var names = new Dictionary<string, Trouble>();
             // One cause often hinders many names.
@@ -63,7 +65,7 @@ public sealed partial class Addresses
                 var wrong = isCutOff && route.Port > 0 ? closed[^1] : own.Select(name => names.GetValueOrDefault(name)).FirstOrDefault(trouble => trouble is not null);
                 return new AddressRow(TextOf(route), route.Rule.Text, service.Id, service.Name, route.Port, !route.IsHttps ? "http only" : string.Join(", ", own.Select(StandingOf).Distinct()),
                     own.Min(name => _certificates.Find(name, _now)?.Until), service.Running, service.Wanted,
-                    wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"No task of {service.Name} runs." : ""));
+                    wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"{service.Name} has no running tasks." : ""));
             }));
         }
         (Rows, Troubles) = (rows, troubles);
@@ -95,25 +97,33 @@ public sealed partial class Addresses
     {
         var (standing, cause, isOne) = (findings[0].Standing, findings[0].Cause, findings.Count == 1);
         var (names, since) = (ServiceTroubles.Names([.. findings.Select(finding => finding.Name)]), findings.Min(finding => finding.Since));
-        var retry = $"when the cause is gone, this tries again at once: `skep edge certificate order {string.Join(' ', findings.Select(finding => finding.Name).Take(MostNames))}`";
+        var retry =
+            "fix the cause, then retry with: `skep edge certificate order "
+            + $"{string.Join(' ', findings.Select(finding => finding.Name).Take(MostNames))}`";
         if (standing == Standing.NeedsDns)
-            return About(service, "warning", $"{names} {(isOne ? "has" : "have")} no certificate. One for many names comes only by DNS.", $"`skep edge certificate order '{findings[0].Name}' --dns COMMAND`");
+            return About(service, "warning",
+                $"{names} {(isOne ? "has" : "have")} no certificate. Wildcard certificates need a DNS-01 challenge.", $"`skep edge certificate order '{findings[0].Name}' --dns COMMAND`");
         if (standing == Standing.Missing)
-            return About(service, "warning", $"{names} {(isOne ? "has" : "have")} no certificate, so https does not work there: {cause}.", retry) with { Since = since, Cause = $"certificate {findings[0].Name}" };
-        var end = standing == Standing.Ended ? isOne ? "has ended" : "have ended" : $"{(isOne ? "ends" : "end")} in {Remaining(findings.Min(finding => finding.Until) - _now)}";
+            return About(service, "warning",
+                $"{names} {(isOne ? "has" : "have")} no certificate, so HTTPS does not work: {cause}.", retry) with { Since = since, Cause = $"certificate {findings[0].Name}" };
+        var end = standing == Standing.Ended ? isOne ? "has expired" : "have expired" : $"{(isOne ? "expires" : "expire")} in {Remaining(findings.Min(finding => finding.Until) - _now)}";
         var why = cause switch
         {
-            KeptCertificate.Own => $". {(isOne ? "It is one that you brought, so it is" : "You brought them, so they are")} not renewed by {(isOne ? "itself" : "themselves")}.",
-            "" => $", and nobody renews {(isOne ? "it" : "them")}.",
-            _ => string.Create(CultureInfo.InvariantCulture, $" and {(isOne ? "was" : "were")} not renewed since {since:yyyy-MM-dd}: {cause}."),
+            KeptCertificate.Own =>
+                $". {(isOne ? "It is a custom certificate, which is" : "They are custom certificates, which are")} not "
+                + "renewed automatically.",
+            "" => $", and nothing is renewing {(isOne ? "it" : "them")}.",
+            _ => string.Create(CultureInfo.InvariantCulture,
+                $", and renewal has been failing since {since:yyyy-MM-dd}: {cause}."),
         };
         var remedy = cause switch
         {
             KeptCertificate.Own => "`skep edge certificate add FILE KEY` with a new one",
-            "" => $"does {EdgeNames.Control} run? `docker service ps {EdgeNames.Control}`",
+            "" => $"check that {EdgeNames.Control} is running: `docker service ps {EdgeNames.Control}`",
             _ => retry,
         };
-        return About(service, standing == Standing.EndsSoon ? "warning" : "critical", $"The certificate{(isOne ? "" : "s")} of {names} {end}{why}", remedy) with { Cause = $"certificate {findings[0].Name}" };
+        return About(service, standing == Standing.EndsSoon ? "warning" : "critical",
+            $"The certificate{(isOne ? "" : "s")} for {names} {end}{why}", remedy) with { Cause = $"certificate {findings[0].Name}" };
     }
 
     /// <summary>Whether labels are about addresses, be it those of another service.</summary>

@@ -68,11 +68,11 @@ public sealed record BackupState(string Volume, string Repository)
         if (Failure is not null)
             yield return ($"the last backup of {Volume} failed: {Failure.Reason}", $"skep volume backup {Volume}");
         else if (Due is { } due && now - due > Late)
-            yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} late", $"docker service logs {VolumeLabels.Scheduler}");
+            yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", $"docker service logs {VolumeLabels.Scheduler}");
         if (VerifyFailure is not null)
-            yield return ($"a restore of {Volume} was tried and failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
+            yield return ($"the restore test of {Volume} failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
         if (Repository.StartsWith($"node:{node}/", StringComparison.Ordinal))
-            yield return ($"the volume {Volume} and its backups are both on {node}, and are lost together", $"skep volume move {Volume} NODE");
+            yield return ($"the volume {Volume} and its backups are both on {node}, and would be lost together", $"skep volume move {Volume} NODE");
         if (Disk >= DataTroubles.FullDisk)
             yield return (string.Create(CultureInfo.InvariantCulture, $"the disk with {Volume} was {Disk:P0} full at its last backup"), $"skep volume move {Volume} NODE");
     }

@@ -133,7 +133,7 @@ public abstract partial class ClusterPicture
             Managers)
         {
             Name = ClusterName.Of(Labels),
-            Resting = $"{ClusterTroubles.Resting(Nodes)} {(Labels?.GetValueOrDefault("skep.paused") == "true" ? "Rebalancing, schedules, scaling and following are paused until skep resume." : "")}".Trim(),
+            Resting = $"{ClusterTroubles.Resting(Nodes)} {(Labels?.GetValueOrDefault("skep.paused") == "true" ? "Rebalancing, cron jobs, autoscaling and GitOps are paused until you run skep cluster resume." : "")}".Trim(),
         };
     }
 
@@ -141,10 +141,13 @@ public abstract partial class ClusterPicture
     {
         var service = about.Service;
         if (service.Update is "updating" or "rollback_started")
-            return new(service.Id, service.Name, string.Create(CultureInfo.InvariantCulture, $"{service.Name} is {(service.Update == "updating" ? "updated" : "rolled back")}: {service.Updated} of {service.Wanted} tasks are new."), service.Updated, service.Wanted);
+            return new(service.Id, service.Name, string.Create(CultureInfo.InvariantCulture,
+                $"{service.Name} is {(service.Update == "updating" ? "updating" : "rolling back")}: {service.Updated} "
+                + $"of {service.Wanted} tasks replaced."), service.Updated, service.Wanted);
         // What fails starts too, again and again.
         return !service.IsWhole && about.Groups.Any(group => TaskStates.IsStarting(group.State)) && !about.Groups.Any(group => group.Repeats > 1)
-            ? new(service.Id, service.Name, string.Create(CultureInfo.InvariantCulture, $"{service.Name} starts: {service.Running} of {service.Wanted} tasks run."), service.Running, service.Wanted)
+            ? new(service.Id, service.Name, string.Create(CultureInfo.InvariantCulture,
+                $"{service.Name} is starting: {service.Running} of {service.Wanted} tasks are running."), service.Running, service.Wanted)
             : null;
     }
 }

@@ -21,18 +21,24 @@ internal static class ClusterTroubles
         var margin = managers.Count - lost.Count - ((managers.Count / 2) + 1);
         if (!managers.Any(manager => manager.Role == "leader"))
         {
-            yield return About("critical", "No manager leads, so nothing can be changed. Containers run on.",
-                $"start the managers that do not answer{(lost.Count > 0 ? $", some of {ServiceTroubles.Names(lost)}" : "")}. If most managers are lost for good: `docker swarm init --force-new-cluster` on one that is left");
+            yield return About("critical",
+                "The cluster has no leader, so it cannot be changed. Containers on working nodes keep running.",
+                $"start the managers that are down{(lost.Count > 0 ? $" (check {ServiceTroubles.Names(lost)})" : "")}. "
+                + "If a majority is permanently lost, run `docker swarm init --force-new-cluster` on a remaining "
+                + "manager");
         }
         else if (lost.Count > 0)
         {
             yield return About(margin > 0 ? "warning" : "critical",
-                string.Create(CultureInfo.InvariantCulture, $"{ServiceTroubles.Names(lost)} {(lost.Count == 1 ? "does" : "do")} not answer the other managers.{(margin > 0 ? "" : " If one more manager is lost, nothing can be changed any more.")}"),
-                $"start it again. If its host is lost for good: {promote}, and then `docker node demote {lost[0]}`");
+                string.Create(CultureInfo.InvariantCulture,
+                    $"{ServiceTroubles.Names(lost)} {(lost.Count == 1 ? "is" : "are")} unreachable from the other "
+                    + $"managers.{(margin > 0 ? "" : " If one more manager fails, the cluster loses its quorum.")}"),
+                $"start it again. If its host is permanently lost: {promote}, and then `docker node demote {lost[0]}`");
         }
         else if (managers.Count == 2)
         {
-            yield return About("warning", "There are two managers. If either is lost, nothing can be changed any more.", $"make a third node a manager: {promote}");
+            yield return About("warning", "There are two managers. If either fails, the cluster loses its quorum.",
+                $"promote a third node: {promote}");
         }
     }
 
@@ -42,11 +48,12 @@ internal static class ClusterTroubles
         if (lost.Count > MaxNodes)
         {
             return [new("critical", "node", "", "", string.Create(CultureInfo.InvariantCulture, $"{lost.Count} of {nodes.Count} nodes are down: {ServiceTroubles.Names([.. lost.Select(node => node.Name)])}."),
-                "so many at once often have one cause: a switch, a power supply, a change of the firewall. See: `skep doctor`", Since: lost.Min(node => node.Since))];
+                "look for a common cause, such as a switch, a power supply or a firewall change: `skep doctor`", Since: lost.Min(node => node.Since))];
         }
         // Managers that are lost have been told of already.
         return lost.Where(node => node.Manager != "unreachable").Select(node => new Trouble("warning", "node", node.Id, node.Name, $"{node.Name} is down{(node.Message.Length > 0 ? $": {node.Message}" : "")}.",
-            $"is the host up, and docker on it? If it is gone for good: `docker node rm --force {CommandName(nodes, node)}`", Since: node.Since));
+            "check that the host and Docker are running. If it is permanently lost: `docker node rm --force "
+            + $"{CommandName(nodes, node)}`", Since: node.Since));
     }
 
     /// <summary>Which nodes get no new tasks because somebody wanted it so. That is no trouble, but it explains many.</summary>
@@ -54,7 +61,7 @@ internal static class ClusterTroubles
     {
         var groups = nodes.Where(node => node.Availability != "active").GroupBy(node => node.Availability == "drain" ? "drained" : "paused", node => node.Name)
             .Select(group => $"{ServiceTroubles.Names([.. group])} {(group.Count() == 1 ? "is" : "are")} {group.Key}").ToList();
-        return groups.Count == 0 ? "" : $"{string.Join(", and ", groups)}: no new tasks there.";
+        return groups.Count == 0 ? "" : $"{string.Join(", and ", groups)}: no new tasks are scheduled there.";
     }
 
     /// <summary>Several nodes can have one name, and then commands need the id.</summary>

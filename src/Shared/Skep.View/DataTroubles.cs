@@ -39,22 +39,28 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
             return null;
         var (name, isSaved) = (node?.Name ?? tie, !saved.Contains(null));
         return new("critical", "service", service.Id, service.Name,
-            $"{service.Name} waits for {name}, which has its data and is {(node is null ? "no longer in the cluster" : "down")}. {(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "The data was never saved.")}",
-            node is null ? $"`skep node recover {name}`" : $"start {name} again{(isSaved ? $"; if it is lost for good, `skep node recover {name}`" : "")}")
+            $"{service.Name} cannot start: its data is on {name}, which is "
+            + $"{(node is null ? "no longer in the cluster" : "down")}. "
+            + $"{(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "Not all of its data has a backup.")}",
+            node is null ? $"`skep node recover {name}`" : $"start {name} again{(isSaved ? $"; if it is permanently lost, `skep node recover {name}`" : "")}")
         { Cause = "its data's node is lost" };
     }
 
     internal static Trouble FullDiskOf(NodeRow node, Usage used) => new("warning", "node", node.Id, node.Name,
-        string.Create(CultureInfo.InvariantCulture, $"The disk of {node.Name} is {used.Disk / used.DiskLimit:P0} full: {Quantities.Size(used.DiskLimit - used.Disk)} are left."),
-        $"`docker system prune` on {node.Name}; `skep volume ls` shows what could move")
+        string.Create(CultureInfo.InvariantCulture,
+            $"The disk of {node.Name} is {used.Disk / used.DiskLimit:P0} full: "
+            + $"{Quantities.Size(used.DiskLimit - used.Disk)} free."),
+        $"`docker system prune` on {node.Name}; `skep volume ls` lists volumes that you could move")
     { Cause = "full disk" };
 
     private IEnumerable<Trouble> Faults(DataService service)
     {
         if (service.Labels?.GetValueOrDefault(VolumeLabels.Restoring) is { } restored)
-            yield return About(service, "critical", $"{service.Name} is stopped until the restore of {restored} is complete.", $"if that was cut off, `skep volume restore {restored}`");
+            yield return About(service, "critical", $"{service.Name} is stopped until the restore of {restored} is complete.",
+                $"if the restore was interrupted, `skep volume restore {restored}`");
         if (!hasScheduler && VolumeLabels.HasSchedule(service.Labels))
-            yield return About(service, "warning", $"{service.Name} asks for backups, and nothing makes them.", $"`{VolumeLabels.UpCommand}`");
+            yield return About(service, "warning",
+                $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", $"`{VolumeLabels.UpCommand}`");
         foreach (var backup in service.Volumes.Select(backups.GetValueOrDefault).OfType<BackupState>())
         {
             foreach (var (text, command) in backup.Faults(NodeOf(service)?.Name, now))
@@ -65,9 +71,11 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
     private Trouble Standing(DataService service, string volume) => backups.GetValueOrDefault(volume) switch
     {
         { Saved: { } saved } backup => About(service, backup.Due is null && now - saved > BackupState.Old ? "warning" : "good", string.Create(CultureInfo.InvariantCulture,
-            $"{volume} was saved {Age(saved)} ago{(backup.Away > 0 ? $", with a stop of {Quantities.Time((long)(backup.Away * 1e9))}" : "")}. {(backup.Verified is null ? "No restore has been seen to work yet" : $"A restore last worked {Age(backup.Verified)} ago")}."), ""),
+            $"{volume} was backed up {Age(saved)} "
+            + $"ago{(backup.Away > 0 ? $", with {Quantities.Time((long)(backup.Away * 1e9))} of downtime" : "")}. "
+            + $"{(backup.Verified is null ? "No restore test has passed yet" : $"A restore test last passed {Age(backup.Verified)} ago")}."), ""),
         { Due: { } due } => About(service, "warning", string.Create(CultureInfo.InvariantCulture, $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."), $"`skep volume backup {volume}` makes one now"),
-        _ => About(service, "warning", $"{volume} has no backup: it is lost with its node.", VolumeLabels.HasSchedule(service.Labels) ? "" : $"`x-backup: daily` in the Compose file, or `docker service update --label-add skep.backup=daily {service.Name}`"),
+        _ => About(service, "warning", $"{volume} has no backup: if its node is lost, so is the data.", VolumeLabels.HasSchedule(service.Labels) ? "" : $"`x-backup: daily` in the Compose file, or `docker service update --label-add skep.backup=daily {service.Name}`"),
     };
 
     private NodeRow? NodeOf(DataService service) => VolumeLabels.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;

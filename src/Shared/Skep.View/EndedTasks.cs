@@ -17,9 +17,13 @@ internal static class EndedTasks
         if (ended.Count == 0)
             return null;
         var last = ended.MaxBy(task => task.Since)!;
-        var (why, remedy) = last.Error.Length > 0 ? FailureCause.Of(about, last) : (last.State == "complete" ? "it had nothing more to do" : "its node was drained or lost", "");
-        var who = ended.Count == 1 ? $"{ServiceTroubles.Called(last)} has ended" : string.Create(CultureInfo.InvariantCulture, $"{ended.Count} tasks of {service.Name} have ended, the last was {ServiceTroubles.Called(last)}");
-        return about.Failure($"{who} {ServiceTroubles.Ago(about.Now - last.Since)} ago, and the restart policy of {service.Name} starts no other: {why}.",
+        var (why, remedy) = last.Error.Length > 0 ? FailureCause.Of(about, last) : (last.State == "complete"
+            ? "it completed successfully" : "its node was drained or lost", "");
+        var who = ended.Count == 1 ? $"{ServiceTroubles.Called(last)} exited" : string.Create(CultureInfo.InvariantCulture,
+            $"{ended.Count} tasks of {service.Name} exited, most recently {ServiceTroubles.Called(last)}");
+        return about.Failure(
+            $"{who} {ServiceTroubles.Ago(about.Now - last.Since)} ago and will not be restarted under the restart "
+            + $"policy of {service.Name}: {why}.",
             $"{(remedy.Length > 0 ? $"{remedy}. Then " : "")}`docker service update --force {service.Name}` starts it again", since: null, cause: "ended", last);
     }
 }

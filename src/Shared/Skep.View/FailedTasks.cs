@@ -37,7 +37,8 @@ internal static class FailedTasks
         var which = ServiceTroubles.Called(task) is var name && name == task.Name && task.Node.Length > 0 ? $"{name} on {task.Node}" : name;
         var ago = ServiceTroubles.Ago(about.Now - task.Since);
         var text = group.Repeats > 1 || group.Places > 1
-            ? $"Tasks of {service.Name} {(isRefused ? "cannot start" : "fail again and again")}, the last was {which} {ago} ago: {why}."
+            ? $"Tasks of {service.Name} {(isRefused ? "cannot start" : "fail repeatedly")}, most recently {which} "
+                + $"{ago} ago: {why}."
             : $"{which} {(isRefused ? "could not start" : "failed")} {ago} ago: {why}.";
         return about.Failure(text, remedy, group.Repeats == 1 ? null : about.FailsSince ?? (group.Repeats < MostKept ? group.Began : null), group.Cause, isRefused ? task with { ContainerId = null } : task);
     }

@@ -20,40 +20,52 @@ internal static partial class FailureCause
         if (Port().Match(error) is { Success: true } taken)
         {
             var port = taken.Groups[1].Success ? taken.Groups[1].Value : taken.Groups[2].Value;
-            return ($"port {port} of {node} is in use by {(about.HoldersOf(port) is { Count: > 0 } holders ? ServiceTroubles.Names(holders) : "something that the cluster did not start")}", $"on {node}, `docker ps --filter publish={port}` names the container that has it, or `ss -lntup` the program");
+            return (
+                $"port {port} on {node} is in use by "
+                + $"{(about.HoldersOf(port) is { Count: > 0 } holders ? ServiceTroubles.Names(holders) : "a process or container outside the cluster")}",
+                    $"on {node}, find the container with `docker ps --filter publish={port}`, or the process with `ss "
+                    + "-lntup`");
         }
         if (s_imageErrors.Any(text => error.Contains(text, StringComparison.OrdinalIgnoreCase)))
         {
             if (RegistryTroubles.CauseOf(task) is { } cause)
                 return cause;
-            var before = needs.PreviousImage.Length > 0 && needs.PreviousImage != service.Image && rollback.Length > 0 ? $"{rollback} goes back to {needs.PreviousImage}; " : "";
-            return (ErrorText.Short(error), $"{before}does that image exist? If its registry needs a password: `skep login {ImageName.RegistryOf(task.Image.Split('@')[0])}`");
+            var before = needs.PreviousImage.Length > 0 && needs.PreviousImage != service.Image && rollback.Length > 0
+                ? $"{rollback} returns to {needs.PreviousImage}; " : "";
+            return (ErrorText.Short(error),
+                $"{before}check that the image exists. If its registry needs credentials: `skep image login "
+                + $"{ImageName.RegistryOf(task.Image.Split('@')[0])}`");
         }
         if (Folder().Match(error) is { Success: true } folder)
-            return ($"{node} has no {folder.Groups[1].Value}, which it mounts", $"make it on each node that may run {service.Name}: `mkdir -p {folder.Groups[1].Value}`");
+            return ($"the bind mount source {folder.Groups[1].Value} does not exist on {node}",
+                $"create it on each node that may run {service.Name}: `mkdir -p {folder.Groups[1].Value}`");
         if (Executable().Match(error) is { Success: true } program)
-            return ($"its image has no program {program.Groups[1].Value}{(error.Contains("permission denied", StringComparison.Ordinal) ? " that may be run" : "")}", rollback);
+            return (
+                $"the command {program.Groups[1].Value} "
+                + $"{(error.Contains("permission denied", StringComparison.Ordinal) ? "is not executable" : "was not found in its image")}", rollback);
         if (error.Contains("exec format error", StringComparison.Ordinal))
-            return ($"its image is for another processor than that of {node}", rollback);
+            return ($"its image does not support the architecture of {node}", rollback);
         if (User().Match(error) is { Success: true } user)
             return ($"its image has no user {user.Groups[1].Value}", $"`docker service update --user root {service.Name}` runs it as root");
         if (error.Contains("no space left on device", StringComparison.Ordinal))
-            return ($"the disk of {node} is full", $"on {node}, `docker system prune --force` removes stopped containers and images that nothing uses");
-        return (error.Length > 0 ? ErrorText.Short(error) : "it gave no reason", rollback);
+            return ($"the disk of {node} is full",
+                $"on {node}, `docker system prune --force` removes stopped containers and dangling images");
+        return (error.Length > 0 ? ErrorText.Short(error) : "no error was reported", rollback);
     }
 
     private static (string Why, string Remedy) OfExit(ServiceRow service, ServiceNeeds needs, int code, string error)
     {
-        var logs = $"`docker service logs {service.Name}` may say more";
+        var logs = $"check the logs: `docker service logs {service.Name}`";
         if (error.Contains("unhealthy container", StringComparison.Ordinal))
-            return ($"its health check failed{(needs.HealthCheck.Length > 0 ? $" ({CommandWords.Of(needs.HealthCheck.Split(' '))})" : "")}, so it was stopped", $"if it only needs longer to start: `docker service update --health-start-period 2m {service.Name}`");
+            return ($"its health check failed{(needs.HealthCheck.Length > 0 ? $" ({CommandWords.Of(needs.HealthCheck.Split(' '))})" : "")}, so it was stopped",
+                $"if it needs more time to start: `docker service update --health-start-period 2m {service.Name}`");
         if (code == 137 && needs.MemoryLimit > 0)
-            return ($"it was killed, probably for using more than its limit of {Quantities.Size(needs.MemoryLimit)} of memory", $"`docker service update --limit-memory {2 * needs.MemoryLimit >> 20}M {service.Name}`");
+            return ($"it was killed, probably for exceeding its memory limit of {Quantities.Size(needs.MemoryLimit)}", $"`docker service update --limit-memory {2 * needs.MemoryLimit >> 20}M {service.Name}`");
         return (code switch
         {
-            137 => "it was killed (exit code 137): its node had no memory left, or somebody did it",
+            137 => "it was killed (exit code 137), by a user or because its node ran out of memory",
             139 => "it crashed (exit code 139)",
-            143 => "it was told to end (exit code 143)",
+            143 => "it was terminated by SIGTERM (exit code 143)",
             _ => $"task: non-zero exit ({code})",
         }, logs);
     }
@@ -61,8 +73,9 @@ internal static partial class FailureCause
     private static (string Why, string Remedy) OfFile(ServiceRow service, StoredFile file)
     {
         var renew = $"`docker service update --{file.Kind}-rm {file.Name} --{file.Kind}-add {(file.Options.Length > 0 ? "source=" : "")}{file.Name}{file.Options} {service.Name}`";
-        return ($"the {file.Kind} {file.Name} that it uses was removed{(file.State == FileState.Replaced ? ", and the present one of that name is another" : "")}",
-            file.State == FileState.Replaced ? renew : $"make it again with `docker {file.Kind} create {file.Name} FILE`, and then {renew}");
+        return ($"the {file.Kind} {file.Name} that it uses was removed{(file.State == FileState.Replaced ? ", and a different one now has that name" : "")}",
+            file.State == FileState.Replaced ? renew
+                : $"recreate it with `docker {file.Kind} create {file.Name} FILE`, and then {renew}");
     }
 
     [GeneratedRegex(@"non-zero exit \((\d{1,3})\)")]

@@ -41,13 +41,15 @@ internal static class FullNetworks
     }
 
     private const string MoreForIngress =
-        "publish ports with mode=host, or make ingress larger while no service publishes a port: `docker network rm ingress`, then `docker network create --driver overlay --ingress --subnet 10.10.0.0/16 ingress`";
+        "publish ports with mode=host, or enlarge the ingress network while no service publishes a port: `docker "
+        + "network rm ingress`, then `docker network create --driver overlay --ingress --subnet 10.10.0.0/16 ingress`";
 
     /// <summary>A network cannot grow. So its services move to a larger one, all of them, since they may talk to each other.</summary>
     private static string MoreAddresses(IReadOnlyList<NetworkRow> networks, NetworkRow network, IReadOnlyList<string> users)
     {
         var next = Enumerable.Range(2, networks.Count + 1).Select(number => string.Create(CultureInfo.InvariantCulture, $"{network.Name}{number}")).First(name => networks.All(other => other.Name != name));
         var moves = users.Take(MostCommands).Select(service => $", then `docker service update --network-rm {network.Name} --network-add {next} {service}`");
-        return $"its services fit into a larger one: `docker network create --driver overlay{network.Options} {next}`{string.Concat(moves)}{(users.Count > MostCommands ? string.Create(CultureInfo.InvariantCulture, $", and so on for {users.Count - MostCommands} more") : "")}";
+        return $"move its services to a larger network: `docker network create --driver overlay{network.Options} "
+            + $"{next}`{string.Concat(moves)}{(users.Count > MostCommands ? string.Create(CultureInfo.InvariantCulture, $", and so on for {users.Count - MostCommands} more") : "")}";
     }
 }

@@ -107,7 +107,7 @@ public sealed record ServiceRow(
         : "good";
 
     /// <summary>How many of its tasks run, as lists say it.</summary>
-    public string Standing => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{(HasEnded ? $"{Completed:N0} done" : IsJob ? $"{Completed:N0} done, {Running:N0} run" : $"{Running:N0} of {Wanted:N0}")}");
+    public string Standing => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{(HasEnded ? $"{Completed:N0} done" : IsJob ? $"{Completed:N0} done, {Running:N0} running" : $"{Running:N0} of {Wanted:N0}")}");
 }
 
 /// <param name="Tasks">How many tasks run this image.</param>

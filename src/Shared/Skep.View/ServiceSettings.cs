@@ -49,7 +49,8 @@ internal sealed class ServiceSettings
             ("Configs", Each(container.Configs, config => Hiding(FileOf(config.ConfigName, config.File), config))),
             ("Mounts", Each(container.Mounts, mount => Hiding(MountOf(mount), mount))),
             ("Networks", Each(task.Networks ?? spec.Networks, network => new Item($"{networkName(network.Target)}{Listed(" as ", network.Aliases ?? [])}"))),
-            ("Ports", Each(spec.EndpointSpec?.Ports, port => new Item(PortOf(port))).Append(new(spec.EndpointSpec?.Mode == "dnsrr" ? "its name leads to the tasks themselves (dnsrr)" : ""))),
+            ("Ports", Each(spec.EndpointSpec?.Ports, port => new Item(PortOf(port))).Append(new(spec.EndpointSpec?.Mode == "dnsrr"
+                ? "DNS round robin (dnsrr)" : ""))),
             ("Limits", task.Resources?.Limits is { } limits ? ResourcesOf(limits.NanoCPUs, limits.MemoryBytes).Append(new(limits.Pids > 0 ? $"{Plain(limits.Pids)} processes" : "")) : []),
             ("Reserved", task.Resources?.Reservations is { } reserved ? ResourcesOf(reserved.NanoCPUs, reserved.MemoryBytes).Concat(Each(reserved.GenericResources, GenericOf)) : []),
             ("Placement", task.Placement is { } placement ? PlacementOf(placement) : []),
@@ -78,9 +79,11 @@ internal sealed class ServiceSettings
 
     private static string TasksOf(Types.ServiceMode mode) => mode switch
     {
-        { Global: not null } => "one on every node",
-        { GlobalJob: not null } => "a job on every node",
-        { ReplicatedJob: { } job } => $"a job of {job.TotalCompletions ?? 0}{(job.MaxConcurrent > 0 ? $", {job.MaxConcurrent} at a time" : "")}",
+        { Global: not null } => "global (one per node)",
+        { GlobalJob: not null } => "global job",
+        { ReplicatedJob: { } job } =>
+            $"replicated job, {job.TotalCompletions ?? 0} in "
+            + $"total{(job.MaxConcurrent > 0 ? $", {job.MaxConcurrent} at a time" : "")}",
         _ => $"{mode.Replicated?.Replicas ?? 1}",
     };
 
@@ -90,20 +93,21 @@ internal sealed class ServiceSettings
     {
         var what = mount.Type switch
         {
-            "bind" => $"the node's {mount.Source}",
+            "bind" => $"host path {mount.Source}",
             "tmpfs" => $"memory{(mount.TmpfsOptions?.SizeBytes is > 0 and var size ? $", {Quantities.Size(size)}," : "")}",
-            var type when mount.Source.Length == 0 => $"a new {type} for each task",
+            var type when mount.Source.Length == 0 => $"anonymous {type}",
             var type => $"{type} {mount.Source}",
         };
         return $"{what} at {mount.Target}{(mount.ReadOnly ? ", read-only" : "")}";
     }
 
     private static string PortOf(Types.PortConfig port) =>
-        $"{(port.PublishedPort > 0 ? $"{port.PublishedPort}" : "any free port")} → {port.TargetPort}/{port.Protocol} on {(port.PublishMode == "host" ? "the nodes of its tasks" : "every node")}";
+        $"{(port.PublishedPort > 0 ? $"{port.PublishedPort}" : "any free port")} → {port.TargetPort}/{port.Protocol} on {(port.PublishMode == "host" ? "nodes that run a task" : "every node")}";
 
     private static IEnumerable<Item> ResourcesOf(long cpus, long memory) =>
     [
-        new(cpus > 0 ? $"{(cpus / 1e9).ToString("0.###", CultureInfo.InvariantCulture)} core{(cpus == 1_000_000_000 ? "" : "s")}" : ""),
+        new(cpus > 0
+            ? $"{(cpus / 1e9).ToString("0.###", CultureInfo.InvariantCulture)} CPU{(cpus == 1_000_000_000 ? "" : "s")}" : ""),
         new(memory > 0 ? $"{Quantities.Size(memory)} of memory" : ""),
     ];
 
@@ -114,7 +118,7 @@ internal sealed class ServiceSettings
     [
         .. Each(placement.Constraints, constraint => new Item(constraint)),
         .. Each(placement.Preferences, preference => new Item($"spread over {preference.Spread?.SpreadDescriptor}")),
-        new(placement.MaxReplicas > 0 ? $"at most {placement.MaxReplicas} on one node" : ""),
+        new(placement.MaxReplicas > 0 ? $"at most {placement.MaxReplicas} per node" : ""),
     ];
 
     private static string HealthOf(Types.HealthConfig check)
@@ -122,35 +126,35 @@ internal sealed class ServiceSettings
         if (check.Test is not [var kind, ..] test)
             return "";
         if (kind == "NONE")
-            return "turned off";
+            return "disabled";
         string[] words = kind == "CMD-SHELL" ? test[^1].Split(' ') : [.. test.Skip(1)];
-        return $"{CommandWords.Of(words)}{After(" every ", check.Interval)}{After(", for at most ", check.Timeout)}{(check.Retries > 0 ? $", {Plain(check.Retries)} times" : "")}{After(", not in the first ", check.StartPeriod)}";
+        return $"{CommandWords.Of(words)}{After(" every ", check.Interval)}{After(", timeout ", check.Timeout)}{(check.Retries > 0 ? $", retries {Plain(check.Retries)}" : "")}{After(", start period ", check.StartPeriod)}";
     }
 
     private static string RestartOf(Types.RestartPolicy policy) => policy.Condition == "none" ? "never"
-        : $"{(policy.Condition == "on-failure" ? "when a task fails" : "always")}{After(", after ", policy.Delay)}{(policy.MaxAttempts > 0 ? $", at most {policy.MaxAttempts} times{After(" in ", policy.Window)}" : "")}";
+        : $"{(policy.Condition == "on-failure" ? "on failure" : "always")}{After(", after ", policy.Delay)}{(policy.MaxAttempts > 0 ? $", at most {policy.MaxAttempts} times{After(" in ", policy.Window)}" : "")}";
 
     private static string UpdateOf(Types.UpdateConfig update) => string.Concat(
         update.Parallelism > 0 ? $"{update.Parallelism} at a time" : "all at once",
         After(", ", update.Delay) is { Length: > 0 } pause ? $"{pause} apart" : "",
-        update.Order == "start-first" ? ", the new task starts first" : ", the old task stops first",
-        update.FailureAction switch { "rollback" => "; if tasks fail, all go back", "continue" => "; it goes on if tasks fail", _ => "; it stands still if tasks fail" });
+        update.Order == "start-first" ? ", start-first" : ", stop-first",
+        update.FailureAction switch { "rollback" => "; roll back on failure", "continue" => "; continue on failure", _ => "; pause on failure" });
 
     private static IEnumerable<Item> ContainerOf(Types.ContainerSpec container) =>
     [
         new(container.User.Length > 0 ? $"runs as {container.User}" : ""),
-        new(container.Dir.Length > 0 ? $"in the folder {container.Dir}" : ""),
-        new(container.Hostname.Length > 0 ? $"is called {container.Hostname}" : ""),
-        new(container.ReadOnly ? "cannot write to its own files" : ""),
-        new(container.Init == true ? "has an init process" : ""),
-        new(container.TTY ? "has a terminal" : ""),
-        .. Each(container.CapabilityAdd, capability => new Item($"may {capability}")),
-        .. Each(container.CapabilityDrop, capability => new Item($"may not {capability}")),
-        .. Each(container.Hosts, host => new Item($"knows the host {host}")),
-        .. Each(container.DNSConfig?.Nameservers, server => new Item($"asks the name server {server}")),
+        new(container.Dir.Length > 0 ? $"working directory {container.Dir}" : ""),
+        new(container.Hostname.Length > 0 ? $"hostname {container.Hostname}" : ""),
+        new(container.ReadOnly ? "read-only root filesystem" : ""),
+        new(container.Init == true ? "init process" : ""),
+        new(container.TTY ? "TTY" : ""),
+        .. Each(container.CapabilityAdd, capability => new Item($"adds capability {capability}")),
+        .. Each(container.CapabilityDrop, capability => new Item($"drops capability {capability}")),
+        .. Each(container.Hosts, host => new Item($"extra host {host}")),
+        .. Each(container.DNSConfig?.Nameservers, server => new Item($"DNS server {server}")),
         .. Sorted(container.Sysctls).Select(setting => new Item($"{setting.Key} = {setting.Value}")),
-        new(container.StopSignal.Length > 0 ? $"is stopped by {container.StopSignal}" : ""),
-        new(After("has ", container.StopGracePeriod) is { Length: > 0 } grace ? $"{grace} to stop" : ""),
+        new(container.StopSignal.Length > 0 ? $"stop signal {container.StopSignal}" : ""),
+        new(After("stop grace period ", container.StopGracePeriod)),
     ];
 
     private static string After(string words, long? nanoseconds) => nanoseconds is > 0 and var time ? words + Quantities.Time(time) : "";

@@ -18,7 +18,8 @@ public static class ServiceTroubles
         var ended = groups.All(group => TaskStates.IsFailure(group.State)) ? EndedTasks.Of(about, about.Tasks()) : null;
         IReadOnlyList<Trouble> failures = ended is null ? FailedTasks.Of(about) : [ended];
         var troubles = new List<Trouble>(service.IsStandingStill ? [StandingStill(about, failures), .. failures.Skip(1)] : failures);
-        troubles.AddRange(service.Impossible.Select(constraint => about.Trouble($"No node can ever meet the constraint {constraint} of {service.Name}: nodes have no such key.", $"`docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}`")));
+        troubles.AddRange(service.Impossible.Select(constraint => about.Trouble(
+            $"No node can satisfy the constraint {constraint} of {service.Name}: the key is unknown.", $"`docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}`")));
         if (service.Impossible.Count == 0 && WaitingTasks.Of(about) is { } waiting)
             troubles.Add(about.LostData() is { } lost ? lost with { Since = waiting.Since } : waiting);
         if (troubles.Count == 0)
@@ -34,10 +35,12 @@ public static class ServiceTroubles
             return new("good", "service", service.Id, service.Name, $"{service.Name} is scaled to 0.", $"`docker service scale {service.Name}=1`");
         var text = service switch
         {
-            { IsJob: false, HasEnded: true } => $"{service.Name} has done what it had to do: {service.Completed} of its tasks have completed.",
-            { IsJob: true, Wanted: 0 } => $"The job {service.Name} has ended: {service.Completed} tasks have completed.",
-            { IsJob: true } => $"{service.Completed} tasks of the job {service.Name} have completed, and {service.Running} run.",
-            _ => $"{service.Running} of {service.Wanted} tasks of {service.Name} run.",
+            { IsJob: false, HasEnded: true } => $"{service.Name} has finished: {service.Completed} of its tasks completed.",
+            { IsJob: true, Wanted: 0 } =>
+                $"The job {service.Name} has finished: {service.Completed} of its tasks completed.",
+            { IsJob: true } =>
+                $"The job {service.Name} is in progress. Tasks: {service.Completed} completed, {service.Running} running.",
+            _ => $"{service.Running} of {service.Wanted} tasks of {service.Name} are running.",
         };
         return new(service.IsWhole ? "good" : "warning", "service", service.Id, service.Name, text);
     }
@@ -49,14 +52,14 @@ public static class ServiceTroubles
         ArgumentNullException.ThrowIfNull(service);
         ArgumentNullException.ThrowIfNull(task);
         var runs = task.State == "running";
-        return new(runs ? "good" : "warning", "service", service.Id, service.Name, $"{Called(task)} {(runs ? $"runs on {task.Node}" : $"is {task.State}")}.");
+        return new(runs ? "good" : "warning", "service", service.Id, service.Name, $"{Called(task)} {(runs ? $"is running on {task.Node}" : $"is {task.State}")}.");
     }
 
     /// <summary>An update stands still because its new tasks fail, so both are one trouble.</summary>
     private static Trouble StandingStill(ServiceCase about, IReadOnlyList<Trouble> failures)
     {
         var (service, needs) = (about.Service, about.Needs());
-        var what = $"The {(service.Update == "paused" ? "update" : "rollback")} of {service.Name} stands still";
+        var what = $"The {(service.Update == "paused" ? "update" : "rollback")} of {service.Name} is paused";
         // A rollback is refused where the present settings name something that is gone.
         var rollback = needs.HasPrevious && needs.Files.All(file => file.State == FileState.Present) ? $"`docker service rollback {service.Name}`" : "";
         if (failures.Count == 0)
@@ -70,7 +73,9 @@ public static class ServiceTroubles
         var who = group.Count == 1 ? $"{Called(group.Newest)} is" : string.Create(CultureInfo.InvariantCulture, $"{group.Count} tasks of {about.Service.Name} are");
         var why = group.State switch
         {
-            "preparing" => $" {(group.Newest.Node.Length > 0 ? group.Newest.Node : "The node")} pulls the image or sets up networks.",
+            "preparing" =>
+                $" {(group.Newest.Node.Length > 0 ? group.Newest.Node : "The node")} is pulling the image or setting "
+                + $"up networks.",
             "starting" when about.Needs().HealthCheck.Length > 0 => " Its health check has not passed yet.",
             _ => "",
         };

@@ -26,14 +26,16 @@ internal static class WaitingTasks
         var error = groups.Select(group => group.Error).FirstOrDefault(error => error.Length > 0) ?? "";
         if (!about.TellsAll && about.Now - began < (error.Length > 0 ? Patience : PatienceWithoutReason))
             return null;
-        var who = count == 1 ? $"{ServiceTroubles.Called(groups[0].Newest)} waits for a node" : string.Create(CultureInfo.InvariantCulture, $"{count} tasks of {about.Service.Name} wait for a node");
+        var who = count == 1 ? $"{ServiceTroubles.Called(groups[0].Newest)} is waiting for a node" : string.Create(CultureInfo.InvariantCulture,
+            $"{count} tasks of {about.Service.Name} are waiting for a node");
         var nodes = groups.All(group => group.State == "new") ? [] : about.Obstacles();
         if (nodes.Count == 0 || nodes.Any(node => node.Obstacles.Count == 0))
             return about.Trouble($"{who}{(error.Length > 0 ? $": {error}" : "")}.", since: began);
         var lines = nodes.GroupBy(node => string.Join(", and ", node.Obstacles.Select(obstacle => Named(about, obstacle))), node => node.Node)
             .OrderByDescending(group => group.Count()).ThenBy(group => group.Key, StringComparer.Ordinal).Take(MaxLines)
             .Select(group => $"\n    {ServiceTroubles.Names([.. group])}{(group.Count() > 1 ? ": each" : "")} {group.Key}");
-        return about.Trouble(string.Create(CultureInfo.InvariantCulture, $"{who}. None of {nodes.Count} can take {(count == 1 ? "it" : "them")}:{string.Concat(lines)}"), RemedyFor(about, nodes), began);
+        return about.Trouble(string.Create(CultureInfo.InvariantCulture,
+            $"{who}. No node can run {(count == 1 ? "it" : "them")}:{string.Concat(lines)}"), RemedyFor(about, nodes), began);
     }
 
     /// <summary>A node that can take the task after one command, the least change first. Else the service must ask for less.</summary>
@@ -44,7 +46,7 @@ internal static class WaitingTasks
         {
             var (node, flags) = changes.OrderBy(change => change.Flags.Count(flag => flag!.StartsWith("--label", StringComparison.Ordinal))).ThenBy(change => change.Flags.Count).ThenBy(change => change.Node, StringComparer.Ordinal).First();
             var isLabelled = flags.Exists(flag => flag!.StartsWith("--label", StringComparison.Ordinal));
-            return $"{(isLabelled ? $"if {node} is right for it: " : "")}`docker node update {string.Join(' ', flags)} {node}`";
+            return $"{(isLabelled ? $"if {node} is suitable: " : "")}`docker node update {string.Join(' ', flags)} {node}`";
         }
         if (nodes.Where(node => node.Obstacles is ["is down"]).Select(node => node.Node).Order(StringComparer.Ordinal).FirstOrDefault() is { } down)
             return $"start {down} again";
@@ -58,7 +60,9 @@ internal static class WaitingTasks
         }).OrderByDescending(group => group.Count()).FirstOrDefault(group => group.Key.Length > 0) switch
         {
             { Key: "port" } taken when about.Service.Running == 0 => $"publish another port: {about.AnotherPort(PortIn(taken.First().Obstacles[0]))}",
-            { Key: "port" } => $"a node gives a port to one task only: `docker service scale {about.Service.Name}={about.Service.Running}`, or publish it without mode=host",
+            { Key: "port" } =>
+                "only one task per node can publish a host port: `docker service scale "
+                + $"{about.Service.Name}={about.Service.Running}`, or publish it without mode=host",
             { Key: "limit" } fits => string.Create(CultureInfo.InvariantCulture, $"`docker service update --replicas-max-per-node {(about.Service.Wanted + fits.Count() - 1) / fits.Count()} {about.Service.Name}`"),
             { Key: "room" } fits => LessFor(about, [.. fits.Select(node => node.Node)]),
             _ => "",
@@ -75,7 +79,7 @@ internal static class WaitingTasks
     /// <summary>How much each task may reserve, so that all find a place on these nodes.</summary>
     private static string LessFor(ServiceCase about, HashSet<string> names)
     {
-        const string Else = "add a node, or let services reserve less";
+        const string Else = "add a node, or lower the services' reservations";
         var (service, needs) = (about.Service, about.Needs());
         var nodes = about.Nodes.Where(node => names.Contains(node.Name)).ToList();
         if (service.Running > 0 || nodes.Count == 0)
@@ -83,7 +87,8 @@ internal static class WaitingTasks
         double Share(Func<NodeRow, double> free) => nodes.Select(free).OrderDescending().Select((room, others) => room / Math.Ceiling(service.Wanted / (others + 1.0))).Max();
         var (cpus, megabytes) = (Math.Floor(10 * Share(node => node.Cpus - node.ReservedCpus)) / 10, Math.Floor(Share(node => node.Memory - node.ReservedMemory) / (1 << 20)));
         var flags = $"{(needs.Cpus > cpus ? string.Create(CultureInfo.InvariantCulture, $" --reserve-cpu {cpus}") : "")}{(needs.Memory >> 20 > megabytes ? string.Create(CultureInfo.InvariantCulture, $" --reserve-memory {megabytes}M") : "")}";
-        return flags.Length == 0 || cpus <= 0 || megabytes <= 0 ? Else : $"reserve no more than there is: `docker service update{flags} {service.Name}`, or add a node";
+        return flags.Length == 0 || cpus <= 0 || megabytes <= 0 ? Else
+            : $"lower the reservation: `docker service update{flags} {service.Name}`, or add a node";
     }
 
     /// <summary>An obstacle with the name of the service that causes it.</summary>

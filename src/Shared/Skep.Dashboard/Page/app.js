@@ -51,16 +51,18 @@ function onOverview(overview) {
     clusterName.hidden = !Text;
     document.body.dataset.colour = Text && Colour;
     const troubles = overview.TroublesTotal;
-    document.title = `${troubles === 0 ? "All is well" : troubles === 1 ? "1 trouble" : `${troubles} troubles`} · ${Text || "Skep"}`;
+    document.title = `${troubles === 0 ? "All is well" : troubles === 1 ? "1 problem" : `${troubles} problems`} · ${Text || "Skep"}`;
     icon.href = `/icons/${overview.Health}.svg`;
     view?.update(overview);
 }
 
 function onFailure(failure) {
     lost.hidden = false;
-    lost.textContent = failure.status ? `There is no news of the cluster: ${failure.message}.` : failure.name === "TimeoutError" ? "The managers do not answer." : "The server of this page does not answer. Does skep dashboard still run?";
+    lost.textContent = failure.status ? `Cannot get the cluster's status: ${failure.message.replace(/[.?!]$/, "")}.` : failure.name === "TimeoutError"
+      ? "The managers are not responding."
+        : "Cannot reach the dashboard's server. Check that skep dashboard or skepd is still running.";
     icon.href = "/icons/unknown.svg";
-    document.title = `No news · ${clusterName.textContent || "Skep"}`;
+    document.title = `Disconnected · ${clusterName.textContent || "Skep"}`;
     if (!latest) return;
     latest = { ...latest, IsOld: true };
     view?.update(latest);

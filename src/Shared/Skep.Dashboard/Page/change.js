@@ -36,7 +36,7 @@ async function ask(action, id, value) {
             button.textContent = Button;
             button.disabled = false;
         } catch (failure) {
-            if (mine === asked) show(words, h("h2", {}, "That cannot be done"), h("p", {}, `${failure.message}.`));
+            if (mine === asked) show(words, h("h2", {}, "This change is not possible"), h("p", {}, `${failure.message}.`));
         }
     }
 
@@ -48,13 +48,13 @@ async function ask(action, id, value) {
             await tell("change", planned);
             dialog.close();
         } catch (failure) {
-            show(words, h("h2", {}, "It was not done"), h("p", {}, `${failure.message}.`));
+            show(words, h("h2", {}, "The change failed"), h("p", {}, `${failure.message}.`));
         }
     }
 
     // Who has two clusters open must see which one he changes.
     const cluster = document.querySelector("header .cluster").cloneNode(true);
-    dialog.append(h("form", { onsubmit: change, noValidate: true }, cluster, words, field && h("label.typed", {}, typed.title, field), h("p.actions", {}, button, h("button", { type: "button", onclick: () => dialog.close() }, "Leave it as it is"))));
+    dialog.append(h("form", { onsubmit: change, noValidate: true }, cluster, words, field && h("label.typed", {}, typed.title, field), h("p.actions", {}, button, h("button", { type: "button", onclick: () => dialog.close() }, "Cancel"))));
     document.body.append(dialog);
     await plan();
     dialog.showModal();

@@ -64,7 +64,7 @@ export const resizeShell = async (shell, columns, rows) => void await checked(aw
 async function checked(answer) {
     if (answer.ok) return answer;
     const refusal = await answer.json().catch(() => null);
-    throw new Refusal(answer.status, refusal?.Message ?? `the server answered ${answer.status}`);
+    throw new Refusal(answer.status, refusal?.Message ?? `the server returned HTTP ${answer.status}`);
 }
 
 /** An answer waits ten seconds for a change. One that takes longer than this does not come. */

@@ -18,16 +18,17 @@ export function nodeState({ State, Availability }) {
 
 export const serviceState = ({ Health, Standing }) => state(Health, Standing);
 
-const updates = { updating: "is updated", paused: "update stands still", rollback_started: "is rolled back", rollback_paused: "rollback stands still", rollback_completed: "was rolled back" };
+const updates = { updating: "updating", paused: "update paused", rollback_started: "rolling back", rollback_paused: "rollback paused", rollback_completed: "rolled back" };
 
-export const updateWords = ({ Update, Updated, Wanted }) => Update === "updating" ? `${updates.updating}: ${number(Updated)} of ${number(Wanted)} new` : updates[Update] ?? "";
+export const updateWords = ({ Update, Updated, Wanted }) => Update === "updating"
+  ? `${updates.updating}: ${number(Updated)} of ${number(Wanted)}` : updates[Update] ?? "";
 
 export const taskState = ({ State, DesiredState }) => state(taskKinds[State] ?? (DesiredState === "running" ? "change" : "off"), State);
 
 /** What a node uses, or what its tasks reserve where nothing is measured. */
 function amount(used, reserved, whole, text) {
     if (used !== undefined) return [share(used, whole), `${text(used)} of ${text(whole)}`];
-    return document.body.classList.contains("measured") ? h("span.quiet", {}, "not known") : [share(reserved, whole), `${text(reserved)} of ${text(whole)}`, h("span.wide", {}, " reserved")];
+    return document.body.classList.contains("measured") ? h("span.quiet", {}, "unknown") : [share(reserved, whole), `${text(reserved)} of ${text(whole)}`, h("span.wide", {}, " reserved")];
 }
 
 /** What something uses. Lists have a column for it from the first figure on. */
@@ -41,7 +42,7 @@ export const nodeColumns = [
     { title: "Node", sort: "name", kind: "name", cell: node => h("a", { href: `#/nodes/${node.Id}` }, node.Name) },
     { title: "State", sort: "state", cell: nodeState },
     { title: "Tasks", sort: "-tasks", kind: "number", cell: node => number(node.Tasks) },
-    { title: "Cores", sort: "-cpus", kind: "reserved", cell: node => amount(node.Used?.Cores, node.ReservedCpus, node.Cpus, value => +value.toFixed(1)) },
+    { title: "CPUs", sort: "-cpus", kind: "reserved", cell: node => amount(node.Used?.Cores, node.ReservedCpus, node.Cpus, value => +value.toFixed(1)) },
     { title: "Memory", sort: "-memory", kind: "reserved", cell: node => amount(node.Used?.Memory, node.ReservedMemory, node.Memory, bytes) },
     { title: "Manager", sort: "-manager", kind: "more", cell: node => node.Manager },
     { title: "Labels", kind: "more", cell: node => Object.entries(node.Labels).map(([name, value]) => `${name}=${value}`).join("  ") },
@@ -57,8 +58,8 @@ export const serviceColumns = [
     { title: "Running", sort: "running", cell: serviceState },
     { title: "Image", sort: "image", kind: "detail", cell: service => service.Image },
     { title: "Ports", sort: "-ports", kind: "more", cell: places },
-    { title: "Change", sort: "updated", kind: "more", cell: updateWords },
-    { title: "Uses", sort: "-memory", kind: "uses", cell: uses },
+    { title: "Update", sort: "updated", kind: "more", cell: updateWords },
+    { title: "Usage", sort: "-memory", kind: "uses", cell: uses },
 ];
 
 /** An image without its digest, which says nothing to people. */
@@ -77,40 +78,42 @@ export const taskColumns = [
     { title: "Image", sort: "image", kind: "more", cell: task => shortImage(task.Image) },
     // Where there is no room for a column of images, they stand here.
     { title: "Reason", sort: "-error", kind: "detail", cell: task => task.Error || h("span.narrow", {}, shortImage(task.Image)) },
-    { title: "Uses", sort: "-memory", kind: "uses", cell: uses },
+    { title: "Usage", sort: "-memory", kind: "uses", cell: uses },
 ];
 
 export const stackColumns = [
     { title: "Stack", sort: "name", kind: "name", cell: stack => h("a", { href: `#/stacks/${stack.Name}` }, stack.Name) },
     { title: "Services", sort: "services", cell: stack => state(stack.Whole < stack.Services ? "warning" : "good", `${number(stack.Whole)} of ${number(stack.Services)}`) },
-    { title: "Tasks", sort: "-tasks", kind: "detail", cell: stack => `${number(stack.Running)} of ${number(stack.Wanted)} run` },
-    { title: "Uses", sort: "-memory", kind: "uses", cell: uses },
+    { title: "Tasks", sort: "-tasks", kind: "detail", cell: stack =>
+      `${number(stack.Running)} of ${number(stack.Wanted)} running` },
+    { title: "Usage", sort: "-memory", kind: "uses", cell: uses },
 ];
 
 function kindAndBackup({ Kind, Name, Backup }) {
     if (Kind !== "volume" || Name.startsWith("skep-")) return Kind;
     if (Backup?.Failure) return state("warning", "volume, backup failed");
-    return Backup?.Saved ? state("good", `volume, saved ${since(Backup.Saved)} ago`) : state("warning", "volume, no backup");
+    return Backup?.Saved ? state("good", `volume, backed up ${since(Backup.Saved)} ago`) : state("warning", "volume, no backup");
 }
 
 function verified({ Backup }) {
     if (Backup?.VerifyFailure) return state("warning", "failed");
-    return Backup?.Verified ? `worked ${since(Backup.Verified)} ago` : Backup?.Saved ? "never tried" : "";
+    return Backup?.Verified ? `passed ${since(Backup.Verified)} ago` : Backup?.Saved ? "never tested" : "";
 }
 
 export const dataColumns = [
     { title: "Name", kind: "name", cell: data => data.Name },
     { title: "Kind", cell: data => data.IsMissing ? state("critical", "removed") : kindAndBackup(data) },
-    { title: "Used by", kind: "detail", cell: data => data.UsedBy.length === 0 ? "nobody" : data.UsedBy.flatMap((service, i) => [i > 0 && ", ", h("a", { href: `#/services/${service.Id}` }, service.Name)]) },
-    { title: "Restore", kind: "more", cell: verified },
-    { title: "Made", kind: "more", cell: data => data.Created ? `${since(data.Created)} ago` : "" },
+    { title: "Used by", kind: "detail", cell: data => data.UsedBy.length === 0 ? "no service" : data.UsedBy.flatMap((service, i) => [i > 0 && ", ", h("a", { href: `#/services/${service.Id}` }, service.Name)]) },
+    { title: "Restore test", kind: "more", cell: verified },
+    { title: "Created", kind: "more", cell: data => data.Created ? `${since(data.Created)} ago` : "" },
 ];
 
 export const networkColumns = [
     { title: "Network", sort: "name", kind: "name", cell: network => network.Name },
-    { title: "Free addresses", sort: "-used", kind: "reserved", cell: network => network.Size > 0 ? [share(network.Used, network.Size), `${number(Math.max(0, network.Size - network.Used))} of ${number(network.Size)}`] : "not known" },
+    { title: "Free addresses", sort: "-used", kind: "reserved", cell: network => network.Size > 0 ? [share(network.Used, network.Size), `${number(Math.max(0, network.Size - network.Used))} of ${number(network.Size)}`] : "unknown" },
     { title: "Subnet", sort: "subnet", kind: "detail", cell: network => network.Subnet },
     { title: "Driver", sort: "driver", kind: "more", cell: network => network.IsIngress ? `${network.Driver}, ingress` : network.Driver },
 ];
 
-export const nothing = { nodes: "No node is like that.", services: "No service is like that.", tasks: "No task is like that.", networks: "No network is like that.", stacks: "No stack is like that.", data: "No secret, config or volume is like that." };
+export const nothing = { nodes: "No matching nodes.", services: "No matching services.", tasks: "No matching tasks.", networks: "No matching networks.", stacks: "No matching stacks.", data: "No "
+  + "matching secrets, configs or volumes." };

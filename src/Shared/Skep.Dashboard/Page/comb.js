@@ -134,7 +134,7 @@ export class Comb {
         let y = 0;
         this.groups.forEach((group, i) => {
             const x = (i % across) * (room + gap);
-            if (isGrouped) this.titles.push({ text: `${group.Name || "without it"}  ${group.Nodes.length}`, x, y: y + 9 });
+            if (isGrouped) this.titles.push({ text: `${group.Name || "no label"}  ${group.Nodes.length}`, x, y: y + 9 });
             const columns = this.columns(group, room);
             group.Nodes.forEach((node, j) => {
                 const row = Math.floor(j / columns);

@@ -25,8 +25,8 @@ export function service(place, { id, part, settings }) {
         const [{ Rows: [row] }, why] = await Promise.all([ask("services", { service: id }), ask("why", { service: id })]);
         return row && {
             name: row.Name,
-            actions: buttons(settings, id, ["scale", "Scale", row.Wanted], ["image", "New image", row.Image], ["restart", "Restart"], ["rollback", "Roll back"]),
-            facts: { Running: serviceState(row), Image: images(row), "Reached at": places(row), Uses: uses(row), Stack: row.Stack && h("a", { href: `#/stacks/${row.Stack}` }, row.Stack), Change: updateWords(row) },
+            actions: buttons(settings, id, ["scale", "Scale", row.Wanted], ["image", "Change image", row.Image], ["restart", "Restart"], ["rollback", "Roll back"]),
+            facts: { Running: serviceState(row), Image: images(row), "Endpoints": places(row), Usage: uses(row), Stack: row.Stack && h("a", { href: `#/stacks/${row.Stack}` }, row.Stack), Update: updateWords(row) },
             why,
         };
     });
@@ -44,7 +44,8 @@ export function stack(place, { id }) {
     const parts = { services: { title: "Services", make: () => new List("services", serviceColumns, nothing.services, { stack: id }) } };
     return page(place, `#/stacks/${id}`, parts, "services", null, async () => {
         const { Rows: [row] } = await ask("stacks", { stack: id });
-        return row && { name: row.Name, facts: { Services: `${number(row.Whole)} of ${number(row.Services)} have all their tasks`, Tasks: `${number(row.Running)} of ${number(row.Wanted)} run`, Uses: uses(row), Repository: row.Repository } };
+        return row && { name: row.Name, facts: { Services: `${number(row.Whole)} of ${number(row.Services)} fully running`, Tasks: `${number(row.Running)} `
+          + `of ${number(row.Wanted)} running`, Usage: uses(row), Repository: row.Repository } };
     });
 }
 
@@ -85,7 +86,7 @@ export function task(place, { id, part, query, settings }) {
                 Node: row.NodeId && h("a", { href: `#/nodes/${row.NodeId}` }, row.Node || row.NodeId),
                 Service: h("a", { href: `#/services/${of}` }, row.Service),
                 Image: imageName(row.Image),
-                Uses: uses(row),
+                Usage: uses(row),
                 "Exit code": row.ExitCode,
                 Reason: row.Error,
             },
@@ -119,7 +120,7 @@ function page(place, address, parts, part, measured, read, query = "") {
                 content.refresh?.(name);
                 usage?.refresh();
             } catch (failure) {
-                show(head, h("h1", {}, "There is nothing to see"), h("p", {}, `${failure.message}.`));
+                show(head, h("h1", {}, "Cannot show this page"), h("p", {}, `${failure.message}.`));
             }
         },
     };

@@ -75,7 +75,8 @@ export class Events {
     /** Says where the list ends, and goes on with older entries when that comes in sight. */
     tell(trouble) {
         const isFull = this.entries.length >= most;
-        this.end.textContent = trouble ?? (this.entries.length === 0 ? "Nothing is known of that." : isFull ? "Words, a kind or a time lead further back." : this.isWhole ? "Nothing older is known." : "…");
+        this.end.textContent = trouble ?? (this.entries.length === 0 ? "No matching events." : isFull
+          ? "Filter by text, kind or time to find older events." : this.isWhole ? "No older events." : "…");
         this.observer.unobserve(this.end);
         if (!trouble && !this.isWhole && !isFull) this.observer.observe(this.end);
     }

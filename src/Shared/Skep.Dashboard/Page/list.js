@@ -127,7 +127,8 @@ export class List {
         }
         this.element.setAttribute("aria-rowcount", this.total);
         this.note.hidden = this.total > 0 && this.total <= mostRows && !this.message;
-        this.note.textContent = this.message ?? (this.total === 0 ? this.nothing : `These are the first ${number(mostRows)} of ${number(this.total)}. Words in the field above find the others.`);
+        this.note.textContent = this.message ?? (this.total === 0 ? this.nothing
+          : `Showing the first ${number(mostRows)} of ${number(this.total)}. Use the filter to find the others.`);
     }
 
     rowOf(row, index, height) {

@@ -7,7 +7,8 @@ import { chooseGroup, groupLabel, labelNames } from "./labels.js";
 import { List } from "./list.js";
 import { number } from "./words.js";
 
-const wordsField = (value, what) => h("input", { type: "search", name: "filter", value: value ?? "", placeholder: "Words that must be there, -words that must not", "aria-label": `Filter ${what}`, autocomplete: "off", spellcheck: "false" });
+const wordsField = (value, what) => h("input", { type: "search", name: "filter", value: value ?? "", placeholder: "Filter "
+  + "by words; exclude with -word", "aria-label": `Filter ${what}`, autocomplete: "off", spellcheck: "false" });
 
 /** The fields above a list. What is in them stands in the address, so that it can be sent to somebody. */
 function filterForm(what, change, ...fields) {
@@ -26,7 +27,7 @@ function listView(place, what, title, columns, query, ...above) {
     const sort = h("input", { type: "hidden", name: "sort", value: query.get("sort") ?? "" });
     const wanted = () => ({ filter: field.value.trim(), faults: faults.checked ? 1 : 0, sort: sort.value });
     const list = new List(what, columns, nothing[what], wanted());
-    const form = filterForm(what, () => list.search(wanted()), field, h("label", {}, faults, "only with faults"), sort);
+    const form = filterForm(what, () => list.search(wanted()), field, h("label", {}, faults, "only problems"), sort);
     list.onsort = column => {
         sort.value = column;
         form.oninput();
@@ -44,7 +45,7 @@ export function nodes(place, { query }) {
         load();
     };
     Promise.all([labelNames(), groupLabel()]).then(([names, chosen]) => {
-        show(groups, ["", ...names].map(name => h("option", { value: name, selected: name === chosen }, name ? `by ${name}` : "all together")));
+        show(groups, ["", ...names].map(name => h("option", { value: name, selected: name === chosen }, name ? `by ${name}` : "ungrouped")));
         groups.hidden = names.length === 0;
     });
     const list = listView(place, "nodes", "Nodes", nodeColumns, query, h("div.map", {}, groups, comb.element));
@@ -77,8 +78,8 @@ const managerColumns = [
     { title: "Manager", kind: "name", cell: manager => manager.NodeId ? h("a", { href: `#/nodes/${manager.NodeId}` }, manager.Name) : manager.Name },
     { title: "Role", kind: "plain", cell: manager => state(managerKinds[manager.Role], manager.Role) },
     { title: "Address", kind: "more", cell: manager => manager.Address },
-    { title: "Log position", kind: "number", of: "LogIndex", cell: ({ LogIndex }) => number(LogIndex) },
-    { title: "Answers the leader in", kind: "number", of: "RoundTripMs", cell: ({ RoundTripMs }) => `${RoundTripMs < 10 ? RoundTripMs.toFixed(1) : Math.round(RoundTripMs)} ms` },
+    { title: "Raft log index", kind: "number", of: "LogIndex", cell: ({ LogIndex }) => number(LogIndex) },
+    { title: "Latency to leader", kind: "number", of: "RoundTripMs", cell: ({ RoundTripMs }) => `${RoundTripMs < 10 ? RoundTripMs.toFixed(1) : Math.round(RoundTripMs)} ms` },
 ];
 
 export function managers(place) {
@@ -96,7 +97,7 @@ export function managers(place) {
 }
 
 /** What the history tells of, in the words of its kinds. */
-const kinds = { "": "everything", request: "what people asked for", service: "services", task: "tasks", node: "nodes", manager: "managers", network: "networks", secret: "secrets", config: "configs", swarm: "the swarm", repository: "repositories" };
+const kinds = { "": "everything", request: "API requests", service: "services", task: "tasks", node: "nodes", manager: "managers", network: "networks", secret: "secrets", config: "configs", swarm: "the swarm", repository: "repositories" };
 
 export function events(place, { query }) {
     const field = wordsField(query.get("filter"), "history");

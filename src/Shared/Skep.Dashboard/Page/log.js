@@ -14,7 +14,7 @@ export class Log {
         // A smaller window shows fewer lines, and still the last one.
         this.observer = new ResizeObserver(() => this.goToEnd());
         this.observer.observe(this.lines);
-        this.field = h("input", { type: "search", placeholder: "Only lines with", "aria-label": "Only lines with", autocomplete: "off", spellcheck: "false", oninput: () => this.filter() });
+        this.field = h("input", { type: "search", placeholder: "Filter lines", "aria-label": "Filter lines", autocomplete: "off", spellcheck: "false", oninput: () => this.filter() });
         this.element = h("section.log", {}, h("form.filter", { onsubmit: event => event.preventDefault() }, this.field), this.lines);
         this.end = new AbortController();
         this.follow(query);
@@ -39,9 +39,9 @@ export class Log {
     async follow(query) {
         try {
             for await (const lines of readLog({ ...query, tail: 200 }, this.end.signal)) this.add(lines);
-            this.add([{ Message: "The log has ended." }]);
+            this.add([{ Message: "The log stream has ended." }]);
         } catch (failure) {
-            if (!this.end.signal.aborted) this.add([{ Message: `There is no more to read: ${failure.message}.` }]);
+            if (!this.end.signal.aborted) this.add([{ Message: `The log stream failed: ${failure.message}.` }]);
         }
     }
 

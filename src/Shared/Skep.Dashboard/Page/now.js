@@ -23,8 +23,9 @@ export function now(place) {
 }
 
 function headline({ Health, TroublesTotal, IsOld, Time }) {
-    if (IsOld) return [h("h1", {}, h("i.cell"), `No news since ${clockTime(Time)}.`), h("p.standing", {}, "This was known then:")];
-    const text = TroublesTotal === 0 ? "All is well." : TroublesTotal === 1 ? "One thing is wrong." : `${number(TroublesTotal)} things are wrong.`;
+    if (IsOld) return [h("h1", {}, h("i.cell"), `No data since ${clockTime(Time)}.`), h("p.standing", {}, "Last known state:")];
+    const text = TroublesTotal === 0 ? "All is well." : TroublesTotal === 1 ? "1 problem."
+      : `${number(TroublesTotal)} problems.`;
     return h("h1", {}, h(`i.cell.${Health}`), text);
 }
 
@@ -39,22 +40,22 @@ function standing({ Nodes, Services, Tasks, Managers, Resting }) {
     const managers = Managers.some(manager => manager.Role === "leader") ? all(reachable, Managers.length, "manager") : `too few of ${count(Managers.length, "manager")}`;
     return h("p.standing", {},
         link("#/nodes", Nodes.Ready === Nodes.Total, capital(all(Nodes.Ready, Nodes.Total, "node"))), Nodes.Ready === 1 ? " is ready" : " are ready",
-        Services.Total === 0 ? "." : [", ", link("#/tasks", Tasks.Running >= Tasks.Wanted, all(Tasks.Running, Tasks.Wanted, "task")), Tasks.Running === 1 ? " runs" : " run",
+        Services.Total === 0 ? "." : [", ", link("#/tasks", Tasks.Running >= Tasks.Wanted, all(Tasks.Running, Tasks.Wanted, "task")), Tasks.Running === 1 ? " is running" : " are running",
             " in ", link("#/services", Services.Whole === Services.Total, count(Services.Total, "service")), "."],
-        Managers.length > 1 && [" ", h("a", { href: "#/managers" }, capital(managers)), reachable === 1 ? " answers." : " answer."],
+        Managers.length > 1 && [" ", h("a", { href: "#/managers" }, capital(managers)), reachable === 1 ? " is reachable." : " are reachable."],
         Resting && ` ${Resting}`);
 }
 
 /** For somebody whose cluster is new. */
 function welcome({ Services, Nodes }) {
-    return Services.Total === 0 && h("section.welcome", {}, h("h2", {}, "Nothing runs here yet"),
-        h("p", {}, "Start a first service: ", command("docker service create --name web --publish 80:80 nginx")),
-        Nodes.Total === 1 && h("p", {}, "Other machines join with what this prints: ", command("docker swarm join-token worker")));
+    return Services.Total === 0 && h("section.welcome", {}, h("h2", {}, "No services yet"),
+        h("p", {}, "Create your first service: ", command("docker service create --name web --publish 80:80 nginx")),
+        Nodes.Total === 1 && h("p", {}, "To add a node, get the join command: ", command("docker swarm join-token worker")));
 }
 
 function rollouts({ Rollouts }) {
-    if (Rollouts.length === 0) return [h("h2", {}, "Nothing is changing")];
-    return [h("h2", {}, "Changing now"), Rollouts.map(({ ServiceId, Service, Text, Done, Total }) => h("div.rollout", {},
+    if (Rollouts.length === 0) return [h("h2", {}, "No updates in progress")];
+    return [h("h2", {}, "In progress"), Rollouts.map(({ ServiceId, Service, Text, Done, Total }) => h("div.rollout", {},
         h("p", {}, withLink(Text, Service, `#/services/${ServiceId}`)),
         h("progress", { value: Done, max: Math.max(1, Total), "aria-label": Service })))];
 }

@@ -31,7 +31,7 @@ export function search(element) {
         const pages = await Promise.all(kinds.map(({ what }) => ask(what, { filter, take: perKind }).catch(() => ({ Total: 0, Rows: [] }))));
         // Somebody may have typed on.
         if (mine !== asked) return;
-        show(found, pages.every(page => page.Total === 0) && h("p.note", {}, "Nothing has these words."), pages.map(({ Total, Rows }, i) => Total > 0 && h("section", {},
+        show(found, pages.every(page => page.Total === 0) && h("p.note", {}, "No results."), pages.map(({ Total, Rows }, i) => Total > 0 && h("section", {},
             h("h2", {}, kinds[i].title),
             Rows.map(row => h("a", { href: kinds[i].link(row) }, h("b", {}, row.Name), h("span", {}, kinds[i].detail(row)))),
             Total > Rows.length && h("a.more", { href: `#/${kinds[i].what}?filter=${encodeURIComponent(filter)}` }, `all ${number(Total)}`))));

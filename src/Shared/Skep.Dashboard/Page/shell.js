@@ -19,7 +19,7 @@ const mostTyped = 4000;
 export class Shell {
     constructor(task) {
         this.screen = new Screen(text => this.type(text));
-        this.field = h("textarea", { "aria-label": "Keys go to the shell", autocomplete: "off", autocapitalize: "off", spellcheck: "false", onkeydown: event => this.press(event), oninput: () => this.take() });
+        this.field = h("textarea", { "aria-label": "Shell input", autocomplete: "off", autocapitalize: "off", spellcheck: "false", onkeydown: event => this.press(event), oninput: () => this.take() });
         this.probe = h("span.probe", { "aria-hidden": "true" }, "0".repeat(100));
         this.past = h("div");
         this.text = h("div");
@@ -44,7 +44,7 @@ export class Shell {
             this.id = id;
             this.type("");
             for await (const text of output) this.print(text);
-            this.print("\r\nThe shell has ended.\r\n");
+            this.print("\r\nThe shell has exited.\r\n");
         } catch (failure) {
             if (!this.end.signal.aborted) this.print(`\r\n${failure.message}.\r\n`);
         }

@@ -57,6 +57,6 @@ export class Timeline {
             h("p.scale", {}, h("span", {}, `${since(now - span)} ago`), h("span", {}, "now")),
             slots.map(({ name, ofSlot }) => h("div.slot", {}, h("span", {}, ofSlot[0].Node && name.endsWith(ofSlot[0].NodeId) ? ofSlot[0].Node : name), h("div", {}, ofSlot.toReversed().map(bar)))),
             slots.length === 0 && h("p.note", {}, "It has had no tasks yet."),
-            slots.length === mostSlots && h("p.note", {}, `These are the latest changes of ${count(total, "task")}.`));
+            slots.length === mostSlots && h("p.note", {}, `Showing the latest changes of ${count(total, "task")}.`));
     }
 }

@@ -14,10 +14,11 @@ export const cores = value => `${value < 10 ? +value.toFixed(2) : Math.round(val
 const rate = value => `${bytes(value)}/s`;
 
 const kinds = [
-    { title: "Processor", of: usage => usage.Cores, limit: usage => usage.CoresLimit, text: cores },
+    { title: "CPU", of: usage => usage.Cores, limit: usage => usage.CoresLimit, text: cores },
     { title: "Memory", of: usage => usage.Memory, limit: usage => usage.MemoryLimit, text: bytes },
     { title: "Network", of: usage => usage.Received + usage.Sent, text: rate, parts: usage => `${rate(usage.Received)} in, ${rate(usage.Sent)} out` },
-    { title: "Disk", of: usage => usage.Read + usage.Written, text: rate, parts: usage => usage.DiskLimit > 0 ? `${bytes(usage.Disk)} of ${bytes(usage.DiskLimit)} taken` : `${rate(usage.Read)} read, ${rate(usage.Written)} written` },
+    { title: "Disk", of: usage => usage.Read + usage.Written, text: rate, parts: usage => usage.DiskLimit > 0
+      ? `${bytes(usage.Disk)} of ${bytes(usage.DiskLimit)} used` : `${rate(usage.Read)} read, ${rate(usage.Written)} written` },
 ];
 
 export class Usage {
@@ -43,7 +44,8 @@ export class Usage {
             this.points = [...this.points.filter(point => !known.has(point.At)), ...Points].slice(-mostMinutes);
             this.element.hidden = this.points.length === 0 && !Missing;
             this.element.firstChild.hidden = this.points.length === 0;
-            this.note.replaceChildren(...(Missing ? withCommands(Missing) : Tasks > 1 ? [`One task on average, of ${count(Tasks, "task")}.`] : []));
+            this.note.replaceChildren(...(Missing ? withCommands(Missing) : Tasks > 1 ? [
+              `Average per task, over ${count(Tasks, "task")}.`] : []));
             if (this.points.length > 0) for (const curve of this.curves) curve.show(this.points);
         } catch {
             // The next minute may know more.
