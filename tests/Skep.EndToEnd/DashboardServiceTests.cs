@@ -16,7 +16,7 @@ public sealed partial class DashboardTests
         await Cluster.Docker("service update -d -q --no-resolve-image --image team/box:2 --env-add MODE=new --constraint-add node.role!=nobody web");
         using var dashboard = new Dashboard(Cluster);
         var page = await browser.OpenAsync(await dashboard.AddressAsync());
-        await SeesAsync(page, "Changing now");
+        await SeesAsync(page, "In progress");
         await ClickAsync(page, "web");
         await SeesAsync(page, "box:1: 1 task", "team/box:2: 1 task");
 
@@ -31,6 +31,6 @@ public sealed partial class DashboardTests
         await ClickAsync(page, "Stacks");
         await SeesAsync(page, "1 of 1", "2 of 2 run");
         await ClickAsync(page, "shop");
-        await SeesAsync(page, "1 of 1 have all their tasks", "team/box:2");
+        await SeesAsync(page, "1 of 1 fully running", "team/box:2");
     }
 }

@@ -25,10 +25,10 @@ public sealed partial class DashboardTests(SecondCluster second) : SecondCluster
         await Cluster.Hosts.KillEngine("h2");
         try
         {
-            await SeesAsync(page, "gone.invalid/app:7", "does that image exist?");
-            await SeesAsync(page, "picky.1 waits", "docker node update --label-add disk=ssd h1");
+            await SeesAsync(page, "gone.invalid/app:7", "check that the image exists");
+            await SeesAsync(page, "picky.1 is waiting", "docker node update --label-add disk=ssd h1");
             await SeesAsync(page, "The network tiny (10.77.0.0/29) is full", "docker network create --driver overlay tiny2");
-            await SeesAsync(page, "Tasks of flaps fail again and again", "the disk is full", "docker service logs flaps");
+            await SeesAsync(page, "Tasks of flaps fail repeatedly", "the disk is full", "docker service logs flaps");
             await SeesAsync(page, "h2 is down", "docker node rm --force h2");
         }
         finally
@@ -47,7 +47,7 @@ public sealed partial class DashboardTests(SecondCluster second) : SecondCluster
         await Cluster.WaitForReplicas("web", "2/2");
         using var dashboard = new Dashboard(Cluster, "--write");
         var page = await browser.OpenAsync(await dashboard.AddressAsync());
-        await SeesAsync(page, "all 2 tasks run in 1 service");
+        await SeesAsync(page, "all 2 tasks are running in 1 service");
 
         await page.TypeAsync("/web");
         await SeesAsync(page, "web.2");

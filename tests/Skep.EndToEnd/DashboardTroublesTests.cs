@@ -8,21 +8,21 @@ public sealed partial class DashboardTests
 {
     private static readonly Fault[] s_faults =
     [
-        new("mailer", $"{Create} --name mailer --restart-delay 1s box:1 sh -c 'echo FATAL: SMTP_HOST is not set >&2; exit 3'", "fail again and again", IsMended: false),
-        new("edge", $"{Create} --name edge --publish mode=host,published=9443,target=80 --restart-delay 2s box:1 sleep 1d", "port 9443 of h1 is in use by something that the cluster did not start"),
+        new("mailer", $"{Create} --name mailer --restart-delay 1s box:1 sh -c 'echo FATAL: SMTP_HOST is not set >&2; exit 3'", "fail repeatedly", IsMended: false),
+        new("edge", $"{Create} --name edge --publish mode=host,published=9443,target=80 --restart-delay 2s box:1 sleep 1d", "port 9443 on h1 is in use by a process or container outside the cluster"),
         new("second", $"{Create} --name second --publish mode=host,published=8088,target=80 --constraint node.hostname==h1 box:1 sleep 1d", "h1 has port 8088 in use by first"),
-        new("hungry", $"{Create} --name hungry --limit-memory 20M --restart-delay 2s box:1 sh -c 'dd if=/dev/zero of=/dev/null bs=30M count=1 || exit $?; sleep 1d'", "probably for using more than its limit of 20 MB of memory"),
+        new("hungry", $"{Create} --name hungry --limit-memory 20M --restart-delay 2s box:1 sh -c 'dd if=/dev/zero of=/dev/null bs=30M count=1 || exit $?; sleep 1d'", "probably for exceeding its memory limit of 20 MB"),
         new("slow", $"{Create} --name slow --health-cmd 'test -e /ready' --health-interval 1s --health-retries 2 --restart-delay 1s box:1 sh -c 'sleep 8; touch /ready; sleep 1d'", "its health check failed (test -e …)"),
         new("pinned", $"{Create} --name pinned --constraint node.hostname==h2 box:1 sleep 1d", "h2 is drained"),
         new("greedy", $"{Create} --name greedy --reserve-memory 900g box:1 sleep 1d", "GiB of memory"),
-        new("picky", $"{Create} --name picky --constraint rack==large box:1 sleep 1d", "No node can ever meet the constraint rack==large of picky"),
-        new("folder", $"{Create} --name folder --mount type=bind,source=/run/nothere,target=/x --restart-delay 2s box:1 sleep 1d", "h1 has no /run/nothere, which it mounts"),
+        new("picky", $"{Create} --name picky --constraint rack==large box:1 sleep 1d", "No node can satisfy the constraint rack==large of picky"),
+        new("folder", $"{Create} --name folder --mount type=bind,source=/run/nothere,target=/x --restart-delay 2s box:1 sleep 1d", "the bind mount source /run/nothere does not exist on h1"),
         new("tiny", $"{Create} --name crowded --network tiny --replicas 5 --update-parallelism 0 --update-monitor 1s box:1 sleep 1d", "The network tiny (10.77.0.0/29) is full: "),
         new("nobody", $"{Create} --name nobody --user www-data --restart-delay 2s box:1 sleep 1d", "its image has no user www-data"),
-        new("once", $"{Create} --name once --restart-condition none box:1 sh -c 'exit 4'", "the restart policy of once starts no other", IsMended: false),
-        new("image", "service update -d -q --no-resolve-image --image gone.invalid/app:7 image", "The update of image stands still. "),
-        new("program", "service update -d -q --args /bin/nothere program", "its image has no program /bin/nothere"),
-        new("keyed", "service rollback -d -q keyed", "the secret pw that it uses was removed, and the present one of that name is another"),
+        new("once", $"{Create} --name once --restart-condition none box:1 sh -c 'exit 4'", "will not be restarted under the restart policy of once", IsMended: false),
+        new("image", "service update -d -q --no-resolve-image --image gone.invalid/app:7 image", "The update of image is paused. "),
+        new("program", "service update -d -q --args /bin/nothere program", "the command /bin/nothere was not found in its image"),
+        new("keyed", "service rollback -d -q keyed", "the secret pw that it uses was removed, and a different one now has that name"),
     ];
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed partial class DashboardTests
         var page = await browser.OpenAsync(await dashboard.AddressAsync());
         await SeesAsync(page, "All is well.");
         dashboard.Dispose();
-        await SeesAsync(page, "No news since ");
+        await SeesAsync(page, "No data since ");
         Assert.DoesNotContain("All is well", await page.TextAsync() + await page.EvaluateAsync("document.title"), StringComparison.Ordinal);
     }
 

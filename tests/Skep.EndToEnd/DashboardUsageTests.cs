@@ -20,7 +20,7 @@ public sealed partial class DashboardTests
         await page.EvaluateAsync("location.hash = '#/services'; 1");
         await SeesAsync(page, "busy");
         await ClickAsync(page, "busy");
-        await SeesAsync(page, "What is used is known where an agent runs on every node", "skep monitor up");
+        await SeesAsync(page, "Resource usage needs the monitoring agents", "skep monitor up");
         try
         {
             await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "monitor", "up", "--image", image, "--docker-root", $"{Cluster.Hosts.Folder}/{{{{.Node.Hostname}}}}/data");

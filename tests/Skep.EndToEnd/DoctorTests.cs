@@ -22,7 +22,7 @@ public sealed class DoctorTests
         foreach (var machine in (string[])["m1", "m2", "m3"])
             await On(machines, machine, "printf '#!/bin/sh\\n' >/usr/local/bin/dd; chmod +x /usr/local/bin/dd");
         Assert.Contains("Nothing is wrong", (await machines.Skep("doctor")).OrFail().Out, StringComparison.Ordinal);
-        Assert.Contains("there is no cluster.yaml", (await machines.Skep($"-H ssh://root@{machines.Address("m1")} doctor")).OrFail().Out, StringComparison.Ordinal);
+        Assert.Contains("no cluster.yaml was found", (await machines.Skep($"-H ssh://root@{machines.Address("m1")} doctor")).OrFail().Out, StringComparison.Ordinal);
 
         // What the operator does to the cluster. A task may look for a node for half a minute before anyone is told, so that one comes first.
         await machines.Docker($"{Cluster.Create} --name homeless --constraint node.labels.disk==ssd box:1 sleep 1d");
@@ -51,25 +51,25 @@ public sealed class DoctorTests
         (string Where, string Problem)[] staged =
         [
             ("managers", "an even number"),
-            ("managers", "old snapshots"),
-            ("tight", "addresses of this network are taken"),
-            ("flaps", "fail again and again"),
-            ("homeless", "finds no node"),
-            ("m3", "cluster.yaml says 192.168.7.7"),
+            ("managers", "old Raft snapshots"),
+            ("tight", "addresses are in use"),
+            ("flaps", "fail repeatedly"),
+            ("homeless", "has no suitable node"),
+            ("m3", "cluster.yaml specifies 192.168.7.7"),
             ("m1", "clock is 90 s ahead"),
-            ("m1", "for a synced write"),
+            ("m1", "a synced write to"),
             ("m1", "nftables"),
             ("m1", "gc_thresh"),
-            ("m2", "Docker Engine does not answer"),
-            ("m3", "at most 1400 bytes"),
-            ("m3", "7946/tcp cannot be reached"),
-            ("m3", "4789/udp cannot be reached"),
+            ("m2", "Docker Engine is not responding"),
+            ("m3", "the MTU of eth0 is 1400"),
+            ("m3", "7946/tcp is unreachable"),
+            ("m3", "4789/udp is unreachable"),
         ];
         var findings = await Eventually.SeeAsync("the doctor to name all troubles", 60, async () => await Examine(machines, "doctor"), found => staged.All(trouble => IsNamed(found, trouble)));
         Assert.All(findings, finding => Assert.NotEmpty(finding["remedy"]!.GetValue<string>()));
 
         var left = await Examine(machines, "doctor --fix");
-        Assert.DoesNotContain(staged.Where(trouble => trouble.Problem is "gc_thresh" or "Docker Engine does not answer"), trouble => IsNamed(left, trouble));
+        Assert.DoesNotContain(staged.Where(trouble => trouble.Problem is "gc_thresh" or "Docker Engine is not responding"), trouble => IsNamed(left, trouble));
     }
 
     private static bool IsNamed(IEnumerable<JsonNode> findings, (string Where, string Problem) trouble) =>

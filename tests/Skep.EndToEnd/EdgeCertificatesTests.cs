@@ -35,7 +35,7 @@ public sealed class EdgeCertificatesTests : IAsyncDisposable
         // The authority is away. That is told, and nobody asks again too early, not even a new control.
         using (Control(authority))
             Assert.Equal([1, 1, 1], await Eventually.SeeAsync("the failures", 30, OrdersAsync, orders => orders.Count == 3 && orders.All(order => order.Failure.Contains("Connection refused", StringComparison.Ordinal))).ContinueWith(orders => orders.Result.Select(order => order.Tries), TaskScheduler.Default));
-        Assert.Contains("app.example.com, own.example.org, sub.example.com have no certificate, so https does not work there: Connection refused", (await SkepTool.Run("-H", _manager.Socket, "why", "web")).Out, StringComparison.Ordinal);
+        Assert.Contains("app.example.com, own.example.org, sub.example.com have no certificate, so HTTPS does not work: Connection refused", (await SkepTool.Run("-H", _manager.Socket, "why", "web")).Out, StringComparison.Ordinal);
         using var control = Control(authority);
         using var edge = new BackgroundProgram(SkepTool.Program, ["edge", "serve", "--control", $"http://127.0.0.1:{_ports.Control}", "--http-port", $"{_ports.Http}", "--https-port", $"{_ports.Https}", "--metrics-port", $"{_ports.Metrics}", "--key", $"{_folder}/key", "--access-log"]);
         await authority.StartAsync();

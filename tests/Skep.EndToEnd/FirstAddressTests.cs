@@ -30,7 +30,7 @@ public sealed class FirstAddressTests
         await ManagerStaysInUseAsync();
         await ShellAsync("docker service rm tool_ui; skep apply --yes");
 
-        Assert.Contains("m1 takes tasks again", await ShellAsync("skep image up --every-node"));
+        Assert.Contains("m1 is active again", await ShellAsync("skep image up --every-node"));
         await ManagerStaysInUseAsync();
 
         await File.WriteAllTextAsync($"{machines.Home}/compose.yaml", """

@@ -44,7 +44,7 @@ public sealed class NewerEngineTests : IAsyncLifetime
         await Eventually.SeeAsync("web to run", 60, async () => (await NewDocker("service ls --format '{{.Replicas}}'")).Out.Trim(), seen => seen == "1/1");
         await Eventually.SeeAsync("its log", 30, async () => (await NewDocker("service logs web")).Out, log => log.Contains("it begins", StringComparison.Ordinal));
 
-        Assert.Contains("1 of 1 tasks of web run", (await Skep("why", "web")).Out, StringComparison.Ordinal);
+        Assert.Contains("1 of 1 tasks of web are running", (await Skep("why", "web")).Out, StringComparison.Ordinal);
         Assert.Contains("web.1@h1 | it begins", (await Skep("logs", "web")).Out, StringComparison.Ordinal);
         Assert.Contains("h1", (await Skep("status", "--json")).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("force-new-cluster", (await SkepTool.Try("-H", Socket, "doctor")).Out, StringComparison.Ordinal);

@@ -49,7 +49,7 @@ public sealed class OrdinaryDayTests
         await cloud.Power(on: false, 1);
         var status = (await cloud.Skep("status --json", seconds: 30)).OrFail();
         // The first one that answers.
-        Assert.Matches($"go to ssh://({cloud.Host(2)}|{cloud.Host(3)}) from now on", status.Err);
+        Assert.Matches($"Switched skep and docker to ssh://({cloud.Host(2)}|{cloud.Host(3)})\\s", status.Err);
         Assert.Equal("", (await cloud.Skep("status --json", seconds: 30)).OrFail().Err);
         var doctor = await cloud.Skep("doctor");
         Assert.Equal(1, doctor.ExitCode);

@@ -48,14 +48,14 @@ public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(s
             """;
         Assert.Contains("skep volume up", await DeployAsync(Saved("schedule: '* * * * *', before: echo rows >/data/dump")), StringComparison.Ordinal);
         (await SkepAsync("volume", "up", "--to", "node:h1", "--key-file", $"{_folder}/key")).OrFail();
-        await WhyAsync("A restore last worked");
+        await WhyAsync("A restore test last passed");
         (await SkepAsync("volume", "down", "--yes")).OrFail();
         await WhyAsync("nothing makes them");
 
         await DeployAsync(Saved("before: echo nothing >/data/dump"));
         (await SkepAsync("volume", "backup", "--yes")).OrFail();
         Assert.Contains("unhealthy", (await SkepAsync("volume", "verify")).Err, StringComparison.Ordinal);
-        await WhyAsync("was tried and failed");
+        await WhyAsync("The restore test of");
 
         await DeployAsync(Saved("before: 'echo no room >&2; exit 7'"));
         Assert.Equal(1, (await SkepAsync("volume", "backup", "--yes")).ExitCode);

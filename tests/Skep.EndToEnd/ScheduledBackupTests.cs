@@ -28,7 +28,7 @@ public sealed class ScheduledBackupTests(SecondCluster second) : SecondClusterTe
 
         await ScheduleOneBackupAsync();
         await Eventually.SeeAsync("the backup and its test restore", 200, () => PollAsync("why", "notes_app"),
-            why => why.Contains("A restore last worked", StringComparison.Ordinal));
+            why => why.Contains("A restore test last passed", StringComparison.Ordinal));
         await Eventually.SeeAsync("the scheduler to remove its helpers", 60, () => Cluster.Docker("service ls -q"),
             services => services.Lines.Length == 2);
 

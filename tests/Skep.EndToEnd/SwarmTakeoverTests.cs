@@ -69,7 +69,7 @@ public sealed class SwarmTakeoverTests
         var before = await RunningOnAll();
 
         var adopted = (await machines.Skep($"adopt --accept-new-hosts --all root@{machines.Address("m[1:3]")}", 400)).OrFail().Out;
-        Assert.Contains($"root@{machines.Address("m2")}: These containers have the docker socket from before skepd, and reach the engine alone until they are restarted: watcher", adopted, StringComparison.Ordinal);
+        Assert.Contains($"root@{machines.Address("m2")}: These containers mounted the Docker socket before skepd was installed, and reach only the engine until they are restarted: watcher", adopted, StringComparison.Ordinal);
         await SameAsBefore("unix:///run/skep.sock");
         Console.WriteLine((await machines.Skep($"return-to-stock --all root@{machines.Address("m[1:3]")}", 400)).OrFail().Out);
         await SameAsBefore("unix:///run/docker.sock");
@@ -90,7 +90,7 @@ public sealed class SwarmTakeoverTests
     private static async Task Exchange(string path, string command)
     {
         var done = (await Command.Run(SkepTool.Program, [command, "--all", "h[1:3]"], TimeSpan.FromMinutes(5), environment: new Dictionary<string, string> { ["PATH"] = path })).OrFail();
-        Console.WriteLine("    " + done.Lines.Single(line => line.Contains("had no manager", StringComparison.Ordinal)));
+        Console.WriteLine("    " + done.Lines.Single(line => line.Contains("without a manager", StringComparison.Ordinal)));
     }
 
     private static async Task SameAsBefore(Hosts hosts, string manager, string[] containers, Dictionary<string, string> objects, bool hasVersions = true)

@@ -68,10 +68,10 @@ public sealed class TeamDashboardTests : IAsyncDisposable
         await SeesAsync("All is well.");
 
         await third.KillAsync();
-        await SeesAsync("If one more manager is lost, nothing can be changed any more.", "start it again", "docker node promote");
+        await SeesAsync("If one more manager fails, the cluster loses its quorum.", "start it again", "docker node promote");
 
         await second.KillAsync();
-        await SeesAsync("No manager leads, so nothing can be changed.", "Too few of 3 managers answer.");
+        await SeesAsync("The cluster has no leader, so it cannot be changed.", "Too few of 3 managers are reachable.");
 
         Task SeesAsync(params string[] texts) => Eventually.SeeAsync($"the page to say {string.Join(" and ", texts)}", 60, page.TextAsync, seen => texts.All(text => seen.Contains(text, StringComparison.Ordinal)));
     }

@@ -21,7 +21,7 @@ public sealed class TeamHostsTests
 
         var plain = (await File.ReadAllTextAsync(machines.File)).Replace("tls: managers", "tls: all\nnamespaces: {team-a: {tasks: 3}}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(machines.File, plain + "    namespace: team-a\n");
-        Assert.Contains("make namespace team-a", (await machines.Skep("apply --dry-run")).OrFail().Out);
+        Assert.Contains("create namespace team-a", (await machines.Skep("apply --dry-run")).OrFail().Out);
         Assert.Contains("Use --yes", (await machines.Skep("apply")).Err);
         (await machines.Skep("apply --yes")).OrFail();
         await SeesNodesAsync("m2");

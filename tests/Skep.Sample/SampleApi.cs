@@ -56,7 +56,7 @@ public sealed class SampleApi(SampleCluster cluster) : IClusterApi
                 new("Networks", ["shop_default"]),
                 new("Limits", ["1 core", "1 GB of memory"]),
                 new("Placement", ["node.labels.disk==ssd"]),
-                new("Updates", ["2 at a time, 10 s apart, the new task starts first; if tasks fail, all go back"]),
+                new("Updates", ["2 at a time, 10 s apart, start-first; roll back on failure"]),
             ],
             [new("Image", [SampleCluster.VersionBefore(row.Image)], [row.Image]), new("Environment", ["PAYMENT_URL"], ["PAYMENT_URL (changed)", "SMTP_HOST"])]));
     }
@@ -76,9 +76,9 @@ public sealed class SampleApi(SampleCluster cluster) : IClusterApi
     public Task<ChangePlan> PlanAsync(ChangeRequest request, CancellationToken cancellation) => Task.FromResult(request.Action switch
     {
         "scale" => new ChangePlan($"Scale to {request.Replicas}?", $"There will be {request.Replicas} tasks.", $"Scale to {request.Replicas}", 1),
-        "image" => new ChangePlan("New image for shop_web?", $"shop_web gets {request.Image} instead of registry.example.com/shop/web:7.3. This happens to 2 at a time, with 10 s between. Each new task starts before the old one stops. If a new one fails, the update stands still, and the others stay as they are.", "Use this image", 1),
-        "drain" => new ChangePlan("Drain h4?", "h4 gets no new tasks. Its 11 tasks are stopped, and started on other nodes that fit.", "Drain", 1),
-        _ => new ChangePlan("Restart shop_web?", "All tasks of shop_web are replaced by new ones with the same settings. This happens to 2 at a time, with 10 s between. Each new task starts before the old one stops.", "Restart", 1),
+        "image" => new ChangePlan("New image for shop_web?", $"shop_web gets {request.Image} instead of registry.example.com/shop/web:7.3. Tasks are replaced 2 at a time, 10 s apart. Each new task starts before the old one stops. If a new one fails, the update stands still, and the others stay as they are.", "Use this image", 1),
+        "drain" => new ChangePlan("Drain h4?", "h4 gets no new tasks. Its 11 tasks will be stopped, and replicated ones rescheduled on other eligible nodes.", "Drain", 1),
+        _ => new ChangePlan("Restart shop_web?", "All tasks of shop_web are replaced by new ones with the same settings. Tasks are replaced 2 at a time, 10 s apart. Each new task starts before the old one stops.", "Restart", 1),
     });
 
     public Task ChangeAsync(ChangeRequest request, Asker? asker, CancellationToken cancellation) => Task.CompletedTask;

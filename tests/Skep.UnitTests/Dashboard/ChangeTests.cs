@@ -22,7 +22,7 @@ public sealed class ChangeTests
     [InlineData(5, "web has 3 tasks now. 2 more will be started.")]
     [InlineData(1, "web has 3 tasks now. 2 of them will be stopped.")]
     [InlineData(3, "web has 3 tasks already, so nothing changes.")]
-    [InlineData(0, "All 3 tasks of web are stopped, so it answers nobody. The service stays, and can be scaled up again.")]
+    [InlineData(0, "All tasks of web will be stopped, so it will be unavailable. The service is kept, and can be scaled up again.")]
     public void Scaling_says_how_many_come_or_go(int replicas, string text)
     {
         var change = Change.OfService(new ChangeRequest("scale", "s", replicas), Web);
@@ -34,7 +34,7 @@ public sealed class ChangeTests
     public void A_restart_says_how_the_tasks_follow_each_other()
     {
         var change = Change.OfService(new ChangeRequest("restart", "s"), Web);
-        Assert.EndsWith("This happens to 2 at a time, with 10 s between. Each new task starts before the old one stops.", change.Text, StringComparison.Ordinal);
+        Assert.EndsWith("Tasks are replaced 2 at a time, 10 s apart. Each new task starts before the old one stops.", change.Text, StringComparison.Ordinal);
         Assert.Equal(5UL, change.Spec["TaskTemplate"]!["ForceUpdate"]!.GetValue<ulong>());
     }
 
@@ -44,7 +44,7 @@ public sealed class ChangeTests
         var single = Web.DeepClone();
         single["Spec"]!["Mode"]!["Replicated"]!["Replicas"] = 1L;
         single["Spec"]!["UpdateConfig"]!["Order"] = "stop-first";
-        Assert.Contains("so the service is away meanwhile", Change.OfService(new ChangeRequest("restart", "s"), single).Text, StringComparison.Ordinal);
+        Assert.Contains("so the service is briefly unavailable", Change.OfService(new ChangeRequest("restart", "s"), single).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -55,13 +55,13 @@ public sealed class ChangeTests
         Assert.EndsWith("rollback=previous&", change.Path, StringComparison.Ordinal);
         var never = Web.DeepClone();
         never.AsObject().Remove("PreviousSpec");
-        Assert.Contains("nothing to go back to", Assert.Throws<CommandException>(() => Change.OfService(new ChangeRequest("rollback", "s"), never)).Message, StringComparison.Ordinal);
+        Assert.Contains("no previous version to roll back to", Assert.Throws<CommandException>(() => Change.OfService(new ChangeRequest("rollback", "s"), never)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("web:3", "web gets web:3 instead of web:2. This happens to 2 at a time")]
-    [InlineData("web:2", "web gets web:2, as its registry has it now.")]
-    [InlineData("web:2@sha256:ab", "web has web:2@sha256:ab already, so nothing changes.")]
+    [InlineData("web:3", "web will be updated to web:3 instead of web:2. Tasks are replaced 2 at a time")]
+    [InlineData("web:2", "web will be updated to web:2, as currently published in its registry.")]
+    [InlineData("web:2@sha256:ab", "web already uses web:2@sha256:ab, so nothing changes.")]
     public void A_new_image_says_how_it_comes_and_what_becomes_of_failures(string image, string text)
     {
         var change = Change.OfService(new ChangeRequest("image", "s", Image: image), Web);
@@ -71,9 +71,9 @@ public sealed class ChangeTests
     }
 
     [Theory]
-    [InlineData("drain", 7, "h1 gets no new tasks. Its 7 tasks are stopped, and started on other nodes that fit. It stays a manager.")]
-    [InlineData("drain", 0, "h1 gets no new tasks. It has none now. It stays a manager.")]
-    [InlineData("active", 0, "h1 takes new tasks again. Tasks that run on other nodes stay there.")]
+    [InlineData("drain", 7, "h1 gets no new tasks. Its 7 tasks will be stopped, and replicated ones rescheduled on other eligible nodes. It stays a manager.")]
+    [InlineData("drain", 0, "h1 gets no new tasks. It has no tasks. It stays a manager.")]
+    [InlineData("active", 0, "h1 will accept new tasks again. Tasks on other nodes stay where they are.")]
     public void A_change_of_a_node_says_what_becomes_of_its_tasks(string action, int tasks, string text)
     {
         var change = Change.OfNode(new ChangeRequest(action, "n"), Host, tasks);

@@ -13,11 +13,11 @@ public sealed class FirstScreenTests
     /// <summary>These six are what people are called for most.</summary>
     [Theory]
     [InlineData("h7 is down", "docker node rm --force h7")]
-    [InlineData("No such image: registry.example.com/shop/recommend:0.9", "skep login registry.example.com")]
+    [InlineData("No such image: registry.example.com/shop/recommend:0.9", "skep image login registry.example.com")]
     [InlineData("is full: 3 tasks of partners_feed cannot get an address", "docker network create")]
     [InlineData("h4, h5: each lacks the label disk=nvme", "docker node update --availability active h8")]
-    [InlineData("Tasks of shop_checkout fail again and again", "docker service logs shop_checkout")]
-    [InlineData("If one more manager is lost, nothing can be changed any more", "docker node promote h4")]
+    [InlineData("Tasks of shop_checkout fail repeatedly", "docker service logs shop_checkout")]
+    [InlineData("If one more manager fails, the cluster loses its quorum", "docker node promote h4")]
     public void Each_fault_stands_there_in_words_with_its_remedy(string text, string command) =>
         Assert.Contains($"`{command}", Assert.Single(Fire, trouble => trouble.Text.Contains(text, StringComparison.Ordinal)).Remedy, StringComparison.Ordinal);
 

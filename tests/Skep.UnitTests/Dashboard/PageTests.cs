@@ -90,7 +90,7 @@ public sealed class PageTests : IAsyncLifetime
         await page.EvaluateAsync("(field => { field.value = 'ada -node'; field.dispatchEvent(new Event('input', { bubbles: true })); })(document.querySelector('.filter input'))");
         await Eventually.SeeAsync("only what ada did", 20, () => page.EvaluateAsync("document.querySelectorAll('.events li').length"), count => count == "1");
         Assert.EndsWith("#/history?filter=ada+-node", await page.EvaluateAsync("location.href"), StringComparison.Ordinal);
-        await SeesAsync(page, "Nothing older is known.");
+        await SeesAsync(page, "No older events.");
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class PageTests : IAsyncLifetime
             ("abc\e[2D\e[@\e]0;a title\a\e[31mé\e[0m", "aébc|||"),
         ];
         var page = await OpenAsync("empty", "now");
-        await SeesAsync(page, "Nothing runs here yet");
+        await SeesAsync(page, "No services yet");
         foreach (var (printed, expected) in cases)
         {
             // In pieces, as a network brings them.

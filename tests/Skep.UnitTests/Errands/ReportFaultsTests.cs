@@ -61,7 +61,7 @@ public sealed class ReportFaultsTests : IDisposable
 
         _store.Apply(Batches.Of(_time.GetUtcNow(), Batches.Service("s", "img:1", 1, "web"), Batches.Tasks("s", 1)));
         await Eventually.TrueAsync(() => !_received.IsEmpty, () => _time.Advance(TimeSpan.FromSeconds(5)));
-        Assert.Contains("web.1 waits", (string?)JsonNode.Parse(_received.First())!["text"]);
+        Assert.Contains("web.1 is waiting", (string?)JsonNode.Parse(_received.First())!["text"]);
         _listener.Close();
         await serving;
     }

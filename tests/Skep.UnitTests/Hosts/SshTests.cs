@@ -50,12 +50,12 @@ public sealed class SshTests
     [Theory]
     [InlineData("root@h1: Permission denied (publickey).", "ssh-copy-id root@h1")]
     [InlineData("Host key verification failed.", "--accept-new-hosts")]
-    [InlineData("ssh: connect to host h1 port 22: Connection refused", "Is sshd running")]
+    [InlineData("ssh: connect to host h1 port 22: Connection refused", "Check that sshd is running")]
     [InlineData("sudo: a password is required", "sudoers.d", 1)]
     [InlineData("Got permission denied while trying to connect to the Docker daemon socket at unix:///run/skep.sock", "usermod -aG docker", 1)]
     [InlineData("cat: /x: Permission denied", "cat: /x: Permission denied", 1)]
     [InlineData("warning\nE: no space left\n", "E: no space left")]
-    [InlineData("", "exit code 255")]
+    [InlineData("", "exited with code 255")]
     public void A_failure_says_what_to_do(string said, string remedy, int exitCode = 255)
     {
         var failure = SshException.From(SshTarget.Parse("root@h1"), exitCode, said);

@@ -20,15 +20,15 @@ public sealed class AddressesTests
     public void A_name_without_certificate_says_why()
     {
         var trouble = Assert.Single(Of("app.example.com:8000", Order("app.example.com", "connection refused")).Troubles);
-        Assert.Equal(("warning", "web", "app.example.com has no certificate, so https does not work there: connection refused. (for 48 h)"), (trouble.Severity, trouble.Name, trouble.TextAt(Now)));
+        Assert.Equal(("warning", "web", "app.example.com has no certificate, so HTTPS does not work: connection refused. (for 48 h)"), (trouble.Severity, trouble.Name, trouble.TextAt(Now)));
         Assert.Contains("`skep edge certificate order app.example.com`", trouble.Remedy, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(29, null, null)]
-    [InlineData(20, "warning", "The certificate of app.example.com ends in 20 days and was not renewed since 2026-12-20: connection refused.")]
-    [InlineData(9, "critical", "The certificate of app.example.com ends in 9 days and was not renewed since 2026-12-20: connection refused.")]
-    [InlineData(-1, "critical", "The certificate of app.example.com has ended and was not renewed since 2026-12-20: connection refused.")]
+    [InlineData(20, "warning", "The certificate for app.example.com expires in 20 days, and renewal has been failing since 2026-12-20: connection refused.")]
+    [InlineData(9, "critical", "The certificate for app.example.com expires in 9 days, and renewal has been failing since 2026-12-20: connection refused.")]
+    [InlineData(-1, "critical", "The certificate for app.example.com has expired, and renewal has been failing since 2026-12-20: connection refused.")]
     public void A_certificate_that_nobody_renews_is_told_of_long_before_its_end(int days, string? severity, string? text)
     {
         var trouble = Of("app.example.com:8000", Certificate("app.example.com", days), Order("app.example.com", "connection refused")).Troubles.SingleOrDefault();
@@ -40,7 +40,7 @@ public sealed class AddressesTests
     {
         var names = Enumerable.Range(1, 7).Select(number => $"n{number}.example.com").ToList();
         var addresses = Of(string.Join(' ', names.Select(name => $"{name}:80")), [.. names.Select(name => Order(name, "connection refused"))]);
-        Assert.Equal("n1.example.com, n2.example.com, n3.example.com, n4.example.com, n5.example.com and 2 more have no certificate, so https does not work there: connection refused.", Assert.Single(addresses.Troubles).Text);
+        Assert.Equal("n1.example.com, n2.example.com, n3.example.com, n4.example.com, n5.example.com and 2 more have no certificate, so HTTPS does not work: connection refused.", Assert.Single(addresses.Troubles).Text);
         Assert.All(addresses.Rows, address => Assert.Equal(addresses.Troubles[0].Text, address.Trouble));
     }
 
@@ -48,7 +48,7 @@ public sealed class AddressesTests
     public void One_for_many_names_counts_for_each()
     {
         var addresses = Of("app.example.com:8000 a.b.example.com:80", Certificate("*.example.com example.com", endsIn: 9, KeptCertificate.Own));
-        Assert.Equal("The certificate of app.example.com ends in 9 days. It is one that you brought, so it is not renewed by itself.", Assert.Single(addresses.Troubles).Text);
+        Assert.Equal("The certificate for app.example.com expires in 9 days. It is a custom certificate, which is not renewed automatically.", Assert.Single(addresses.Troubles).Text);
         Assert.Equal(["until 2026-12-31", "is ordered"], addresses.Rows.Select(address => address.Certificate).OrderDescending());
     }
 
@@ -56,8 +56,8 @@ public sealed class AddressesTests
     public void What_is_not_understood_or_not_reached_is_told()
     {
         var addresses = new Addresses([new("s", "web", new Dictionary<string, string> { ["skep.ports"] = "app.example.com:8000 what" }, IsReachable: false, 1, 1)], [], Now);
-        Assert.Equal(["web lacks an address: 'what' is no address: give NAME:PORT/https, as in app.example.com:8000/https.", "The edges do not reach web, which is not on their network."], addresses.Troubles.Select(trouble => trouble.Text));
-        Assert.Equal("The edges do not reach web, which is not on their network.", Assert.Single(addresses.Rows).Trouble);
+        Assert.Equal(["web has a route error: 'what' is no address: give NAME:PORT/https, as in app.example.com:8000/https.", "The proxy cannot reach web, which is not attached to the proxy's network."], addresses.Troubles.Select(trouble => trouble.Text));
+        Assert.Equal("The proxy cannot reach web, which is not attached to the proxy's network.", Assert.Single(addresses.Rows).Trouble);
     }
 
     private static Addresses Of(string ports, params Dictionary<string, string>[] configs) => new([new("s", "web", new Dictionary<string, string> { ["skep.ports"] = ports }, IsReachable: true, 1, 1)], configs, Now);

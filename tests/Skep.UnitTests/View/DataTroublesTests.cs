@@ -11,8 +11,8 @@ public sealed class DataTroublesTests
     [Fact]
     public void How_data_is_saved_is_told_to_who_asks_and_alarms_nobody()
     {
-        Assert.Equal("data was saved 5 h ago, with a stop of 2.5 s. A restore last worked 30 h ago.", Assert.Single(Of(Good).Of("s")).Text);
-        Assert.Equal("data has no backup: it is lost with its node.", Assert.Single(Of(null).Of("s")).Text);
+        Assert.Equal("data was backed up 5 h ago, with 2.5 s of downtime. A restore test last passed 30 h ago.", Assert.Single(Of(Good).Of("s")).Text);
+        Assert.Equal("data has no backup: if its node is lost, so is the data.", Assert.Single(Of(null).Of("s")).Text);
         Assert.Empty(Of(Good).Troubles.Concat(Of(null).Troubles));
     }
 
@@ -20,11 +20,11 @@ public sealed class DataTroublesTests
     public void Backups_that_somebody_counts_on_in_vain_are_on_the_first_screen()
     {
         Assert.Equal("The last backup of data failed: refused.", Text(Good with { Failure = new(Now, "refused") }));
-        Assert.Equal("A restore of data was tried and failed: unhealthy.", Text(Good with { VerifyFailure = new(Now, "unhealthy") }));
-        Assert.Equal("The backup of data is 9 h late.", Text(Good with { Due = Now.AddHours(-9) }));
+        Assert.Equal("The restore test of data failed: unhealthy.", Text(Good with { VerifyFailure = new(Now, "unhealthy") }));
+        Assert.Equal("The backup of data is 9 h overdue.", Text(Good with { Due = Now.AddHours(-9) }));
         Assert.Equal("The disk with data was 95 % full at its last backup.", Text(Good with { Disk = 0.95 }));
         Assert.Contains("both on w1", Text(Good with { Repository = "node:w1/data" }), StringComparison.Ordinal);
-        Assert.Equal("db asks for backups, and nothing makes them.", Assert.Single(Of(null, hasScheduler: false).Troubles).Text);
+        Assert.Equal("db has a backup schedule, but scheduled backups are not enabled.", Assert.Single(Of(null, hasScheduler: false).Troubles).Text);
 
         static string Text(BackupState backup) => Assert.Single(Of(backup).Troubles).Text;
     }

@@ -17,9 +17,9 @@ public sealed class ServiceTroublesTests
     [Fact]
     public void A_service_says_how_it_stands()
     {
-        Assert.Equal("1 of 3 tasks of web run.", ServiceTroubles.Standing(Web).Text);
+        Assert.Equal("1 of 3 tasks of web are running.", ServiceTroubles.Standing(Web).Text);
         Assert.Equal("`docker service scale web=1`", ServiceTroubles.Standing(Web with { Running = 0, Wanted = 0 }).Remedy);
-        Assert.Equal("The job web has ended: 4 tasks have completed.", ServiceTroubles.Standing(Web with { Mode = "replicated-job", Running = 0, Wanted = 0, Completed = 4 }).Text);
+        Assert.Equal("The job web has finished: 4 of its tasks completed.", ServiceTroubles.Standing(Web with { Mode = "replicated-job", Running = 0, Wanted = 0, Completed = 4 }).Text);
     }
 
     [Theory]
@@ -29,7 +29,7 @@ public sealed class ServiceTroublesTests
     [InlineData(0, 0, 0, "replicated", "off", "0 of 0")]
     [InlineData(0, 1, 1, "replicated", "off", "1 done")]
     [InlineData(0, 0, 4, "replicated-job", "off", "4 done")]
-    [InlineData(2, 2, 4, "replicated-job", "good", "4 done, 2 run")]
+    [InlineData(2, 2, 4, "replicated-job", "good", "4 done, 2 running")]
     public void What_ended_as_it_should_is_no_fault(long running, long wanted, long completed, string mode, string health, string standing)
     {
         var service = Web with { Running = running, Wanted = wanted, Completed = completed, Mode = mode };
@@ -41,14 +41,14 @@ public sealed class ServiceTroublesTests
     {
         string[] both = ["lacks the label disk=ssd", "lacks 200 MiB of memory"];
         var trouble = Assert.Single(Of([Group("pending", "no suitable node")], new("w1", both), new("w2", ["lacks 3 CPUs"]), new("w3", both)));
-        Assert.Equal("web.1 waits for a node. None of 3 can take it:\n    w1, w3: each lacks the label disk=ssd, and lacks 200 MiB of memory\n    w2 lacks 3 CPUs", trouble.Text);
-        Assert.Equal("add a node, or let services reserve less", trouble.Remedy);
+        Assert.Equal("web.1 is waiting for a node. No node can run it:\n    w1, w3: each lacks the label disk=ssd, and lacks 200 MiB of memory\n    w2 lacks 3 CPUs", trouble.Text);
+        Assert.Equal("add a node, or lower the services' reservations", trouble.Remedy);
         Assert.Equal(Now.AddMinutes(-5), trouble.Since);
     }
 
     [Fact]
     public void A_label_that_nobody_has_is_one_command_away() =>
-        Assert.Equal("if w1 is right for it: `docker node update --label-add disk=ssd w1`", Assert.Single(Of([Group("pending", "")], new("w0", ["is down"]), new("w2", ["lacks the label disk=ssd"]), new("w1", ["lacks the label disk=ssd"]))).Remedy);
+        Assert.Equal("if w1 is suitable: `docker node update --label-add disk=ssd w1`", Assert.Single(Of([Group("pending", "")], new("w0", ["is down"]), new("w2", ["lacks the label disk=ssd"]), new("w1", ["lacks the label disk=ssd"]))).Remedy);
 
     [Fact]
     public void The_one_host_that_is_meant_is_the_one_to_change()
@@ -58,7 +58,7 @@ public sealed class ServiceTroublesTests
         nodes[1] = new("h4", ["is drained"]);
         Assert.Equal("`docker node update --availability active h4`", RemedyOf(nodes));
         nodes[1] = new("h4", ["is drained", "lacks the label a=1 and has the label b=2"]);
-        Assert.Equal("if h4 is right for it: `docker node update --availability active --label-add a=1 --label-rm b h4`", RemedyOf(nodes));
+        Assert.Equal("if h4 is suitable: `docker node update --availability active --label-add a=1 --label-rm b h4`", RemedyOf(nodes));
         nodes[1] = new("h4", ["is down"]);
         Assert.Equal("start h4 again", RemedyOf(nodes));
         Assert.Equal("", RemedyOf(nodes[0], nodes[2]));
@@ -76,7 +76,7 @@ public sealed class ServiceTroublesTests
             Nodes = [Node("w1", 9), Node("w2", 5)],
         };
         // Two of 4 GB on the larger one, and one on the smaller.
-        Assert.Equal("reserve no more than there is: `docker service update --reserve-memory 2730M web`, or add a node", Assert.Single(ServiceTroubles.Of(about)).Remedy);
+        Assert.Equal("lower the reservation: `docker service update --reserve-memory 2730M web`, or add a node", Assert.Single(ServiceTroubles.Of(about)).Remedy);
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class ServiceTroublesTests
         foreach (var groups in new TaskGroup[][] { [Group("pending", "no suitable node")], [] })
         {
             var trouble = Assert.Single(ServiceTroubles.Of(Case(groups) with { Service = Web with { Impossible = ["rack==large"] }, Obstacles = () => [new("w1", ["does not fit rack==large"])] }));
-            Assert.Equal("No node can ever meet the constraint rack==large of web: nodes have no such key.", trouble.Text);
+            Assert.Equal("No node can satisfy the constraint rack==large of web: the key is unknown.", trouble.Text);
             Assert.Equal("`docker service update --constraint-rm 'rack==large' --constraint-add 'node.labels.rack==large' web`", trouble.Remedy);
         }
     }
@@ -115,7 +115,7 @@ public sealed class ServiceTroublesTests
         TaskRow Task(string id, string state, string desired, double hours) => new(id, "web.1", "s", "web", "n", "w1", Web.Image, state, desired, Now.AddHours(-hours), state == "failed" ? "task: non-zero exit (3)" : "", null, "c");
         TaskRow[] tasks = [Task("b", "failed", "shutdown", 3), Task("a", "failed", "shutdown", 4)];
         var trouble = Assert.Single(ServiceTroubles.Of(Case() with { Tasks = () => tasks }));
-        Assert.Equal("web.1 has ended 3 h ago, and the restart policy of web starts no other: task: non-zero exit (3).", trouble.Text);
+        Assert.Equal("web.1 exited 3 h ago and will not be restarted under the restart policy of web: task: non-zero exit (3).", trouble.Text);
         Assert.Equal("b", trouble.LogOf);
         Assert.Single(ServiceTroubles.Of(Case() with { Service = Web with { Mode = "global", Running = 0, Wanted = 0 }, Tasks = () => tasks }));
         Assert.Empty(ServiceTroubles.Of(Case() with { Tasks = () => [Task("c", "ready", "ready", 0), .. tasks] }));
@@ -124,19 +124,19 @@ public sealed class ServiceTroublesTests
     }
 
     [Theory]
-    [InlineData("task: non-zero exit (3)", "task: non-zero exit (3)", "`docker service logs web` may say more")]
-    [InlineData("task: non-zero exit (137): dockerexec: unhealthy container", "its health check failed (curl …), so it was stopped", "if it only needs longer to start: `docker service update --health-start-period 2m web`")]
-    [InlineData("task: non-zero exit (137)", "it was killed, probably for using more than its limit of 20 MB of memory", "`docker service update --limit-memory 40M web`")]
-    [InlineData("starting container failed: driver failed programming external connectivity on endpoint web.1.pfrb0ec6ugak39onu2r73kvki (6dff452b8b54347ee96a60d300a94e5799b69b891a8a83dd3b35b7f6e8af4be0): Bind for 0.0.0.0:9443 failed: port is already allocated", "port 9443 of w1 is in use by something that the cluster did not start", "on w1, `docker ps --filter publish=9443` names the container that has it, or `ss -lntup` the program")]
-    [InlineData("starting container failed: Error starting userland proxy: listen tcp4 0.0.0.0:80: bind: address already in use", "port 80 of w1 is in use by shop", "on w1, `docker ps --filter publish=80` names the container that has it, or `ss -lntup` the program")]
-    [InlineData("starting container failed: unable to get secret from secret store: secret o9y3kuwy8slqo9urx64zyxr59 not found", "the secret pw that it uses was removed, and the present one of that name is another", "`docker service update --secret-rm pw --secret-add source=pw,target=key web`")]
-    [InlineData("No such image: r.example.com/web:1", "No such image: r.example.com/web:1", "`docker service rollback web` goes back to r.example.com/web:0; does that image exist? If its registry needs a password: `skep login r.example.com`")]
-    [InlineData("invalid mount config for type \"bind\": bind source path does not exist: /srv/data", "w1 has no /srv/data, which it mounts", "make it on each node that may run web: `mkdir -p /srv/data`")]
-    [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: \"/bin/nothere\": stat /bin/nothere: no such file or directory: unknown", "its image has no program /bin/nothere", "`docker service rollback web`")]
-    [InlineData("starting container failed: failed to create task for container: OCI runtime create failed: runc create failed: unable to start container process: exec: \"serve\": executable file not found in $PATH: unknown", "its image has no program serve", "`docker service rollback web`")]
-    [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec /app: exec format error: unknown", "its image is for another processor than that of w1", "`docker service rollback web`")]
+    [InlineData("task: non-zero exit (3)", "task: non-zero exit (3)", "check the logs: `docker service logs web`")]
+    [InlineData("task: non-zero exit (137): dockerexec: unhealthy container", "its health check failed (curl …), so it was stopped", "if it needs more time to start: `docker service update --health-start-period 2m web`")]
+    [InlineData("task: non-zero exit (137)", "it was killed, probably for exceeding its memory limit of 20 MB", "`docker service update --limit-memory 40M web`")]
+    [InlineData("starting container failed: driver failed programming external connectivity on endpoint web.1.pfrb0ec6ugak39onu2r73kvki (6dff452b8b54347ee96a60d300a94e5799b69b891a8a83dd3b35b7f6e8af4be0): Bind for 0.0.0.0:9443 failed: port is already allocated", "port 9443 on w1 is in use by a process or container outside the cluster", "on w1, find the container with `docker ps --filter publish=9443`, or the process with `ss -lntup`")]
+    [InlineData("starting container failed: Error starting userland proxy: listen tcp4 0.0.0.0:80: bind: address already in use", "port 80 on w1 is in use by shop", "on w1, find the container with `docker ps --filter publish=80`, or the process with `ss -lntup`")]
+    [InlineData("starting container failed: unable to get secret from secret store: secret o9y3kuwy8slqo9urx64zyxr59 not found", "the secret pw that it uses was removed, and a different one now has that name", "`docker service update --secret-rm pw --secret-add source=pw,target=key web`")]
+    [InlineData("No such image: r.example.com/web:1", "No such image: r.example.com/web:1", "`docker service rollback web` returns to r.example.com/web:0; check that the image exists. If its registry needs credentials: `skep image login r.example.com`")]
+    [InlineData("invalid mount config for type \"bind\": bind source path does not exist: /srv/data", "the bind mount source /srv/data does not exist on w1", "create it on each node that may run web: `mkdir -p /srv/data`")]
+    [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: \"/bin/nothere\": stat /bin/nothere: no such file or directory: unknown", "the command /bin/nothere was not found in its image", "`docker service rollback web`")]
+    [InlineData("starting container failed: failed to create task for container: OCI runtime create failed: runc create failed: unable to start container process: exec: \"serve\": executable file not found in $PATH: unknown", "the command serve was not found in its image", "`docker service rollback web`")]
+    [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec /app: exec format error: unknown", "its image does not support the architecture of w1", "`docker service rollback web`")]
     [InlineData("starting container failed: unable to find user www-data: no matching entries in passwd file", "its image has no user www-data", "`docker service update --user root web` runs it as root")]
-    [InlineData("mkdir /var/lib/docker/overlay2/x: no space left on device", "the disk of w1 is full", "on w1, `docker system prune --force` removes stopped containers and images that nothing uses")]
+    [InlineData("mkdir /var/lib/docker/overlay2/x: no space left on device", "the disk of w1 is full", "on w1, `docker system prune --force` removes stopped containers and dangling images")]
     [InlineData("starting container failed: OCI runtime create failed: something new in 4dcafdc4d04fe08a8c8d1f8b2e1ddb83: unknown", "something new in …", "`docker service rollback web`")]
     public void An_error_is_put_into_words(string error, string why, string remedy)
     {
@@ -154,7 +154,7 @@ public sealed class ServiceTroublesTests
     public void What_was_removed_for_good_is_made_again_first()
     {
         var about = Case(Group("failed", $"config {SecretId} not found", 2)) with { Needs = () => new ServiceNeeds { Files = [new("config", SecretId, "site", "", FileState.Removed)] } };
-        Assert.Equal("make it again with `docker config create site FILE`, and then `docker service update --config-rm site --config-add site web`", Assert.Single(ServiceTroubles.Of(about)).Remedy);
+        Assert.Equal("recreate it with `docker config create site FILE`, and then `docker service update --config-rm site --config-add site web`", Assert.Single(ServiceTroubles.Of(about)).Remedy);
     }
 
     [Fact]
@@ -174,11 +174,11 @@ public sealed class ServiceTroublesTests
     public void A_paused_update_and_what_stopped_it_are_one_trouble()
     {
         var paused = Web with { Update = "paused", UpdateMessage = $"update paused due to failure or early termination of task {SecretId}" };
-        Assert.Equal("The update of web stands still: update paused due to failure or early termination of task ….", Assert.Single(ServiceTroubles.Of(Case() with { Service = paused })).Text);
+        Assert.Equal("The update of web is paused: update paused due to failure or early termination of task ….", Assert.Single(ServiceTroubles.Of(Case() with { Service = paused })).Text);
         var about = Case(Group("failed", "task: non-zero exit (3)", 2)) with { Service = paused, Needs = () => Updated };
         var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.Equal("The update of web stands still. Tasks of web fail again and again, the last was web.1 on w1 5 min ago: task: non-zero exit (3).", trouble.Text);
-        Assert.Equal(("`docker service rollback web`; or `docker service logs web` may say more", "t"), (trouble.Remedy, trouble.LogOf));
+        Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, the last was web.1 on w1 5 min ago: task: non-zero exit (3).", trouble.Text);
+        Assert.Equal(("`docker service rollback web`; or check the logs: `docker service logs web`", "t"), (trouble.Remedy, trouble.LogOf));
         // Managers refuse it while the service names something that is gone.
         var gone = about with { Needs = () => Updated with { Files = [new("secret", SecretId, "pw", "", FileState.Removed)] } };
         Assert.DoesNotContain("rollback", Assert.Single(ServiceTroubles.Of(gone)).Remedy, StringComparison.Ordinal);
@@ -215,7 +215,7 @@ public sealed class ServiceTroublesTests
     [Fact]
     public void A_slow_start_says_what_it_waits_for()
     {
-        Assert.Equal("web.1 is preparing. w1 pulls the image or sets up networks.", Assert.Single(Of([Group("preparing", "")])).Text);
+        Assert.Equal("web.1 is preparing. w1 is pulling the image or setting up networks.", Assert.Single(Of([Group("preparing", "")])).Text);
         Assert.Equal("web.1 is starting. Its health check has not passed yet.", Assert.Single(ServiceTroubles.Of(Case(Group("starting", "")) with { Needs = () => new ServiceNeeds { HealthCheck = "true" } })).Text);
     }
 
@@ -227,7 +227,7 @@ public sealed class ServiceTroublesTests
         Assert.Empty(Of([group]));
         var trouble = Assert.Single(FullNetworks.Of(networks, [(Web, group)], _ => ["shop", "web"]));
         Assert.Equal("The network db (10.0.1.0/29) is full: 7 tasks of web cannot get an address.", trouble.Text);
-        Assert.Equal("its services fit into a larger one: `docker network create --driver overlay --attachable db3`, then `docker service update --network-rm db --network-add db3 shop`, then `docker service update --network-rm db --network-add db3 web`", trouble.Remedy);
+        Assert.Equal("move its services to a larger network: `docker network create --driver overlay --attachable db3`, then `docker service update --network-rm db --network-add db3 shop`, then `docker service update --network-rm db --network-add db3 web`", trouble.Remedy);
     }
 
     [Fact]
