@@ -50,7 +50,7 @@ public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(s
         (await SkepAsync("volume", "up", "--to", "node:h1", "--key-file", $"{_folder}/key")).OrFail();
         await WhyAsync("A restore test last passed");
         (await SkepAsync("volume", "down", "--yes")).OrFail();
-        await WhyAsync("nothing makes them");
+        await WhyAsync("scheduled backups are not enabled");
 
         await DeployAsync(Saved("before: echo nothing >/data/dump"));
         (await SkepAsync("volume", "backup", "--yes")).OrFail();

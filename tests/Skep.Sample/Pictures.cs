@@ -53,7 +53,7 @@ public static class Pictures
         new("history-dark", "fire", "history", IsDark: true),
         new("settings-dark", "fire", "services/s00000000017/settings", IsDark: true),
         new("keys", "fire", "nodes", Type: "?"),
-        new("image", "fire", "services/s00000000009", Action: "[...document.querySelectorAll('button')].find(button => button.textContent === 'New image').click()"),
+        new("image", "fire", "services/s00000000009", Action: "[...document.querySelectorAll('button')].find(button => button.textContent === 'Change image').click()"),
         new("change", "fire", "services/s00000000009", Action: "[...document.querySelectorAll('button')].find(button => button.textContent === 'Restart').click()"),
     ];
 

@@ -76,7 +76,7 @@ public sealed class SampleApi(SampleCluster cluster) : IClusterApi
     public Task<ChangePlan> PlanAsync(ChangeRequest request, CancellationToken cancellation) => Task.FromResult(request.Action switch
     {
         "scale" => new ChangePlan($"Scale to {request.Replicas}?", $"There will be {request.Replicas} tasks.", $"Scale to {request.Replicas}", 1),
-        "image" => new ChangePlan("New image for shop_web?", $"shop_web gets {request.Image} instead of registry.example.com/shop/web:7.3. Tasks are replaced 2 at a time, 10 s apart. Each new task starts before the old one stops. If a new one fails, the update stands still, and the others stay as they are.", "Use this image", 1),
+        "image" => new ChangePlan("Change the image of shop_web?", $"shop_web will be updated to {request.Image} instead of registry.example.com/shop/web:7.3. Tasks are replaced 2 at a time, 10 s apart. Each new task starts before the old one stops. If a new one fails, the update stands still, and the others stay as they are.", "Use this image", 1),
         "drain" => new ChangePlan("Drain h4?", "h4 gets no new tasks. Its 11 tasks will be stopped, and replicated ones rescheduled on other eligible nodes.", "Drain", 1),
         _ => new ChangePlan("Restart shop_web?", "All tasks of shop_web are replaced by new ones with the same settings. Tasks are replaced 2 at a time, 10 s apart. Each new task starts before the old one stops.", "Restart", 1),
     });

@@ -146,7 +146,7 @@ public sealed class ServiceTroublesTests
             Services = [Web, Web with { Id = "o", Name = "shop", Ports = ["*:80->8080/tcp"] }],
         };
         var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.EndsWith($" the last was web.1 on w1 5 min ago: {why}.", trouble.Text, StringComparison.Ordinal);
+        Assert.EndsWith($" most recently web.1 on w1 5 min ago: {why}.", trouble.Text, StringComparison.Ordinal);
         Assert.Equal(remedy, trouble.Remedy);
     }
 
@@ -177,7 +177,7 @@ public sealed class ServiceTroublesTests
         Assert.Equal("The update of web is paused: update paused due to failure or early termination of task ….", Assert.Single(ServiceTroubles.Of(Case() with { Service = paused })).Text);
         var about = Case(Group("failed", "task: non-zero exit (3)", 2)) with { Service = paused, Needs = () => Updated };
         var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, the last was web.1 on w1 5 min ago: task: non-zero exit (3).", trouble.Text);
+        Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, most recently web.1 on w1 5 min ago: task: non-zero exit (3).", trouble.Text);
         Assert.Equal(("`docker service rollback web`; or check the logs: `docker service logs web`", "t"), (trouble.Remedy, trouble.LogOf));
         // Managers refuse it while the service names something that is gone.
         var gone = about with { Needs = () => Updated with { Files = [new("secret", SecretId, "pw", "", FileState.Removed)] } };
