@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Skep.Client;
-using Skep.Docker;
 using Skep.Leader.Scaling;
 
 namespace Skep.Cli.Automation;
