@@ -9,7 +9,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Prometheus asks no manager for metrics
+          summary: Prometheus scrapes no manager
           description: There is no scrape job skep-managers, or it has no targets. No other alert of Skep can fire.
           remedy: Add the managers to the job skep-managers in prometheus.yml.
       - alert: SkepManagerSilent
@@ -17,24 +17,24 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The manager {{ $labels.instance }} gives no metrics
-          description: Its skepd or its host is down, or a firewall is between them and Prometheus. Containers run on.
-          remedy: Look there with 'systemctl status skepd', and check that skepd runs with --metrics-addr.
+          summary: The manager {{ $labels.instance }} cannot be scraped
+          description: Its skepd or its host is down, or a firewall is between them and Prometheus. Containers keep running.
+          remedy: On that host, run 'systemctl status skepd', and check that skepd runs with --metrics-addr.
       - alert: SkepNoLeader
         expr: max without (instance) (skep_cluster_quorum_margin) < 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: The cluster has no leader
-          description: Containers run on, but nothing can be changed, and tasks that fail are not replaced. Most managers are down, or cannot reach each other on port 2377.
-          remedy: Start the managers that are down. If most of them are lost for good, run 'docker swarm init --force-new-cluster' on one that is left.
+          description: Containers keep running, but nothing can be changed, and tasks that fail are not replaced. Most managers are down, or cannot reach each other on port 2377.
+          remedy: Start the managers that are down. If most of them are permanently lost, run 'docker swarm init --force-new-cluster' on one that is left.
       - alert: SkepQuorumAtRisk
         expr: max without (instance) (skep_cluster_quorum_margin) == 0 and max without (instance) (sum without (state) (skep_cluster_managers{state="unreachable"})) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: If one more manager fails, nothing can be changed any more
-          description: Some managers are unreachable, and the others are just a majority.
+          summary: If one more manager fails, the cluster loses its quorum
+          description: Some managers are unreachable, and the others are a bare majority.
           remedy: Start the unreachable managers ('docker node ls' shows them), or demote them and promote other nodes.
       - alert: SkepManagerUnreachable
         expr: max without (instance) (skep_cluster_managers{state="unreachable"}) > 0
@@ -42,22 +42,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} of the managers cannot be reached"
-          description: The leader does not hear from them. The cluster works on with the others.
-          remedy: Find them with 'docker node ls', and start skepd there or mend the network. A manager that will not come back must be demoted.
+          description: The leader cannot reach them. The cluster keeps working with the others.
+          remedy: Find them with 'docker node ls', and start skepd there or fix the network. A manager that will not come back must be demoted.
       - alert: SkepLeaderChangesOften
         expr: sum without (instance) (changes(skep_cluster_leads[15m])) > 6
         labels: {severity: warning}
         annotations:
           summary: The leader changed more than three times in 15 minutes
           description: Each change delays writes by about a second. The managers' disks or network are too slow, or their machines are overloaded.
-          remedy: Look at the dashboard of the managers for slow syncs of the log and for CPU, and run 'skep doctor'.
+          remedy: Check fsync latency and CPU on the managers dashboard, and run 'skep doctor'.
       - alert: SkepLogSlow
         expr: histogram_quantile(0.99, rate(skep_log_fsync_seconds_bucket[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: The disk of the manager {{ $labels.instance }} is slow
-          description: One of a hundred syncs of its log takes {{ $value | humanizeDuration }}. Every change of the cluster waits for the disks of a majority.
+          description: The p99 fsync latency of its log is {{ $value | humanizeDuration }}. Every change of the cluster waits for the disks of a majority.
           remedy: Give skepd's data directory a disk of its own, or move the manager to a host with a faster one.
       - alert: SkepDiskNearlyFull
         expr: skep_disk_free_bytes / skep_disk_bytes < 0.1
@@ -81,13 +81,13 @@ groups:
         annotations:
           summary: The manager {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory
           description: When memory runs out, the kernel kills skepd or containers on the same host.
-          remedy: Move the manager to a larger host; 'skep plan' says how large. Drain the node, so that its containers leave more memory.
+          remedy: Move the manager to a larger host; 'skep cluster plan' estimates the size. Drain the node, so that its containers leave more memory.
       - alert: SkepCertificateEnds
         expr: (skep_certificate_end_timestamp_seconds - time()) / (skep_certificate_end_timestamp_seconds - skep_certificate_begin_timestamp_seconds) < 0.1
         labels: {severity: critical}
         annotations:
-          summary: The {{ $labels.certificate }} certificate of {{ $labels.instance }} is near its end
-          description: Managers renew their certificates after half of their life, so the renewal of this one fails. The root certificate is renewed only by hand. Without valid certificates nodes and managers refuse each other.
+          summary: The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon
+          description: Managers renew their certificates after half of their lifetime, so this renewal is failing. The root certificate is renewed only by hand. Without valid certificates nodes and managers refuse each other.
           remedy: For a manager's certificate look into 'journalctl -u skepd'. For the root certificate run 'docker swarm ca --rotate'.
 
   - name: skep-nodes
@@ -98,23 +98,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes are down"
-          description: The managers do not hear from their engines. Their tasks were started on other nodes, if there is room.
+          description: The managers get no heartbeats from their engines. Their tasks were started on other nodes, if there is room.
           remedy: Find them with 'docker node ls', and start their engines. Remove nodes that will not come back with 'docker node rm'.
       - alert: SkepNodeCertificatesEnd
         expr: max without (instance) (skep_cluster_certificates_ending) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The certificates of {{ $value }} nodes are near their end
-          description: Engines renew their certificates by themselves, so these nodes were down for long. Once its certificate has ended, a node must join again.
+          summary: The certificates of {{ $value }} nodes expire soon
+          description: Engines renew their certificates by themselves, so these nodes were down for long. Once its certificate has expired, a node must join again.
           remedy: Start their engines, or remove the nodes with 'docker node rm'.
       - alert: SkepAgentSilent
         expr: up{job="skep-agents"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The agent {{ $labels.instance }} gives no metrics
-          description: The figures of this node and its containers are missing. The containers themselves may be well.
+          summary: The agent {{ $labels.instance }} cannot be scraped
+          description: The metrics of this node and its containers are missing. The containers themselves may be healthy.
           remedy: "'docker node ls' shows whether the node is there, and 'docker service ps' of the agent's service why it does not run."
       - alert: SkepNodeDiskNearlyFull
         expr: skep_node_disk_free_bytes / skep_node_disk_bytes < 0.1
@@ -129,7 +129,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The node {{ $labels.node }} has hardly any memory left
+          summary: The node {{ $labels.node }} is almost out of memory
           description: "{{ $value | humanizePercentage }} are available. The kernel will kill containers."
           remedy: Reserve memory for services ('docker service update --reserve-memory'), so that each node gets only what fits.
       - alert: SkepNodeClockWrong
@@ -138,7 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clock of the node {{ $labels.node }} is wrong by {{ $value | humanizeDuration }}
-          description: Certificates may seem to have ended or not to be valid yet, and the times in logs mislead.
+          description: Certificates may appear expired or not yet valid, and the times in logs mislead.
           remedy: Start a time service there, for example with 'timedatectl set-ntp true'.
 
   - name: skep-services
@@ -148,46 +148,46 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The service {{ $labels.service }} lacks {{ $value }} tasks
+          summary: The service {{ $labels.service }} is missing {{ $value }} tasks
           description: For five minutes fewer tasks have run than should.
-          remedy: "'docker service ps --no-trunc {{ $labels.service }}' says why: the image cannot be had, containers fail, or no node has room."
+          remedy: "'docker service ps --no-trunc {{ $labels.service }}' says why: the image cannot be pulled, containers fail, or no node has room."
       - alert: SkepTasksWait
         expr: max without (instance) (skep_cluster_tasks_waiting{reason!="turn"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} tasks find no node ({{ $labels.reason }})"
+          summary: "{{ $value }} tasks cannot be scheduled ({{ $labels.reason }})"
           description: No node can take them. docs/reference/metrics.md explains the reasons.
           remedy: "'docker service ps --no-trunc' shows the whole reason. Add nodes, free resources, or change the service's constraints."
       - alert: SkepTasksFlap
         expr: max without (instance) (increase(skep_service_tasks_failed_total[10m])) > 5
         labels: {severity: warning}
         annotations:
-          summary: Tasks of the service {{ $labels.service }} end again and again
+          summary: Tasks of the service {{ $labels.service }} fail repeatedly
           description: "{{ $value | humanize }} tasks failed in ten minutes, and were replaced."
-          remedy: "'docker service logs {{ $labels.service }}' shows the last words of its containers. 'docker service rollback {{ $labels.service }}' brings the last version back."
+          remedy: "'docker service logs {{ $labels.service }}' shows their output. 'docker service rollback {{ $labels.service }}' restores the previous version."
       - alert: SkepUpdatePaused
         expr: max without (instance) (skep_service_update{state=~"paused|rollback_paused"}) > 0
         labels: {severity: warning}
         annotations:
           summary: The update of the service {{ $labels.service }} stopped half-way
           description: New tasks failed, so some tasks still have the old version.
-          remedy: "'docker service ps {{ $labels.service }}' shows what failed. Mend it with another 'docker service update', or run 'docker service rollback {{ $labels.service }}'."
+          remedy: "'docker service ps {{ $labels.service }}' shows what failed. Fix it with another 'docker service update', or run 'docker service rollback {{ $labels.service }}'."
       - alert: SkepUpdateRolledBack
         expr: max without (instance) (skep_service_update{state="rollback_completed"}) > 0 unless max without (instance) (skep_service_update{state="rollback_completed"} offset 1h)
         labels: {severity: warning}
         annotations:
           summary: The service {{ $labels.service }} was rolled back
-          description: It runs its earlier version, because the new one failed or somebody wanted so. This alert ends after an hour.
+          description: It runs its earlier version, because the new one failed or a user rolled it back. This alert ends after an hour.
           remedy: "'docker service ps {{ $labels.service }}' shows why the new version failed."
       - alert: SkepAddressesNearlyGone
         expr: max without (instance) (skep_network_addresses_free) / max without (instance) (skep_network_addresses) < 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The network {{ $labels.network }} has hardly any free addresses
+          summary: The network {{ $labels.network }} is almost out of addresses
           description: "{{ $value | humanizePercentage }} are free. Without an address a task cannot start."
-          remedy: Make a larger network ('docker network create -d overlay --subnet 10.9.0.0/16 …'), and move services there.
+          remedy: Create a larger network ('docker network create -d overlay --subnet 10.9.0.0/16 …'), and move services there.
       - alert: SkepRegistryCredentialsEnd
         # Those that a job renews every few hours are reported when only one hour is left.
         expr: |
@@ -197,9 +197,9 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The credentials for the registry {{ $labels.registry }} end in {{ $value | humanizeDuration }}
-          description: Containers run on. But a task that comes to a node without its image will not start. A negative time means that they have ended.
-          remedy: "'docker login {{ $labels.registry }} && skep login {{ $labels.registry }}' renews them for all services."
+          summary: The credentials for the registry {{ $labels.registry }} expire in {{ $value | humanizeDuration }}
+          description: Containers keep running. But a task that comes to a node without its image will not start. A negative time means that they have expired.
+          remedy: "'docker login {{ $labels.registry }} && skep image login {{ $labels.registry }}' renews them for all services."
 
   - name: skep-edges
     rules:
@@ -208,9 +208,9 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} has no certificate, or one that ends soon"
-          description: Certificates are renewed when two thirds of their life are over, so something has hindered that for long. When it has ended, browsers refuse the name.
-          remedy: "'skep routes' says why, and what helps."
+          summary: "{{ $labels.name }} has no certificate, or one that expires soon"
+          description: Certificates are renewed after two thirds of their lifetime, so renewal has been failing for a while. Browsers reject an expired certificate.
+          remedy: "'skep edge routes' shows the cause and a fix."
       - alert: SkepRequestsFail
         expr: sum by (service) (rate(skep_edge_requests_total{code="5xx"}[5m])) / sum by (service) (rate(skep_edge_requests_total[5m])) > 0.05
         for: 5m
@@ -218,4 +218,4 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests for the service {{ $labels.service }} fail"
           description: The application answers with errors, or no task of it runs.
-          remedy: "'skep why {{ $labels.service }}' says whether its tasks run, and 'skep logs {{ $labels.service }}' what they say."
+          remedy: "'skep why {{ $labels.service }}' says whether its tasks run, and 'skep logs {{ $labels.service }}' shows their output."

@@ -18,7 +18,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     {
         OnlySkepd(OnlySkep);
         await StartOnOneNodeAsync(("web", "--update-monitor 1s box:1 sleep 1d"), ("db", "--mount target=/data box:1 sleep 1d"));
-        Assert.Contains("db stays: its data in /data", await SkepAsync("rebalance --plan"));
+        Assert.Contains("db stays: it has local data in /data", await SkepAsync("rebalance --plan"));
         Assert.Contains("1 of 1 moved", await SkepAsync("rebalance --yes web"));
         Assert.Contains("web.2 moved from h1 to h2", await SkepAsync("why web"));
         Assert.Single(await Cluster.Containers("h2", "web"));
@@ -33,7 +33,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
             ("auto", "--label skep.rebalance=true box:1 sleep 1d"),
             ("homesick", "--update-monitor 20s -e NODE={{.Node.Hostname}} box:1 sh -c 'test $NODE = h1 && sleep 1d'"));
         var before = await Cluster.Containers("h1", "homesick");
-        Assert.Contains("homesick is moved no further", (await SkepTool.Try("-H", Socket, "rebalance", "-y", "homesick")).Err);
+        Assert.Contains("stopped rebalancing homesick", (await SkepTool.Try("-H", Socket, "rebalance", "-y", "homesick")).Err);
         Assert.Equal(before, await Cluster.Containers("h1", "homesick"));
         await HistoryAsync("auto", "auto.2 moved from h1 to h2");
         Assert.Single(await Cluster.Containers("h2", "auto"));
@@ -48,7 +48,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
         await HistoryAsync("report", "exit code 3\n    no paper");
         await HistoryAsync("old", "exit code 0\n    done");
         await SkepAsync("pause");
-        await HistoryAsync("report", "but schedules are paused");
+        await HistoryAsync("report", "but cron jobs are paused");
         Assert.Contains("skep cluster resume", await SkepAsync("status"));
         await SkepAsync("resume");
         Assert.Contains("Its next run is at", await SkepAsync("why old"));
@@ -67,7 +67,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
         var queue = $"http://{Cluster.Hosts.Address("h2")}:8100/length";
         await SkepAsync($"scale worker min=1 max=5 queue={queue} target=10 down-after=10s");
         await Cluster.WaitForReplicas("worker", "3/3");
-        await HistoryAsync("worker", "the queue had 25, and each replica is to take 10");
+        await HistoryAsync("worker", "the queue had 25, with a target of 10 per replica");
 
         await File.WriteAllTextAsync($"{folder}/length", "0");
         await Cluster.WaitForReplicas("worker", "1/1");
@@ -99,7 +99,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
             clock.Restart();
             await Eventually.SeeAsync("two containers", 180, async () => (await Cluster.Containers("h1", "web")).Length + (await Cluster.Containers("h2", "web")).Length, count => count == 2);
             Cluster.Measure("back to 2", clock.Elapsed.TotalSeconds, "s");
-            Assert.Contains("requests came a second", await SkepAsync("scale web max=20 --dry-run"));
+            Assert.Contains("requests per second", await SkepAsync("scale web max=20 --dry-run"));
         }
         finally
         {
@@ -156,7 +156,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
             Tell(waiting: 0);
             foreach (var (name, _, _, least) in services)
                 await Cluster.WaitForReplicas(name, $"{least}/{least}", 200);
-            await HistoryAsync("queue", "the queue had 25, and each replica is to take 10");
+            await HistoryAsync("queue", "the queue had 25, with a target of 10 per replica");
             Assert.Contains("its tasks used", await SkepAsync("scale cpu max=9 --dry-run"));
         }
         finally

@@ -94,7 +94,7 @@ public sealed class BackupTests : IAsyncLifetime
         await SkepTool.Refuses("nowhere", "-H", _skepd.Socket, "backup", Path.Combine(_folder, "nowhere", "b"));
         await SkepTool.Run("-H", _skepd.Socket, "backup", Backup);
         await SkepTool.Refuses("is not empty", "restore", Backup, "--data-dir", _folder);
-        await SkepTool.Refuses("give one of: a backup FILE, --from-data-dir DIR", "restore", "--data-dir", _restored.DataDirectory);
+        await SkepTool.Refuses("specify one of: a backup FILE, --from-data-dir DIR", "restore", "--data-dir", _restored.DataDirectory);
         await SkepTool.Refuses("--advertise-addr x", "restore", Backup, "--data-dir", _restored.DataDirectory, "--advertise-addr", "x");
         await SkepTool.Refuses("is in use: stop the skepd that runs on it", "restore", "--from-data-dir", _skepd.DataDirectory, "--data-dir", _restored.DataDirectory);
         await SkepTool.Refuses("is not the data directory", "restore", "--from-data-dir", _folder, "--data-dir", _restored.DataDirectory);
@@ -134,7 +134,7 @@ public sealed class BackupTests : IAsyncLifetime
         await SkepTool.Refuses("locked with the cluster's unlock key", "restore", Backup, "--data-dir", _restored.DataDirectory);
         var wrong = await SkepTool.TryWith("SWMKEY-1-abcd\n", "restore", Backup, "--data-dir", _restored.DataDirectory);
         Assert.Equal(1, wrong.ExitCode);
-        Assert.Contains("does not open with this unlock key", wrong.Err, StringComparison.Ordinal);
+        Assert.Contains("wrong unlock key", wrong.Err, StringComparison.Ordinal);
         (await SkepTool.TryWith(key + "\n", "restore", Backup, "--data-dir", _restored.DataDirectory, "--advertise-addr", _restored.Address, "--listen-addr", _restored.Address)).OrFail();
         Assert.Null(await _restored.StartAsync());
         Assert.Equal("locked", await _restored.StateAsync());

@@ -29,7 +29,7 @@ internal static class ContainerCommands
         await ThePageOpensShells(machines);
 
         var unknown = await machines.Skep("exec wbe ls");
-        Assert.Equal((1, "skep: there is no service or task 'wbe'. See: docker service ls, and docker service ps SERVICE"), (unknown.ExitCode, unknown.Err.Trim()));
+        Assert.Equal((1, "skep: no such service or task: wbe. See: docker service ls"), (unknown.ExitCode, unknown.Err.Trim()));
         await machines.Docker($"{Cluster.Create} --name nowhere --constraint node.hostname==m9 box:1 sleep 1d");
         await Eventually.SeeAsync("the reason why nowhere does not run", 20, async () => (await machines.Skep("exec nowhere ls")).Err, said => said.Contains("no suitable node", StringComparison.Ordinal));
         await machines.Docker("service rm web nowhere");

@@ -24,7 +24,7 @@ public sealed partial class DashboardTests
         try
         {
             await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "monitor", "up", "--image", image, "--docker-root", $"{Cluster.Hosts.Folder}/{{{{.Node.Hostname}}}}/data");
-            await SeesAsync(page, "MB of 96 MB", "of 0.5 cores");
+            await SeesAsync(page, "MB of 96 MB", "of 0.5 CPUs");
             var memory = double.Parse((await page.EvaluateAsync("document.querySelectorAll('.usage b')[1].textContent")).Trim('"').Split(' ')[0], CultureInfo.InvariantCulture);
             Assert.InRange(memory, 38, 60);
 

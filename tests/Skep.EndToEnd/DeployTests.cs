@@ -53,6 +53,11 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
             await Eventually.SeeAsync("the new file", 20, async () => (await Cluster.Docker("service logs --raw shop_web")).Out, log => log.Contains("second", StringComparison.Ordinal));
             Assert.Equal(others, await TasksAsync("other"));
 
+            var version = (await Cluster.Docker("service inspect shop_web --format {{.Version.Index}}")).Out;
+            var preview = await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "rollback", "shop", "--dry-run", "--json");
+            Assert.Equal("""{"project":"shop","services":[{"name":"shop_web","change":"update"}]}""", preview.OrFail().Out.Trim());
+            Assert.Equal(version, (await Cluster.Docker("service inspect shop_web --format {{.Version.Index}}")).Out);
+
             (await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "rollback", "shop", "--yes")).OrFail();
             await Eventually.SeeAsync("the first file again", 30, async () => (await Cluster.Docker("service logs --raw shop_web")).Lines.Count(line => line == "first"), count => count == 2);
             await Eventually.SeeAsync("the end of the rollback", 60, async () => (await Cluster.Docker("service inspect shop_web --format {{.UpdateStatus.State}}")).Out.Trim(), state => state == "rollback_completed");

@@ -21,7 +21,7 @@ public sealed class DoctorTests
         // The machines' disk, clock and neighbour table are those of this machine, which also does other things. So other commands stand before the real ones in PATH.
         foreach (var machine in (string[])["m1", "m2", "m3"])
             await On(machines, machine, "printf '#!/bin/sh\\n' >/usr/local/bin/dd; chmod +x /usr/local/bin/dd");
-        Assert.Contains("Nothing is wrong", (await machines.Skep("doctor")).OrFail().Out, StringComparison.Ordinal);
+        Assert.Contains("No problems found", (await machines.Skep("doctor")).OrFail().Out, StringComparison.Ordinal);
         Assert.Contains("no cluster.yaml was found", (await machines.Skep($"-H ssh://root@{machines.Address("m1")} doctor")).OrFail().Out, StringComparison.Ordinal);
 
         // What the operator does to the cluster. A task may look for a node for half a minute before anyone is told, so that one comes first.

@@ -61,10 +61,10 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
             Assert.Contains("note: site_other: Traefik's router other stays closed: its port is not known: add the label traefik.http.services.other.loadbalancer.server.port=8000", deployed.OrFail().Out, StringComparison.Ordinal);
             await Eventually.SeeAsync("the api", 60, () => AskAsync("site.test", "/api/who"), answer => answer == "200 api");
             await Eventually.SeeAsync("the site", 60, () => AskAsync("site.test", "/who", "ann:open sesame"), answer => answer == "200 web");
-            Assert.Equal("401 This needs a name and a password.", await AskAsync("site.test", "/who"));
+            Assert.Equal("401 Authentication required.", await AskAsync("site.test", "/who"));
             Assert.Equal("301 http://site.test/who", await AskAsync("old.test", "/who"));
             Assert.Equal("503 This route is closed because its configuration is invalid.", await AskAsync("other.test", "/who"));
-            Assert.Equal("404 There is no service with this address.", await AskAsync("unknown.test", "/who"));
+            Assert.Equal("404 No route matches this request.", await AskAsync("unknown.test", "/who"));
         }
         finally
         {

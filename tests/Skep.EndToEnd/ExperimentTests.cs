@@ -44,7 +44,7 @@ public sealed class ExperimentTests
         Assert.Equal(1, result.ExitCode);
         Assert.False(JsonNode.Parse(result.Out)!["reached"]!.GetValue<bool>());
         Assert.Equal(20, JsonNode.Parse(result.Out)!["nodes_joined"]!.GetValue<int>());
-        Assert.Contains("skep: the time limit of 15 s ended it while tasks start", result.Err, StringComparison.Ordinal);
+        Assert.Contains("skep: the time limit of 15 s was reached while tasks start", result.Err, StringComparison.Ordinal);
     }
 
     [Fact]

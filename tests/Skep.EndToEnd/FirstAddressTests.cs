@@ -49,7 +49,7 @@ public sealed class FirstAddressTests
             await Eventually.SeeAsync("the page by https", 180, () => EdgeTests.AskAsync(client, "/"), answer => answer == HttpStatusCode.OK);
         }
         Console.WriteLine($"    measured: from skep deploy to https at three machines: {clock.Elapsed.TotalSeconds:0} s");
-        Assert.DoesNotContain("gets no certificate", await ShellAsync("docker service logs skep-edge_control"));
+        Assert.DoesNotContain("cannot obtain a certificate", await ShellAsync("docker service logs skep-edge_control"));
 
         async Task ManagerStaysInUseAsync()
         {

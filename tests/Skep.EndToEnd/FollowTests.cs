@@ -37,7 +37,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         await SeeAsync("skep history --kind repository", "shop_web does not get ready");
         await Cluster.WaitForReplicas("shop_web", "1/1");
         const string Page = "curl -s --unix-socket ${DOCKER_HOST#unix://} http://docker/skep/view";
-        await SeeAsync(Page, "push a commit that mends it");
+        await SeeAsync(Page, "push a commit that fixes it");
         await SeeAsync($"{Page}/stacks", "shop follows");
         await EndAsync();
     }

@@ -34,7 +34,7 @@ public sealed class ImageTests(SecondCluster second) : SecondClusterTest(second)
         (await SkepAsync("image", "up", "--every-node", "--image", program)).OrFail();
         try
         {
-            Assert.Contains("is in the cluster", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
+            Assert.Contains(", uploaded ", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
             Assert.Contains("nothing to do", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
 
             Write("page", "second\n");

@@ -27,7 +27,7 @@ public sealed class InfluxTests : IDisposable
         using var writer = new BackgroundProgram(SkepTool.Program, [
             "-H", manager.Socket, "monitor", "influx", "--url", $"{_client.BaseAddress}?db=swarm", "--every", "1",
             "--scrape", $"http://127.0.0.1:{manager.MetricsPort}/metrics", "--scrape", $"http://{cluster.Agent.Address}/metrics"]);
-        await Eventually.SeeAsync("the writer to say that nobody answers", 20, () => Task.FromResult(writer.Said), said => said.Contains("no InfluxDB answers", StringComparison.Ordinal));
+        await Eventually.SeeAsync("the writer to say that nobody answers", 20, () => Task.FromResult(writer.Said), said => said.Contains("cannot connect to InfluxDB", StringComparison.Ordinal));
         var away = DateTimeOffset.UtcNow;
 
         using var influx = await StartAsync(program);

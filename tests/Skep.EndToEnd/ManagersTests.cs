@@ -234,7 +234,7 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
         {
             await Eventually.SeeAsync("h4 to be known", 20, async () => (await managers.Docker("h1", "node ls --format '{{.Hostname}} {{.Status}}'")).Lines, lines => lines.Contains("h4 Ready"));
             var refused = await managers.TryDocker("h3", "node promote h4");
-            Assert.Contains("no skepd stands beside its engine", refused.Err, StringComparison.Ordinal);
+            Assert.Contains("skepd does not run on its host", refused.Err, StringComparison.Ordinal);
         }
         finally
         {

@@ -42,7 +42,7 @@ public sealed class NamespaceTests(SecondCluster second) : SecondClusterTest(sec
             Assert.Equal([team], (await Eventually.SeeAsync($"the word of {team}", 60, () => DockerAsync(team, "service logs --raw shop_web"), log => log.Lines.Length > 0)).Lines);
         Assert.Equal(["shop@team-a", "shop@team-b"], (await Cluster.Docker("stack ls --format {{.Name}}")).Lines);
         Assert.Contains("nothing to do", await DeployAsync("team-a", Project));
-        Assert.Contains("outside of the namespace", (await DockerAsync("team-a", "ps")).Err);
+        Assert.Contains("outside the namespace", (await DockerAsync("team-a", "ps")).Err);
 
         var address = (await Cluster.Engine("h2", $"exec {await ContainerAsync("team-b")} hostname -i")).Out.Trim();
         foreach (var team in teams)

@@ -20,9 +20,9 @@ public sealed class NodesByLoadTests
         Assert.Contains("Nothing would change", (await cloud.Skep("apply --dry-run")).Out);
 
         using var shrink = cloud.Start(Cluster.DockerCli, "service scale -d web=2");
-        await SaysAsync("is destroyed: it stood empty");
+        await SaysAsync("is destroyed: it was idle");
         Assert.Contains("\"whole\":true", (await cloud.Skep("status --json")).Out);
-        Assert.Contains("its machine was made, because 4 tasks waited for room", (await cloud.Skep("history --kind node")).Out);
+        Assert.Contains("its machine was created, because 4 tasks could not be scheduled", (await cloud.Skep("history --kind node")).Out);
         (await cloud.Skep("cluster new account --driver digitalocean")).OrFail();
         Assert.Equal(2, (await cloud.Skep("ls --all")).Lines.Count(line => line.Contains("shop-worker", StringComparison.Ordinal)));
         TestContext.Current.TestOutputHelper?.WriteLine(watch.Said);

@@ -46,7 +46,7 @@ public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(s
             healthcheck: { test: "true", interval: 1s, retries: 1 }
             x-backup: { after: rm /data/dump, check: grep rows /data/dump, {{backup}} }
             """;
-        Assert.Contains("skep volume up", await DeployAsync(Saved("schedule: '* * * * *', before: echo rows >/data/dump")), StringComparison.Ordinal);
+        Assert.Contains("skep volume enable-backups", await DeployAsync(Saved("schedule: '* * * * *', before: echo rows >/data/dump")), StringComparison.Ordinal);
         (await SkepAsync("volume", "up", "--to", "node:h1", "--key-file", $"{_folder}/key")).OrFail();
         await WhyAsync("A restore test last passed");
         (await SkepAsync("volume", "down", "--yes")).OrFail();

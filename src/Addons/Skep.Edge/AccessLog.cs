@@ -26,7 +26,8 @@ public sealed class AccessLog(TextWriter output)
             while (_lines.Reader.TryRead(out var line))
                 await output.WriteLineAsync(line.AsMemory(), cancellation);
             if (Interlocked.Exchange(ref _missing, 0) is > 0 and var missing)
-                await output.WriteLineAsync($"({missing} lines are missing here: requests came faster than the log was written)".AsMemory(), cancellation);
+                await output.WriteLineAsync(
+                    $"({missing} lines dropped: requests arrived faster than the log could be written)".AsMemory(), cancellation);
             await output.FlushAsync(cancellation);
         }
     }

@@ -22,7 +22,7 @@ public sealed class EdgeServer : IAsyncDisposable
 {
     internal const int MostConnections = 16_000;
 
-    private const string NoService = "There is no service with this address.\n";
+    private const string NoService = "No route matches this request.\n";
     private const string ClosedRoute = "This route is closed because its configuration is invalid.\n";
 
     /// <summary>Lets answers of tasks go on where their bytes arrive, too. .NET has no other way to say so, and reads it with the first socket.</summary>
@@ -102,7 +102,8 @@ public sealed class EdgeServer : IAsyncDisposable
 
     private async ValueTask<SslServerAuthenticationOptions> ProveAsync(TlsHandshakeCallbackContext connection) =>
         await _known.ProofAsync(connection.ClientHelloInfo.ServerName, connection.CancellationToken) is { } proof ? ProofCertificate.Of(connection.ClientHelloInfo.ServerName, proof)
-            : throw new AuthenticationFailure($"nobody has ordered a certificate for '{connection.ClientHelloInfo.ServerName}'");
+            : throw new AuthenticationFailure(
+                $"no certificate was requested for '{connection.ClientHelloInfo.ServerName}'");
 
     private async Task AnswerAsync(HttpContext http)
     {
@@ -139,7 +140,7 @@ public sealed class EdgeServer : IAsyncDisposable
         else if (route.Port == 0)
             await SayAsync(http.Response, (StatusCodes.Status404NotFound, NoService));
         else if (!await _forwarder.SendAsync(http, route))
-            await SayAsync(http.Response, (StatusCodes.Status503ServiceUnavailable, "The service does not run just now.\n"));
+            await SayAsync(http.Response, (StatusCodes.Status503ServiceUnavailable, "The service is unavailable.\n"));
     }
 
     private static Task SayAsync(HttpResponse response, (int Status, string Text) answer)

@@ -47,8 +47,10 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         ArgumentNullException.ThrowIfNull(options);
         var (space, outside) = await ControlHomeAsync(cancellation);
         if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
-            throw new CommandException($"namespace {space} shares the common nodes, and edges need their ports 80 and 443. Give it a node: skep namespace move NODE {space}");
-        await DrainedNodes.NeedAsync(cluster ?? api, Constraint.OnManager, "the edges' control", say, cancellation);
+            throw new CommandException(
+                $"namespace {space} shares the common nodes, and its own reverse proxy needs ports 80 and 443. Give it "
+                + $"a node: skep namespace move NODE {space}");
+        await DrainedNodes.NeedAsync(cluster ?? api, Constraint.OnManager, "the edge controller", say, cancellation);
         var services = await _objects.NeedNetworkAsync("services", new() { Attachable = true }, cancellation);
         var inner = await _objects.NeedNetworkAsync("control", new(), cancellation);
         var key = StackObjects.Secret(await NeedKeyAsync(cancellation), KeyName, KeyPath);
@@ -102,7 +104,8 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         if (await api.NamespaceAsync(cancellation) is not { Length: > 0 } space)
             return ("", _objects);
         return cluster is not null && (await cluster.NamespaceAsync(cancellation)).Length == 0 ? (space, new(cluster, EdgeNames.ControlStackOf(space)))
-            : throw new CommandException($"only an admin starts and stops the edges of a namespace: SKEP_NAMESPACE={space} skep edge up");
+            : throw new CommandException(
+                $"only an admin can start or stop a namespace's reverse proxy: SKEP_NAMESPACE={space} skep edge up");
     }
 
     private static Types.ContainerSpec Program(string image, Types.SecretReference key, params string[] arguments) =>

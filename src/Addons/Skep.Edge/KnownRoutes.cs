@@ -52,7 +52,7 @@ internal sealed class KnownRoutes(byte[] key, Uri control, Action<string> say) :
             catch (Exception e) when (e is HttpRequestException or JsonException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
             {
                 if (!isSilent)
-                    say($"the edge's control does not answer, so the routes stay as they are: {e.Message}");
+                    say($"cannot reach the edge controller; keeping the current routes: {e.Message}");
                 isSilent = true;
                 await Task.Delay(Pause, cancellation);
             }

@@ -36,9 +36,9 @@ public sealed class RequestMetrics(AccessLog? log)
     internal string Export()
     {
         var (text, all) = (new MetricsText(), _services.OrderBy(service => service.Key, StringComparer.Ordinal).ToList());
-        text.Add("skep_edge_requests_total", "counter", "Requests that this edge has answered.", all.SelectMany(service => service.Value.Codes.Select((count, code) => (Labels: ((string, string)[])[("service", service.Key), ("code", $"{code}xx")], Count: (double?)count)))
+        text.Add("skep_edge_requests_total", "counter", "Requests that this proxy has served.", all.SelectMany(service => service.Value.Codes.Select((count, code) => (Labels: ((string, string)[])[("service", service.Key), ("code", $"{code}xx")], Count: (double?)count)))
             .Where(series => series.Count > 0));
-        text.Add("skep_edge_request_seconds", "histogram", "How long they took, to the end of the answer.", all.SelectMany(service => service.Value.Buckets(service.Key)));
+        text.Add("skep_edge_request_seconds", "histogram", "Request duration, to the end of the response.", all.SelectMany(service => service.Value.Buckets(service.Key)));
         return text.ToString();
     }
 

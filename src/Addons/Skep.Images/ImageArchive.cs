@@ -38,7 +38,7 @@ public sealed class ImageArchive : IDisposable
         catch (EndOfStreamException e)
         {
             archive.Dispose();
-            throw new InvalidDataException("this archive is not whole", e);
+            throw new InvalidDataException("the image archive is truncated", e);
         }
         catch
         {
@@ -81,7 +81,7 @@ public sealed class ImageArchive : IDisposable
     {
         var images = WholeImages(new Manifest(Read("index.json"))).DistinctBy(image => image.Manifest.Digest).ToList();
         if (images.Count == 0)
-            throw new InvalidDataException("this archive has no whole image");
+            throw new InvalidDataException("the image archive is incomplete");
         Parts = [.. images.SelectMany(image => image.Manifest.Needs).Distinct().Select(digest => new ImagePart(digest, _entries[NameOf(digest)].From, _entries[NameOf(digest)].Size))];
         if (images.Count == 1)
         {
@@ -115,7 +115,7 @@ public sealed class ImageArchive : IDisposable
     private async Task ReadDockersAsync(CancellationToken cancellation)
     {
         if (JsonNode.Parse(Read("manifest.json")) is not JsonArray { Count: 1 } list)
-            throw new InvalidDataException("this archive has not exactly one image");
+            throw new InvalidDataException("the archive must contain exactly one image");
         var config = await PartAsync(list[0]!["Config"]!.GetValue<string>(), cancellation);
         var layers = new List<(ImagePart Part, bool IsPacked)>();
         foreach (var layer in list[0]!["Layers"]!.AsArray())

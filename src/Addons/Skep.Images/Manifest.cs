@@ -64,11 +64,11 @@ public sealed class Manifest(byte[] content)
     {
         try
         {
-            return JsonNode.Parse(content) as JsonObject ?? throw new InvalidDataException("this is no manifest");
+            return JsonNode.Parse(content) as JsonObject ?? throw new InvalidDataException("invalid manifest");
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"this is no manifest: {e.Message}");
+            throw new InvalidDataException($"invalid manifest: {e.Message}");
         }
     }
 }

@@ -129,7 +129,8 @@ public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<
         if (answer.IsSuccessStatusCode)
             return answer;
         using (answer)
-            throw new CommandException($"the cluster's image store refuses this: {await answer.Content.ReadAsStringAsync(cancellation)}");
+            throw new CommandException(
+                $"the built-in registry rejected the request: {await answer.Content.ReadAsStringAsync(cancellation)}");
     }
 
     private static async Task<T> CallAsync<T>(Func<Task<T>> call)
@@ -145,7 +146,9 @@ public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<
                 if (cause is CommandException known)
                     throw known;
             }
-            throw new CommandException($"the cluster's image store does not answer ({e.InnerException?.Message ?? e.Message}). See: docker service ps --no-trunc {StoreService.FullName}");
+            throw new CommandException(
+                $"cannot reach the built-in registry ({e.InnerException?.Message ?? e.Message}). See: docker service "
+                + $"ps --no-trunc {StoreService.FullName}");
         }
     }
 }

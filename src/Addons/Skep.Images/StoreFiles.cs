@@ -92,7 +92,7 @@ internal sealed class StoreFiles
                 while (await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellation) is > 0 and var read)
                 {
                     if (new DriveInfo(_arrivals).AvailableFreeSpace < LeastFree)
-                        throw new IOException($"the disk of {Environment.MachineName} is too full for more images");
+                        throw new IOException($"not enough disk space for more images on {Environment.MachineName}");
                     await file.WriteAsync(buffer.AsMemory(0, read), cancellation);
                 }
                 file.Flush(flushToDisk: true);
@@ -100,7 +100,7 @@ internal sealed class StoreFiles
             await using (var written = arrival.Open())
             {
                 if (Convert.ToHexStringLower(await SHA256.HashDataAsync(written, cancellation)) != digest["sha256:".Length..])
-                    throw new InvalidDataException($"what came is not {digest}");
+                    throw new InvalidDataException($"the received data does not match {digest}");
             }
             File.Move(arrival.File, FileOf(digest, isPacked), overwrite: true);
         }

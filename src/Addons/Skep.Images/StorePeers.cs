@@ -90,7 +90,7 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
             }
             catch (Exception e) when (IsFailure(e, cancellation))
             {
-                Tell($"{peer} gave no {digest}: {e.Message}");
+                Tell($"cannot fetch {digest} from {peer}: {e.Message}");
             }
         }
         return null;
@@ -115,7 +115,7 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
             }
             catch (Exception e) when (IsFailure(e, cancellation))
             {
-                Tell($"{peer} copies nothing: {e.Message}");
+                Tell($"cannot replicate to {peer}: {e.Message}");
                 return false;
             }
         }));
@@ -151,7 +151,7 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
         }
         catch (Exception e) when (IsFailure(e, cancellation))
         {
-            Tell($"{peer} does not answer: {e.Message}");
+            Tell($"cannot reach {peer}: {e.Message}");
             return [];
         }
     }

@@ -113,7 +113,7 @@ public sealed class StoreServer : IAsyncDisposable
                 response.StatusCode = StatusCodes.Status202Accepted;
                 return;
             default:
-                await RefuseAsync(response, StatusCodes.Status404NotFound, "NAME_UNKNOWN", "there is no such thing here");
+                await RefuseAsync(response, StatusCodes.Status404NotFound, "NAME_UNKNOWN", "repository not found");
                 return;
         }
 
@@ -207,7 +207,8 @@ public sealed class StoreServer : IAsyncDisposable
         var (done, asked) = await _peers.SpreadAsync(cancellation);
         if (done == 0 && asked > 0)
         {
-            await RefuseAsync(http.Response, StatusCodes.Status503ServiceUnavailable, "UNAVAILABLE", "no other store takes a copy at the moment, so the image could be lost with this one: push it again");
+            await RefuseAsync(http.Response, StatusCodes.Status503ServiceUnavailable, "UNAVAILABLE",
+                "no other registry replica could store a copy, so the image is not safe yet. Push it again");
             return;
         }
         http.Response.Headers[CopiesHeader] = string.Create(CultureInfo.InvariantCulture, $"{done + 1}/{asked + 1}");

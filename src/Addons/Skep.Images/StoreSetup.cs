@@ -24,7 +24,9 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
     public static async Task RefuseInNamespaceAsync(DockerApi api, CancellationToken cancellation)
     {
         if (await api.NamespaceAsync(cancellation) is { Length: > 0 } space)
-            throw new CommandException($"namespace {space} has no image store. Push what you build to a registry, and name it with image: in the Compose file");
+            throw new CommandException(
+                $"namespace {space} cannot use the built-in registry. Push the image to another registry, and name it "
+                + "with image: in the Compose file");
     }
 
     /// <param name="system">The system image, if its distribution has begun already.</param>

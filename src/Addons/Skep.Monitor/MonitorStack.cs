@@ -57,7 +57,9 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
         if (nodes.Count > MostNodesOfUsualNetwork && options.Subnet is null)
-            throw new CommandException($"the agents of {nodes.Count} nodes need a larger network than usual: give it free addresses, for instance --subnet 10.200.0.0/16");
+            throw new CommandException(
+                $"the default network is too small for the agents of {nodes.Count} nodes. Specify a free subnet, such "
+                + "as --subnet 10.200.0.0/16");
         // Without a way out, an agent can give what it reads only to those in this network.
         var network = await _objects.NeedNetworkAsync("agents", new() { Internal = true, IPAM = options.Subnet is null ? null : new() { Config = [new() { Subnet = options.Subnet }] } }, cancellation);
         var image = await ensureImage();
@@ -178,13 +180,14 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
             var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => node.Status.State == "ready" && node.Spec.Availability != "drain" && image.RunsOn(node));
             var services = (await StatusAsync(cancellation))
                 .Select(service => (service.Service, Running: service.Tasks.Count(task => task.Status.State == "running"), Wanted: service.Service == _objects.FullName(AgentService) ? nodes : 1)).ToList();
-            var text = string.Join(", ", services.Select(service => service.Service == _objects.FullName(AgentService) ? $"agents run on {service.Running} of {nodes} nodes" : $"{service.Service} {(service.Running > 0 ? "runs" : "starts")}"));
+            var text = string.Join(", ", services.Select(service => service.Service == _objects.FullName(AgentService) ? $"agents run on {service.Running} of {nodes} nodes" : $"{service.Service} {(service.Running > 0 ? "is running" : "is starting")}"));
             if (text != told)
                 say(told = text);
             if (services.Find(service => service.Running < service.Wanted) is not { Service: { } late })
                 return;
             if (TimeProvider.System.GetElapsedTime(began) > Patience)
-                throw new CommandException($"{late} does not run everywhere yet. See why: docker service ps --no-trunc {late}");
+                throw new CommandException(
+                    $"timed out waiting for the tasks of {late}. See: docker service ps --no-trunc {late}");
             await Task.Delay(Pause, cancellation);
         }
     }

@@ -12,30 +12,59 @@ internal static class AgentsCommand
     private const double MaxSlowness = 10_000;
     private const double MaxSeconds = 1e6;
 
-    private static readonly Option<string> Manager = new("--manager") { Description = "HOST:PORT of a manager (2377 if no port is given); several with commas", Required = true };
+    private static readonly Option<string> Manager = new("--manager")
+    {
+        Description = "HOST[:PORT] of a manager (default port: 2377), or a comma-separated list",
+        Required = true,
+    };
     private static readonly Option<string> Token = new("--token") { Description = "The worker token: docker swarm join-token -q worker", Required = true };
-    private static readonly Option<int> Count = new("--count") { Description = "How many engines", Required = true };
-    private static readonly Option<string?> Report = new("--report") { Description = "Keep the report in this JSON file, rewritten every 3 s" };
+    private static readonly Option<int> Count = new("--count") { Description = "Number of engines", Required = true };
+    private static readonly Option<string?> Report = new("--report")
+    {
+        Description = "Write a JSON report to this file every 3 s",
+    };
     private static readonly Option<bool> Json = LabOptions.Json();
     private static readonly Option<int> Seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private static readonly Option<string> StartLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
-    private static readonly Option<double> FailRate = new("--fail-rate") { Description = "Share of container starts that fail, 0 to 1" };
-    private static readonly Option<double> Deaths = new("--deaths") { Description = "Nodes that lose their power, so many a minute on average: no heartbeat, no goodbye" };
-    private static readonly Option<string?> ReturnAfter = new("--return-after") { Description = "How long such a node is away: SECONDS or MIN-MAX (default: for good)" };
-    private static readonly Option<double> ReturnEmpty = new("--return-empty") { Description = "Share of the returns without the containers that ran before, 0 to 1; the others find theirs running" };
-    private static readonly Option<string?> Slow = new("--slow") { Description = "SHARE:FACTOR: on so many of the nodes (0 to 1) containers take FACTOR times longer to start" };
-    private static readonly Option<double> Stuck = new("--stuck") { Description = "Share of nodes, 0 to 1, whose heartbeats go on but whose tasks stay in PREPARING" };
+    private static readonly Option<double> FailRate = new("--fail-rate")
+    {
+        Description = "Fraction of container starts that fail, 0 to 1",
+    };
+    private static readonly Option<double> Deaths = new("--deaths")
+    {
+        Description = "Average number of nodes per minute that lose power",
+    };
+    private static readonly Option<string?> ReturnAfter = new("--return-after")
+    {
+        Description = "How long such a node stays down: SECONDS or MIN-MAX (default: forever)",
+    };
+    private static readonly Option<double> ReturnEmpty = new("--return-empty")
+    {
+        Description = "Fraction of returning nodes that have lost their containers, 0 to 1",
+    };
+    private static readonly Option<string?> Slow = new("--slow")
+    {
+        Description = "FRACTION:FACTOR: on this fraction of the nodes, containers take FACTOR times longer to start",
+    };
+    private static readonly Option<double> Stuck = new("--stuck")
+    {
+        Description = "Fraction of nodes that send heartbeats but whose tasks stay in PREPARING, 0 to 1",
+    };
     private static readonly Option<double?> Duration = LabOptions.OptionalDuration("--duration", "Stop after this time (default: on Ctrl-C or SIGTERM)");
     private static readonly Option<string> Prefix = new("--prefix") { Description = "Hostnames are PREFIX and a number", DefaultValueFactory = _ => "agent-" };
-    private static readonly Option<int> JoinParallel = new("--join-parallel") { Description = "Most engines that join at a time", DefaultValueFactory = _ => 64 };
+    private static readonly Option<int> JoinParallel = new("--join-parallel")
+    {
+        Description = "Maximum number of engines that join at once",
+        DefaultValueFactory = _ => 64,
+    };
     private static readonly Option<bool> BatchStatuses = new("--batch-statuses") { Description = $"Up to {BatchedStatuses} task statuses in a call; stock engines send one" };
     private static readonly Option<double> StatusInterval = LabOptions.Seconds("--status-interval", "Interval between progress lines; 0 for none", 5);
 
     public static Command Create()
     {
         var command = new Command("agents", """
-            Simulated engines, thousands in one process, that join any SwarmKit manager (Skep's or a stock dockerd's) and behave as stock engines do;
-            their containers run nothing. Exit code 0 when all have joined.
+            Run thousands of simulated engines in one process. They join Skep's or stock managers and behave like stock engines, but
+            their containers run nothing. The exit code is 0 if all have joined.
 
             Examples:
               skep lab agents --manager 192.0.2.10:2377 --token "$(docker swarm join-token -q worker)" --count 1000 --report agents.json
@@ -94,9 +123,9 @@ internal static class AgentsCommand
         var returns = arguments.GetValue(ReturnAfter) is { } text ? ParseSeconds("--return-after", text) : default((TimeSpan, TimeSpan)?);
         var empty = Within("--return-empty", arguments.GetValue(ReturnEmpty), 0, 1);
         if (returns is not null && deaths == 0)
-            throw new CommandException("--return-after is of no use without --deaths");
+            throw new CommandException("--return-after requires --deaths");
         if (empty > 0 && returns is null)
-            throw new CommandException("--return-empty is of no use without --return-after");
+            throw new CommandException("--return-empty requires --return-after");
         var (share, factor) = arguments.GetValue(Slow) is { } slow ? ParseSlow(slow) : (0, 1);
         return new TroubleOptions
         {
@@ -124,7 +153,9 @@ internal static class AgentsCommand
         var numbers = text.Split(':').Select(Number).ToArray();
         return numbers is [>= 0 and <= 1, >= 1 and <= MaxSlowness]
             ? (numbers[0], numbers[1])
-            : throw new CommandException($"--slow '{text}' is not SHARE:FACTOR, such as 0.1:5 (a share of 0 to 1, a factor of 1 to {MaxSlowness})");
+            : throw new CommandException(
+                $"invalid --slow '{text}': use FRACTION:FACTOR, such as 0.1:5 (a fraction of 0 to 1, a factor of 1 to "
+                + $"{MaxSlowness})");
     }
 
     // Returns -1 when the text is no number.

@@ -3,7 +3,7 @@ namespace Skep.Api;
 /// <summary>All log lines of this project.</summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(LogLevel.Debug, "Passing on {Method} {Path} failed: {Error} {Cause}")] public static partial void PassingOnFailed(this ILogger logger, string method, string? path, object error, string? cause);
+    [LoggerMessage(LogLevel.Debug, "Forwarding {Method} {Path} failed: {Error} {Cause}")] public static partial void PassingOnFailed(this ILogger logger, string method, string? path, object error, string? cause);
     [LoggerMessage(LogLevel.Debug, "Raw stream for {Method} {Path} begins")] public static partial void RawStreamBegins(this ILogger logger, string method, string? path);
     [LoggerMessage(LogLevel.Information, "API listen on {Address}")] public static partial void ApiListens(this ILogger logger, string address);
     [LoggerMessage(LogLevel.Information, "Metrics on {Address}")] public static partial void MetricsListen(this ILogger logger, string address);

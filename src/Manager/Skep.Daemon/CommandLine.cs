@@ -15,7 +15,7 @@ public sealed class CommandLine
     private const string DefaultConfig = "/etc/skep/skepd.json";
     private const string Examples = """
         Examples:
-          Serve the Docker API beside the engine of this host, then make a cluster with the stock command:
+          Serve the Docker API next to this host's engine, then create a cluster:
             skepd &
             docker -H unix:///run/skep.sock swarm init --advertise-addr 10.0.0.1
 
@@ -23,30 +23,84 @@ public sealed class CommandLine
             skepd -H unix:///run/skep.sock -H tcp://0.0.0.0:2376 --tlsverify \
                   --tlscacert ca.pem --tlscert server-cert.pem --tlskey server-key.pem
 
-          A manager on a host without engine:
+          Run a manager on a host without an engine:
             skepd --engine none
 
-        Each setting may also stand in the environment: SKEPD_DATA_DIR for --data-dir, SKEPD_HOSTS for -H, with commas between addresses.
-        A flag counts more. SIGHUP reads the configuration file and the TLS files again.
+        Each setting can also be an environment variable: SKEPD_DATA_DIR for --data-dir, SKEPD_HOSTS for -H (comma-separated).
+        Flags take precedence. SIGHUP reloads the configuration file and the TLS files.
         """;
 
-    private readonly Option<string[]> _hosts = new("--host", "-H") { Description = $"Where to serve the API: unix:///path or tcp://address:port; may be given several times (default {DefaultHost})", HelpName = "address" };
-    private readonly Option<bool> _tlsVerify = new("--tlsverify") { Description = "Use TLS on tcp:// addresses and require clients to show a certificate of --tlscacert" };
+    private readonly Option<string[]> _hosts = new("--host", "-H")
+    {
+        Description =
+            $"Address for the Docker API: unix:///path or tcp://address:port; can be repeated (default {DefaultHost})",
+        HelpName = "address",
+    };
+    private readonly Option<bool> _tlsVerify = new("--tlsverify")
+    {
+        Description = "Use TLS on tcp:// addresses, and require client certificates signed by --tlscacert",
+    };
     private readonly Option<string> _tlsCaCert = new("--tlscacert") { Description = "Trust client certificates signed only by this CA (default ~/.docker/ca.pem)", HelpName = "file" };
     private readonly Option<string> _tlsCert = new("--tlscert") { Description = "TLS certificate of this server (default ~/.docker/cert.pem)", HelpName = "file" };
-    private readonly Option<string> _tlsKey = new("--tlskey") { Description = "Key of --tlscert (default ~/.docker/key.pem)", HelpName = "file" };
-    private readonly Option<bool> _insecureTcp = new("--insecure-tcp") { Description = "Serve tcp:// addresses that other hosts reach without TLS: whoever reaches them is root here" };
+    private readonly Option<string> _tlsKey = new("--tlskey")
+    {
+        Description = "Private key for --tlscert (default ~/.docker/key.pem)",
+        HelpName = "file",
+    };
+    private readonly Option<bool> _insecureTcp = new("--insecure-tcp")
+    {
+        Description =
+            "Allow non-loopback tcp:// addresses without TLS. Anyone who can connect has root access to this host",
+    };
     private readonly Option<string> _engine = new("--engine") { Description = "Socket of the local Docker Engine, or none (default unix:///var/run/docker.sock)", HelpName = "address" };
-    private readonly Option<string> _dataDir = new("--data-dir") { Description = "Folder for all state (default /var/lib/skep)", HelpName = "folder" };
-    private readonly Option<string> _hookAddr = new("--hook-addr") { Description = "Take the webhooks of followed repositories (skep deploy --follow) at http://IP:PORT", HelpName = "IP:PORT" };
+    private readonly Option<string> _dataDir = new("--data-dir")
+    {
+        Description = "Directory for all state (default /var/lib/skep)",
+        HelpName = "dir",
+    };
+    private readonly Option<string> _hookAddr = new("--hook-addr")
+    {
+        Description = "Receive GitOps webhooks (skep deploy --follow) at http://IP:PORT",
+        HelpName = "IP:PORT",
+    };
     private readonly Option<string> _metricsAddr = new("--metrics-addr") { Description = "Serve Prometheus metrics at http://IP:PORT/metrics", HelpName = "IP:PORT" };
-    private readonly Option<string> _webhook = new("--webhook") { Description = "Post a JSON report to this URL when nodes are down, services lack tasks, tasks flap, updates stop or the quorum is at risk", HelpName = "URL" };
-    private readonly Option<string> _dashboard = new("--dashboard") { Description = "Serve the page that shows the cluster, to people with the token of --dashboard-token or else, with --tlsverify, with a client certificate", HelpName = "IP:PORT" };
-    private readonly Option<string> _dashboardToken = new("--dashboard-token") { Description = "File with the token for --dashboard. If there is none, skepd makes it", HelpName = "file" };
-    private readonly Option<bool> _dashboardWrite = new("--dashboard-write") { Description = "Let the page change services and nodes" };
-    private readonly Option<string> _config = new("--config", "--config-file") { Description = $"JSON file with the same settings by flag name (\"hosts\" for -H); a setting may not be in both (default {DefaultConfig}, if it is there)", HelpName = "file" };
-    private readonly Option<bool> _validate = new("--validate") { Description = "Check the settings and the files that they name, and end" };
-    private readonly Option<bool> _testWebhook = new("--test-webhook") { Description = "Post a test report to the webhook of these settings, and end" };
+    private readonly Option<string> _webhook = new("--webhook")
+    {
+        Description =
+            "Post a JSON alert to this URL when nodes are down, tasks are missing or flapping, updates stop, or the "
+            + "quorum is at risk",
+        HelpName = "URL",
+    };
+    private readonly Option<string> _dashboard = new("--dashboard")
+    {
+        Description =
+            "Serve the team dashboard. Users log in with the --dashboard-token or, with --tlsverify, a client certificate",
+        HelpName = "IP:PORT",
+    };
+    private readonly Option<string> _dashboardToken = new("--dashboard-token")
+    {
+        Description = "File with the token for --dashboard; created if it is missing",
+        HelpName = "file",
+    };
+    private readonly Option<bool> _dashboardWrite = new("--dashboard-write")
+    {
+        Description = "Allow changes to services and nodes from the dashboard",
+    };
+    private readonly Option<string> _config = new("--config", "--config-file")
+    {
+        Description =
+            "JSON configuration file, keyed by flag name (\"hosts\" for -H). A setting cannot also be a flag (default "
+            + $"{DefaultConfig}, if it exists)",
+        HelpName = "file",
+    };
+    private readonly Option<bool> _validate = new("--validate")
+    {
+        Description = "Validate the configuration and the files that it names, and exit",
+    };
+    private readonly Option<bool> _testWebhook = new("--test-webhook")
+    {
+        Description = "Post a test alert to the webhook, and exit",
+    };
     private readonly Option<bool> _debug = new("--debug", "-D") { Description = "Same as --log-level debug" };
     private readonly Option<string> _logLevel = new("--log-level", "-l") { Description = $"{string.Join(", ", LogLevels.Names)} (default info)", HelpName = "level" };
     private readonly Option<string> _logFormat = new("--log-format") { Description = "text or json (default text)", HelpName = "format" };
@@ -79,7 +133,7 @@ public sealed class CommandLine
             ["log-level"] = _logLevel,
             ["log-format"] = _logFormat,
         };
-        Root = new RootCommand("Swarm mode's manager daemon, beside a stock Docker Engine.");
+        Root = new RootCommand("Skep's Swarm manager daemon. It runs next to a stock Docker Engine.");
         foreach (var option in _settings.Values) Root.Add(option);
         Root.Add(_config);
         Root.Add(_validate);
@@ -134,8 +188,8 @@ public sealed class CommandLine
     {
         using var receiver = new Receiver(url);
         if (await receiver.TryAsync(DateTimeOffset.UtcNow, CancellationToken.None) is { } failure)
-            throw new OptionsException($"the webhook at {receiver.Host} did not take the test report: {failure}");
-        await output.WriteLineAsync($"{receiver.Host} took the test report. Does it show there?");
+            throw new OptionsException($"the webhook at {receiver.Host} did not accept the test alert: {failure}");
+        await output.WriteLineAsync($"{receiver.Host} accepted the test alert. Check that it arrived.");
         return 0;
     }
 
@@ -156,7 +210,7 @@ public sealed class CommandLine
 
         var tls = Flag("tlsverify") ? new TlsFiles(Text("tlscacert") ?? DefaultPem("ca.pem"), Text("tlscert") ?? DefaultPem("cert.pem"), Text("tlskey") ?? DefaultPem("key.pem")) : null;
         if (tls is null && (Text("tlscacert") ?? Text("tlscert") ?? Text("tlskey")) is not null)
-            throw new OptionsException("--tlscacert, --tlscert and --tlskey are of no use without --tlsverify: add it");
+            throw new OptionsException("--tlscacert, --tlscert and --tlskey require --tlsverify");
 
         string[] hosts = Texts("hosts");
         if (hosts.Length == 0) hosts = [DefaultHost];
@@ -165,18 +219,23 @@ public sealed class CommandLine
         {
             var address = Valid(() => ListenAddress.Parse(host, tls is not null));
             if (address is ListenAddress.Tcp { IsLoopback: false } && tls is null && !Flag("insecure-tcp"))
-                throw new OptionsException($"{address} would make everyone who reaches it root on this host: add --tlsverify with --tlscacert, --tlscert and --tlskey, listen on 127.0.0.1, or insist with --insecure-tcp");
+                throw new OptionsException(
+                    $"{address} would give root access to anyone who can connect: add --tlsverify with --tlscacert, "
+                    + "--tlscert and --tlskey, listen on 127.0.0.1, or override with --insecure-tcp");
             if (listen.Exists(other => other.ToString() == address.ToString())) throw new OptionsException($"{address} is given twice");
             listen.Add(address);
         }
 
         var dashboard = Text("dashboard") is { } page ? new DashboardSettings(EndPoint("dashboard", page), Text("dashboard-token"), Flag("dashboard-write")) : null;
         if (dashboard is null && (Text("dashboard-token") is not null || Flag("dashboard-write")))
-            throw new OptionsException("--dashboard-token and --dashboard-write are of no use without --dashboard: add it");
+            throw new OptionsException("--dashboard-token and --dashboard-write require --dashboard");
         if (dashboard is { TokenFile: null } && tls is null)
-            throw new OptionsException("the dashboard would be open to everybody: add --dashboard-token, or --tlsverify for people with a client certificate");
+            throw new OptionsException(
+                "the dashboard would be open to everybody: add --dashboard-token, or --tlsverify for client certificates");
         if (dashboard is not null && tls is null && !IPAddress.IsLoopback(dashboard.Address.Address) && !Flag("insecure-tcp"))
-            throw new OptionsException("the dashboard's token would cross the network in the clear: add --tlsverify, listen on 127.0.0.1 behind a proxy, or insist with --insecure-tcp");
+            throw new OptionsException(
+                "the dashboard's token would cross the network in the clear: add --tlsverify, listen on 127.0.0.1 "
+                + "behind a proxy, or override with --insecure-tcp");
 
         var level = Text("log-level") ?? "info";
         var format = Text("log-format") ?? "text";
@@ -191,13 +250,14 @@ public sealed class CommandLine
             Dashboard = dashboard,
             Webhook = Text("webhook") is not { } hook ? null
                 : Uri.TryCreate(hook, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url
-                : throw new OptionsException("the webhook is no http:// or https:// URL"),
-            LogLevel = LogLevels.Find(Flag("debug") ? "debug" : level) ?? throw new OptionsException($"unknown log level '{level}': give one of {string.Join(", ", LogLevels.Names)}"),
+                : throw new OptionsException("the webhook must be an http:// or https:// URL"),
+            LogLevel = LogLevels.Find(Flag("debug") ? "debug" : level) ?? throw new OptionsException(
+                $"unknown log level '{level}': use one of {string.Join(", ", LogLevels.Names)}"),
             LogFormat = format switch
             {
                 "text" => LogFormat.Text,
                 "json" => LogFormat.Json,
-                _ => throw new OptionsException($"unknown log format '{format}': give text or json"),
+                _ => throw new OptionsException($"unknown log format '{format}': use text or json"),
             },
         };
     }
@@ -240,7 +300,7 @@ public sealed class CommandLine
         var colon = text.LastIndexOf(':');
         return colon > 0 && !text.EndsWith(']') && IPEndPoint.TryParse(text, out var endPoint) && endPoint.Port > 0
             ? endPoint
-            : throw new OptionsException($"invalid {what} address '{text}': give IP:PORT, as in 127.0.0.1:9323");
+            : throw new OptionsException($"invalid {what} address '{text}': use IP:PORT, such as 127.0.0.1:9323");
     }
 
     private static string DefaultPem(string name) => Path.Combine(

@@ -38,6 +38,6 @@ internal sealed class ConfigFile
         JsonValueKind.False => ["false"],
         JsonValueKind.Array when property.Value.EnumerateArray().All(v => v.ValueKind == JsonValueKind.String)
             => [.. property.Value.EnumerateArray().Select(v => v.GetString()!)],
-        _ => throw new OptionsException($"{path}: \"{property.Name}\" must be a text, true, false or a list of texts"),
+        _ => throw new OptionsException($"{path}: \"{property.Name}\" must be a string, true, false or a list of strings"),
     };
 }

@@ -84,9 +84,10 @@ internal sealed class TeamDashboard : IAsyncDisposable
         }
         else if ((File.GetUnixFileMode(file) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0)
         {
-            throw new OptionsException($"others may read the token of the dashboard: chmod 600 {file}");
+            throw new OptionsException($"the dashboard's token is readable by other users: chmod 600 {file}");
         }
         var token = File.ReadAllText(file).Trim();
-        return token.Length >= ShortestToken ? token : throw new OptionsException($"the token in {file} is shorter than {ShortestToken} characters: remove the file, and skepd makes a good one");
+        return token.Length >= ShortestToken ? token : throw new OptionsException(
+            $"the token in {file} is shorter than {ShortestToken} characters. Remove the file, and skepd generates one");
     }
 }

@@ -3,5 +3,6 @@ namespace Skep.History;
 /// <summary>All log lines of this project.</summary>
 internal static partial class LogMessages
 {
-    [LoggerMessage(LogLevel.Warning, "the history cannot be written: {Reason}; the cluster works on, and skep history will not know what happens now")] public static partial void HistoryNotWritten(this ILogger logger, string reason);
+    [LoggerMessage(LogLevel.Warning,
+        "cannot write the history: {Reason}; the cluster keeps working, but skep history will have a gap")] public static partial void HistoryNotWritten(this ILogger logger, string reason);
 }

@@ -29,7 +29,7 @@ public interface IProposalSequence
 
 /// <summary>This manager does not lead, or no longer does.</summary>
 /// <param name="outcomeUnknown">True: the next leader may still do what was asked. False: it was certainly not done, so the next leader may be asked.</param>
-public sealed class LeadershipLostException(string message = "the manager that was asked does not lead the cluster", bool outcomeUnknown = false, Exception? inner = null) : Exception(message, inner)
+public sealed class LeadershipLostException(string message = "this manager is not the leader", bool outcomeUnknown = false, Exception? inner = null) : Exception(message, inner)
 {
     public bool OutcomeUnknown { get; } = outcomeUnknown;
 }

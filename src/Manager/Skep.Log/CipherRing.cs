@@ -12,7 +12,8 @@ internal sealed class CipherRing(IRecordCipher write, IReadOnlyList<IRecordCiphe
 
     public IRecordCipher Find(byte scheme, ulong keyId, string file) =>
         Array.Find(_ciphers, c => IsSame(c, scheme, keyId))
-        ?? throw new LogVersionException($"{file}: sealed with scheme {scheme}, key {keyId:x16}, which was not given; unlock with that key");
+        ?? throw new LogVersionException(
+            $"{file}: encrypted with scheme {scheme}, key {keyId:x16}, which is not available; unlock with that key");
 
     /// <summary>Uses another cipher for new files. Files of the present ciphers stay readable.</summary>
     public void Change(IRecordCipher next) => _ciphers = [next, .. _ciphers.Where(c => !IsSame(c, next.Scheme, next.KeyId))];

@@ -16,9 +16,9 @@ internal static partial class LogMessages
     [LoggerMessage(LogLevel.Information, "log: raft member {Id:x} leads in term {Term}")] public static partial void MemberLeads(this ILogger logger, ulong id, ulong term);
     [LoggerMessage(LogLevel.Information, "log: restored the state from the snapshot of entry {Index}")] public static partial void StateRestored(this ILogger logger, ulong index);
     [LoggerMessage(LogLevel.Debug, "log: captured the state at entry {Index} in {Duration}")] public static partial void StateCaptured(this ILogger logger, ulong index, TimeSpan duration);
-    [LoggerMessage(LogLevel.Information, "log: everything on disk is sealed with key {Key:x16}")] public static partial void Resealed(this ILogger logger, ulong key);
-    [LoggerMessage(LogLevel.Information, "log: raft member {Id:x} leads no more in term {Term}")] public static partial void MemberLeadsNoMore(this ILogger logger, ulong id, ulong term);
-    [LoggerMessage(LogLevel.Warning, "log: an old snapshot is deleted, since it is no use: {Damage}")] public static partial void SnapshotOfNoUse(this ILogger logger, string damage);
+    [LoggerMessage(LogLevel.Information, "log: everything on disk is encrypted with key {Key:x16}")] public static partial void Resealed(this ILogger logger, ulong key);
+    [LoggerMessage(LogLevel.Information, "log: raft member {Id:x} is no longer the leader in term {Term}")] public static partial void MemberLeadsNoMore(this ILogger logger, ulong id, ulong term);
+    [LoggerMessage(LogLevel.Warning, "log: deleting a damaged old snapshot: {Damage}")] public static partial void SnapshotOfNoUse(this ILogger logger, string damage);
     [LoggerMessage(LogLevel.Debug, "log: deleted the old snapshot of index {Index}")] public static partial void SnapshotDeleted(this ILogger logger, ulong index);
     [LoggerMessage(LogLevel.Debug, "log: could not delete {Path}")] public static partial void FileNotDeleted(this ILogger logger, Exception exception, string path);
     [LoggerMessage(LogLevel.Warning, "log: the snapshot for raft member {Id:x} could not be sent: {Reason}; it is tried again")] public static partial void SnapshotNotSent(this ILogger logger, ulong id, string reason);

@@ -12,7 +12,9 @@ internal static partial class LogMessages
     [LoggerMessage(LogLevel.Error, "this host is promoted and could not become a manager: {Reason}; restart skepd, or let another manager demote it")] public static partial void PromotionFailed(this ILogger logger, string reason);
     [LoggerMessage(LogLevel.Error, "the manager on this host did not end as it should: {Reason}")] public static partial void ManagerNotEnded(this ILogger logger, Exception fault, string reason);
     [LoggerMessage(LogLevel.Information, "this host is demoted to worker")] public static partial void Demoted(this ILogger logger);
-    [LoggerMessage(LogLevel.Error, "this host is no manager any more and cannot note that: {Reason}; the next start of skepd finds out anew")] public static partial void DemotionNotNoted(this ILogger logger, string reason);
-    [LoggerMessage(LogLevel.Error, "this host was removed from the cluster ({Reason}): let it leave with 'docker swarm leave --force', then it can join again")] public static partial void Removed(this ILogger logger, string reason);
+    [LoggerMessage(LogLevel.Error,
+        "this host is no longer a manager, but cannot record that: {Reason}; skepd checks again at its next start")] public static partial void DemotionNotNoted(this ILogger logger, string reason);
+    [LoggerMessage(LogLevel.Error,
+        "this host was removed from the cluster ({Reason}): run 'docker swarm leave --force', and join again")] public static partial void Removed(this ILogger logger, string reason);
     [LoggerMessage(LogLevel.Debug, "the watch of the manager at {Address} failed: {Reason}")] public static partial void WatchFailed(this ILogger logger, string address, string reason);
 }

@@ -27,7 +27,8 @@ public static class RaftSenders
         if (known is { IsMember: true } && known.RaftId == from)
             return null;
         if (known?.RaftId == from || known?.FormerRaftIds.Contains(from) == true || LockedOut.Contains(state, sender.NodeId))
-            return MayFinish(message, group) || IsNeeded(state, from, group.Membership) ? null : $"node {sender.NodeId} is a manager no more";
+            return MayFinish(message, group) || IsNeeded(state, from, group.Membership) ? null
+                : $"node {sender.NodeId} is no longer a manager";
         // A certificate without a Raft id can only be checked against the state and the group. After a snapshot, the group may be newer than the state.
         var isNews = known is null || sender.RaftId != 0 || group.Membership.Contains(from);
         return isNews && !state.Managers.Values.Any(other => other.RaftId == from) ? null : $"raft member {from:x} is not manager {sender.NodeId}";

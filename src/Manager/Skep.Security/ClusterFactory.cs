@@ -62,7 +62,9 @@ public static class ClusterFactory
         if (config.SigningCaCert.IsEmpty)
             return RootCertificateAuthority.Create(now);
         if (config.SigningCaKey.IsEmpty)
-            throw new ControlException(ControlError.Unimplemented, "a swarm cannot begin with a root whose key is elsewhere: make it first, then rotate with docker swarm ca --rotate --ca-cert … --external-ca …");
+            throw new ControlException(ControlError.Unimplemented,
+                "a swarm cannot be created with an external root key: create it first, then rotate with docker swarm "
+                + "ca --rotate --ca-cert … --external-ca …");
         try
         {
             var root = RootCertificateAuthority.Load(config.SigningCaCert, config.SigningCaKey);

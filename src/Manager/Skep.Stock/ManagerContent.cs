@@ -10,9 +10,9 @@ public static class ManagerContent
     {
         ArgumentNullException.ThrowIfNull(state);
         foreach (var node in state.Nodes.Values.Where(node => state.Managers.ContainsKey(node.Id)))
-            yield return $"{node.Description?.Hostname ?? node.Id} has no engine, so it is no node of a stock swarm";
-        yield return "stock keeps no history of the cluster; the one of skepd stays in its data directory";
-        yield return "stock knows no roles and no tokens: of those who have access, only admins with a certificate keep it";
+            yield return $"{node.Description?.Hostname ?? node.Id} has no engine, so it cannot be a node of a stock swarm";
+        yield return "stock managers keep no history; skepd's stays in its data directory";
+        yield return "stock managers have no roles or tokens: only admins with a certificate keep their access";
     }
 
     /// <summary>What a stock manager cannot keep and must not get, each as sentences.</summary>
@@ -22,11 +22,13 @@ public static class ManagerContent
         if (state.Namespaces.Count > 0)
         {
             var names = string.Join(", ", state.Namespaces.Keys.Order(StringComparer.Ordinal));
-            yield return $"Stock cannot keep namespaces ({names}): it has one routing mesh and one set of names, and no limits. Deploy their services outside of them, and then: skep namespace rm NAME.";
+            yield return $"Stock managers do not support namespaces ({names}). Deploy their services outside them, and "
+                + "then run: skep namespace rm NAME.";
         }
         else if (state.Nodes.Values.Any(node => node.Owner.Length > 0 || node.Move != Wire.Node.Types.Move.Settled))
         {
-            yield return "Nodes of a removed namespace are still on their way back: try again in a few seconds.";
+            yield return "Nodes of a removed namespace are still returning to the common nodes: try again in a few "
+                + "seconds.";
         }
     }
 

@@ -52,7 +52,7 @@ public sealed class StockCluster
         if (!HasRootKey)
             yield return "The key of the cluster's root CA is with an external CA, which skepd cannot take over yet.";
         if (Cluster.RootCa?.RootRotation is not null)
-            yield return "The cluster changes its root CA at this moment: try again when \"docker swarm ca --rotate\" is done.";
+            yield return "The root CA is being rotated: try again when \"docker swarm ca --rotate\" is done.";
     }
 
     /// <summary>The names of the managers besides the one that runs on this node. One that was demoted counts until it has a worker's certificate, without which it would not find its way.</summary>
@@ -69,7 +69,8 @@ public sealed class StockCluster
             if (_store.Others.Count > 0)
                 yield return $"{_store.Others.Count} cluster volumes or extensions are left out, because skepd does not support them";
             if (_store.Services.Values.Where(service => service.Spec?.Task?.RuntimeCase == TaskSpec.RuntimeOneofCase.Generic).Select(service => service.Spec.Annotations.Name).ToList() is { Count: > 0 } plugins)
-                yield return $"skepd runs no plugins as services, so these stand still: {string.Join(", ", plugins)}";
+                yield return "skepd does not run plugin services, so these will stop being managed: "
+                    + $"{string.Join(", ", plugins)}";
         }
     }
 

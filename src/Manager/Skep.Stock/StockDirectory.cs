@@ -38,7 +38,7 @@ public sealed class StockDirectory
     public StockCluster Read(ReadOnlyMemory<byte> unlockKey)
     {
         var keys = _key.DataKeys(unlockKey) ?? throw new InvalidDataException(IsLocked
-            ? $"the keys in {_path} do not open with this unlock key: give the one that the cluster had when that manager ran last"
+            ? $"wrong unlock key for {_path}: use the one that the cluster had when that manager last ran"
             : $"{_path} has no usable key of its Raft log: certificates/swarm-node.key is damaged");
         var raft = Path.Combine(_path, "raft");
         List<string> flaws = [];

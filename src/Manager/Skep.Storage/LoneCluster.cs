@@ -119,7 +119,8 @@ public static class LoneCluster
     public static void RequireEmpty(string dataDirectory)
     {
         if (File.Exists(dataDirectory) || (System.IO.Directory.Exists(dataDirectory) && System.IO.Directory.EnumerateFileSystemEntries(dataDirectory).Any()))
-            throw new InvalidDataException($"{dataDirectory} is not empty: give a directory that is, or move what is in it away");
+            throw new InvalidDataException(
+                $"{dataDirectory} is not empty: choose an empty directory, or move its contents away");
     }
 
     // Makes the certificate of a new manager. If the root's key is elsewhere, the saved manager's certificate is used instead.

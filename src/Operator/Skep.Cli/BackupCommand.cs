@@ -35,7 +35,7 @@ internal static class BackupCommand
 
     private static Command CreateVerify()
     {
-        var file = new Argument<string>("FILE") { Description = "A backup" };
+        var file = new Argument<string>("FILE") { Description = "Backup file" };
         var json = CommonOptions.Json();
         var command = new Command("verify", $"""
             Check a backup's integrity, and show what it contains. The contents of an encrypted backup are checked too
@@ -51,7 +51,7 @@ internal static class BackupCommand
     {
         path = Path.GetFullPath(path);
         if (Directory.Exists(path))
-            throw new CommandException($"{path} is a directory: give the name of a file");
+            throw new CommandException($"{path} is a directory: specify a file name");
         using var api = DockerApi.Connect(host);
         var files = new DiskFileSystem();
         var temporary = $"{path}.{Environment.ProcessId}.tmp";

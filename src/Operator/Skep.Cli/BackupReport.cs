@@ -22,7 +22,7 @@ internal static class BackupReport
             Console.WriteLine(Json(path, backup, isWhole).ToJsonString());
             return;
         }
-        var isSealed = manifest.IsSealed ? ", sealed with the unlock key of that time" : "";
+        var isSealed = manifest.IsSealed ? ", encrypted with the unlock key" : "";
         Console.WriteLine($"{what} {path}: {backup.Length} bytes{isSealed}");
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,

@@ -30,6 +30,21 @@ internal static class CommonOptions
         CustomParser = result => ParseSeconds(name, result),
     };
 
+    /// <summary>A duration of whole days. A bare number is days.</summary>
+    public static Option<int> Days(string name, string description, int defaultDays) => new(name)
+    {
+        Description = description,
+        DefaultValueFactory = _ => defaultDays,
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value;
+            if (Durations.TryParse(text, out var duration, bareUnit: "d") && duration == TimeSpan.FromDays(duration.Days))
+                return duration.Days;
+            result.AddError($"invalid duration '{text}' for {name}: use whole days, such as 30 or 30d");
+            return 0;
+        },
+    };
+
     private static int ParseSeconds(string name, ArgumentResult result)
     {
         var text = result.Tokens[0].Value;

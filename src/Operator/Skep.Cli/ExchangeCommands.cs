@@ -47,12 +47,17 @@ internal static class ExchangeCommands
         {
             Description = "Migrate all managers over ssh, and install skepd where it is missing",
         };
-        var packages = new Option<string?>("--packages") { Description = "With --all: the folder that ./package made (default: beside this program, or /var/cache/skep/packages)", HelpName = "folder" };
+        var packages = new Option<string?>("--packages")
+        {
+            Description = "With --all: unpacked release archive, or the output of ./package (default: next to skep, or "
+                + "/var/cache/skep/packages)",
+            HelpName = "dir",
+        };
         var connections = new SshOptions("-i");
         var copy = new Option<string?>("--rehearse")
         {
             Description = "Rehearse on this copy of a manager's swarm directory, with simulated engines",
-            HelpName = "folder",
+            HelpName = "dir",
         };
         var command = new Command(name, description) { hosts, all, trial, json, packages };
         connections.AddTo(command);
@@ -67,17 +72,24 @@ internal static class ExchangeCommands
             }
             var targets = arguments.GetValue(hosts)!.SelectMany(HostPattern.Expand).ToList();
             if (arguments.GetValue(all) != targets.Count > 0)
-                throw new CommandException("--all and the hosts of all managers belong together");
+                throw new CommandException("--all needs the hosts of all managers, and hosts can only be given with --all");
             if (targets.Count > 0)
             {
                 using var ssh = connections.Connect(arguments);
                 var exchange = new ClusterExchange(targets, ssh, PackageFolder.Find(arguments.GetValue(packages)), AskUnlockKey, arguments.GetValue(json) ? Console.Error.WriteLine : Console.WriteLine);
                 await (direction == Direction.Adopt ? exchange.AdoptAsync(arguments.GetValue(trial), cancellation) : exchange.ReturnAsync(arguments.GetValue(trial), cancellation));
+                if (arguments.GetValue(json))
+                {
+                    var managers = new JsonArray([.. targets.Select(target => (JsonNode)target.ToString())]);
+                    Console.WriteLine(new JsonObject { ["managers"] = managers, ["migrated"] = !arguments.GetValue(trial) }.ToJsonString());
+                }
                 return;
             }
             using var api = DockerApi.Connect(arguments.GetValue(host));
             if (await api.FindSkepdAsync(cancellation) is null)
-                throw new CommandException("this is the engine and not skepd: install skepd beside it, or give skepd's socket with -H");
+                throw new CommandException(
+                    "this socket belongs to the engine, not to skepd. Install skepd on this host, or pass its socket "
+                    + "with -H");
             await RunAsync(api, direction, arguments.GetValue(trial), arguments.GetValue(json), cancellation);
         });
     }
@@ -87,7 +99,7 @@ internal static class ExchangeCommands
         var cluster = RestoreCommand.ReadStock(folder);
         StockReport.Warn(cluster);
         if (!asJson)
-            Console.WriteLine($"skepd runs here with {cluster.Nodes} simulated engines; this takes some 15 s ...");
+            Console.WriteLine($"Starting skepd with {cluster.Nodes} simulated engines. This takes about 15 s ...");
         using var rehearsal = new Rehearsal();
         var (running, disturbed) = await rehearsal.RunAsync(cluster, cancellation);
         if (asJson)
@@ -113,7 +125,7 @@ internal static class ExchangeCommands
         else if (!isTrial)
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
                 Done. {direction.NewManager} manages the cluster, which had no manager for {result.AwaySeconds:0.0} s.
-                The former manager's files are on that host in {result.Backup}
+                The previous manager's files are kept on that host in {result.Backup}
                 """));
         if (!asJson && !isTrial && direction == Direction.Adopt && File.Exists(DockerEndpoint.SkepSocket)
             && await OlderClients.FindAsync(api, new DateTimeOffset(File.GetLastWriteTimeUtc(DockerEndpoint.SkepSocket)).ToUnixTimeSeconds(), cancellation) is { Length: > 0 } clients)
@@ -123,15 +135,19 @@ internal static class ExchangeCommands
     private static string AskUnlockKey() => Wire.UnlockKey.Format(UnlockKeyInput.Ask().Span);
 
     private static IEnumerable<string> ObstaclesOf(Types.ExchangeReport plan, Direction direction) => plan.OtherManagers.Count == 0 ? plan.Obstacles
-        : plan.Obstacles.Append($"The cluster has other managers: {string.Join(", ", plan.OtherManagers)}. Exchange them together: skep {direction.Command} --all USER@HOST ..., with each of them");
+        : plan.Obstacles.Append(
+            $"The cluster has other managers: {string.Join(", ", plan.OtherManagers)}. Migrate them together: skep "
+            + $"cluster {direction.Command} --all USER@HOST ...");
 
     private static void Print(Types.ExchangeReport plan, Direction direction)
     {
         Console.WriteLine($"cluster {plan.ClusterID}, managed by {direction.OldManager} at {plan.ManagerAddr}");
         Console.WriteLine(Amounts.OfCluster(plan.Services, plan.Tasks, plan.Nodes, plan.Secrets, plan.Configs, plan.Networks));
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{direction.NewManager} takes its place at the same address. Meanwhile the cluster has no manager for some {plan.ExpectedSeconds:0} s. Containers run on."));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"{direction.NewManager} takes over at the same address. The cluster has no manager for about "
+            + $"{plan.ExpectedSeconds:0} s. Containers keep running."));
         foreach (var text in plan.Losses)
-            Console.WriteLine($"not carried over: {text}");
+            Console.WriteLine($"not migrated: {text}");
         foreach (var text in ObstaclesOf(plan, direction))
             Console.WriteLine($"to do first: {text}");
     }

@@ -66,10 +66,11 @@ internal static class ExpelCommand
         if (node is not null)
         {
             await RemoveAsync(api, node, Say, cancellation);
-            Say($"node {node} is removed, and refused by every manager");
+            Say($"node {node} is removed, and its certificate is no longer accepted");
         }
         var isLocked = await RotateAsync(api, cancellation);
-        Say(isLocked ? "join tokens and unlock key are new: 'docker swarm join-token', 'docker swarm unlock-key'" : "join tokens are new: 'docker swarm join-token'");
+        Say(isLocked ? "rotated the join tokens and the unlock key. See: docker swarm join-token, docker swarm unlock-key"
+            : "rotated the join tokens. See: docker swarm join-token");
         var isRotated = await FollowRotationAsync(api, Say, cancellation);
         var secrets = (await api.ListAsync<Types.Secret>("/secrets", cancellation)).Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal).ToList();
         if (asJson)
@@ -84,11 +85,11 @@ internal static class ExpelCommand
             }.ToJsonString());
             return;
         }
-        Say("Left for you, since it could read them:");
+        Say("The node could read the following, so replace them yourself:");
         if (secrets.Count > 0)
             Say($"  the contents of secrets: {string.Join(", ", secrets.Take(10))}{(secrets.Count > 10 ? $" and {secrets.Count - 10} more (docker secret ls)" : "")}");
-        Say("  the environment and configs of services, and backups that lay on that host");
-        Say("  the keys of encrypted overlay networks are new within 36 hours by themselves");
+        Say("  credentials in the environment and configs of services, and in backups stored on that host");
+        Say("  (the keys of encrypted overlay networks rotate automatically within 36 hours)");
     }
 
     private static async Task RemoveAsync(DockerApi api, string name, Action<string> say, CancellationToken cancellation)
@@ -130,17 +131,22 @@ internal static class ExpelCommand
             var cluster = await api.ReadAsync<Types.Swarm>("/swarm", cancellation);
             if (!cluster.RootRotationInProgress)
             {
-                say("the root CA is new, and so is every node's certificate");
+                say("rotated the root CA and all node certificates");
                 return true;
             }
             if (DateTime.UtcNow - began > RotationPatience)
             {
-                say("the root CA still rotates: nodes that are away hold it up; remove them (docker node rm), or bring them back");
+                say(
+                    "the root CA rotation is waiting for nodes that are down. Start them, or remove them with docker "
+                    + "node rm");
                 return false;
             }
             var next = cluster.TLSInfo.CertIssuerPublicKey ?? [];
             var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-            var news = $"the root CA rotates: {nodes.Count(node => next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? []))} of {nodes.Count} nodes have their new certificate";
+            var news =
+                "rotating the root CA: "
+                + $"{nodes.Count(node => next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? []))} of "
+                + $"{nodes.Count} nodes have a new certificate";
             if (news != told)
                 say(told = news);
         }

@@ -10,7 +10,11 @@ internal static class LoginCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var registry = new Argument<string>("REGISTRY") { Description = "Host and port, as in the names of images (default: Docker Hub)", DefaultValueFactory = _ => ImageName.Hub };
+        var registry = new Argument<string>("REGISTRY")
+        {
+            Description = "Registry host and port, as in image names (default: Docker Hub)",
+            DefaultValueFactory = _ => ImageName.Hub,
+        };
         var user = new Option<string?>("--username", "-u")
         {
             Description = "Username (default: the credentials that 'docker login' stored)",
@@ -28,8 +32,9 @@ internal static class LoginCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var name = arguments.GetValue(registry)!;
-            var credentials = arguments.GetValue(user) is { } given ? new RegistryCredentials(name, given, HiddenInput.Ask("Password: ") ?? throw new CommandException("there is no password on standard input"))
-                : await RegistryCredentials.FindAsync(name, cancellation) ?? throw new CommandException($"there are no credentials for {name} on this machine. Type 'docker login {name}' first, or give -u");
+            var credentials = arguments.GetValue(user) is { } given ? new RegistryCredentials(name, given, HiddenInput.Ask("Password: ") ?? throw new CommandException("no password on stdin"))
+                : await RegistryCredentials.FindAsync(name, cancellation) ?? throw new CommandException(
+                    $"no credentials for {name} on this machine. Run 'docker login {name}' first, or use -u");
             await RunAsync(api, credentials, arguments.GetValue(json), cancellation);
         });
     }
@@ -61,15 +66,17 @@ internal static class LoginCommand
             }.ToJsonString());
             return;
         }
-        Console.WriteLine(renewed.Count == 0 && left.Count == 0 ? $"no service has an image from {credentials.Registry}"
-            : $"{renewed.Count} {(renewed.Count == 1 ? "service has" : "services have")} new credentials for {credentials.Registry}{(credentials.Ends is { } ends ? $", which end on {ends.LocalDateTime:yyyy-MM-dd 'at' HH:mm}" : "")}");
+        Console.WriteLine(renewed.Count == 0 && left.Count == 0 ? $"no service uses an image from {credentials.Registry}"
+            : $"{renewed.Count} {(renewed.Count == 1 ? "service has" : "services have")} new credentials for {credentials.Registry}{(credentials.Ends is { } ends ? $", which expire on {ends.LocalDateTime:yyyy-MM-dd 'at' HH:mm}" : "")}");
         foreach (var (name, reason) in left)
-            Console.WriteLine($"{name} keeps its old ones: {reason}");
+            Console.WriteLine($"{name} was not updated: {reason}");
     }
 
     /// <summary>Why an update by a stock manager would do more than renew credentials; null if it does not.</summary>
     private static string? WhyNot(Types.Service service) =>
-        service.JobStatus is not null ? "stock managers would run the job again. It gets them with its next update (--with-registry-auth)"
-        : service.UpdateStatus?.State is "updating" or "paused" or "rollback_started" or "rollback_paused" ? "its update is not finished. Run this again afterwards"
+        service.JobStatus is not null
+            ? "stock managers would run the job again. Update it with --with-registry-auth instead"
+        : service.UpdateStatus?.State is "updating" or "paused" or "rollback_started" or "rollback_paused"
+            ? "an update is in progress. Run this command again afterwards"
         : null;
 }

@@ -27,7 +27,7 @@ internal static class NameCommand
             production from test.
 
             Examples:
-              skep cluster name production --colour red
+              skep cluster name production --color red
               skep cluster name
             """) { name, colour, json }.Does(async (arguments, cancellation) =>
         {
@@ -35,7 +35,7 @@ internal static class NameCommand
             if (arguments.GetValue(name) is { } text)
                 await api.UpdateAsync<Types.ClusterSpec>("/swarm", spec => ((spec.Labels ??= [])[ClusterName.TextLabel], spec.Labels[ClusterName.ColourLabel]) = (text, arguments.GetValue(colour) ?? ""), cancellation);
             else if (arguments.GetValue(colour) is not null)
-                throw new CommandException("give the name too, as in: skep cluster name production --colour red");
+                throw new CommandException("a color needs a name too, such as: skep cluster name production --color red");
             var present = ClusterName.Of((await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.Labels);
             if (arguments.GetValue(json))
             {

@@ -92,7 +92,9 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
             catch (CommandException)
             {
                 api.Dispose();
-                throw new CommandException($"skepd does not start: {(File.Exists(log) ? File.ReadLines(log).LastOrDefault() : "it is not installed on this machine")}");
+                throw new CommandException(
+                    "skepd failed to start: "
+                    + $"{(File.Exists(log) ? File.ReadLines(log).LastOrDefault() : "it is not installed on this machine")}");
             }
         }
         if (UnlockKey.Of(cluster) is { IsEmpty: false } key)
@@ -120,7 +122,9 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
         }
         catch (TimeoutException)
         {
-            throw new CommandException($"only {agents.Count(agent => agent.Registered.IsCompleted)} of {agents.Count} simulated engines came back to skepd");
+            throw new CommandException(
+                $"only {agents.Count(agent => agent.Registered.IsCompleted)} of {agents.Count} simulated engines "
+                + "reconnected to skepd");
         }
     }
 

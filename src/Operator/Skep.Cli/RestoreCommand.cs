@@ -26,11 +26,18 @@ internal static class RestoreCommand
     {
         var file = new Argument<string?>("FILE")
         {
-            Description = "What skep cluster backup wrote",
+            Description = "File written by skep cluster backup",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var cold = new Option<string?>("--from-data-dir") { Description = "Instead of FILE: the data directory of a manager whose skepd is stopped, or a copy of it; it is only read" };
-        var stock = new Option<string?>("--from-swarm-dir") { Description = "Instead of FILE: /var/lib/docker/swarm of a stock manager that is stopped, or a copy of it; it is only read" };
+        var cold = new Option<string?>("--from-data-dir")
+        {
+            Description = "Restore from the data directory of a stopped skepd, or a copy of it. It is not modified",
+        };
+        var stock = new Option<string?>("--from-swarm-dir")
+        {
+            Description =
+                "Restore from /var/lib/docker/swarm of a stopped stock manager, or a copy of it. It is not modified",
+        };
         var list = new Option<bool>("--list")
         {
             Description = "With --from-swarm-dir: only show what it contains and what is missing",
@@ -39,8 +46,16 @@ internal static class RestoreCommand
         {
             Description = "Data directory to create. It must be empty or missing",
         };
-        var advertise = new Option<string?>("--advertise-addr") { Description = "IP[:PORT] of the new manager (default: that of an old one, if this host has it, so that engines find it)" };
-        var listen = new Option<string?>("--listen-addr") { Description = "IP[:PORT] of its cluster port (default: 0.0.0.0 and the advertised port)" };
+        var advertise = new Option<string?>("--advertise-addr")
+        {
+            Description =
+                "IP[:PORT] of the new manager (default: a former manager's address that this host has, so that engines "
+                + "reconnect)",
+        };
+        var listen = new Option<string?>("--listen-addr")
+        {
+            Description = "IP[:PORT] to listen on (default: 0.0.0.0 and the advertised port)",
+        };
         var json = CommonOptions.Json();
         var command = new Command("restore", $"""
             Restore a cluster from a backup or a manager's data directory. This works offline, and creates a single
@@ -76,8 +91,9 @@ internal static class RestoreCommand
     private static async Task Run(Source source, string? dataDirectory, string? advertise, string? listen, bool asJson, CancellationToken cancellation)
     {
         if (new[] { source.File, source.DataDirectory, source.SwarmDirectory }.Count(given => given is not null) != 1)
-            throw new CommandException("give one of: a backup FILE, --from-data-dir DIR, --from-swarm-dir DIR");
-        var target = Path.GetFullPath(dataDirectory ?? throw new CommandException("give --data-dir DIR, the data directory to make"));
+            throw new CommandException("specify one of: a backup FILE, --from-data-dir DIR, --from-swarm-dir DIR");
+        var target = Path.GetFullPath(dataDirectory ?? throw new CommandException(
+            "specify the data directory to create with --data-dir DIR"));
         LoneCluster.RequireEmpty(target);
         var (saved, oldAddress) = source.File is { } file ? FromBackup(file)
             : source.DataDirectory is { } cold ? FromDirectory(Path.GetFullPath(cold))
@@ -87,7 +103,7 @@ internal static class RestoreCommand
             var advertised = advertise is not null ? Parse(advertise, "--advertise-addr", PortOf(oldAddress))
                 : AddressHere(oldAddress, saved.Store);
             if (advertised.Address.Equals(IPAddress.Any) || advertised.Address.Equals(IPAddress.IPv6Any))
-                throw new CommandException("--advertise-addr must be an address by which other hosts reach this one");
+                throw new CommandException("--advertise-addr must be an address that other hosts can reach");
             var any = advertised.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any;
             var listening = listen is null ? new IPEndPoint(any, advertised.Port) : Parse(listen, "--listen-addr", advertised.Port);
             var made = LoneCluster.Restore(saved, target, listening.ToString(), advertised.ToString(), TimeProvider.System.GetUtcNow(), NullLogger.Instance);
@@ -102,7 +118,10 @@ internal static class RestoreCommand
         var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(device => device.GetIPProperties().UnicastAddresses).Select(address => address.Address).ToHashSet();
         List<string> old = [savedAddress, .. store.Read(state => state.Managers.Values.Where(manager => manager.IsMember).Select(manager => manager.Addr).Order(StringComparer.Ordinal).ToList())];
         return old.Select(address => IPEndPoint.TryParse(address, out var known) ? known : null).FirstOrDefault(address => address is not null && own.Contains(address.Address))
-            ?? throw new CommandException($"this host has none of the old managers' addresses ({string.Join(", ", old.Where(address => address.Length > 0).Distinct())}). Give it one of them, so that engines come back by themselves; or give --advertise-addr IP, and let the engines join anew");
+            ?? throw new CommandException(
+                "this host has none of the old managers' addresses "
+                + $"({string.Join(", ", old.Where(address => address.Length > 0).Distinct())}). Assign it one of them, "
+                + "so that engines reconnect; or use --advertise-addr IP, and rejoin the engines");
     }
 
     /// <summary>Whether the skepd of this host manages the restored cluster. It looks for one every second.</summary>
@@ -137,7 +156,8 @@ internal static class RestoreCommand
 
     private static (SavedCluster Saved, string Address) FromDirectory(string directory)
     {
-        var file = SwarmFile.Read(directory) ?? throw new CommandException($"{directory} is not the data directory of a skepd that is part of a cluster: it has no swarm.json");
+        var file = SwarmFile.Read(directory) ?? throw new CommandException(
+            $"{directory} is not the data directory of a cluster member: it has no swarm.json");
         LoneCluster.RequireStopped(directory, file);
         var certificate = CertificateIn(DataDirectory.CertificatesOf(directory));
         var store = LoneCluster.Read(directory, file, certificate.Keys, NullLogger.Instance);
@@ -171,7 +191,7 @@ internal static class RestoreCommand
             }
             catch (ManagerLockedException)
             {
-                throw new CommandException("the manager's keys do not open with this unlock key: give the one that the cluster had when that skepd ran last");
+                throw new CommandException("wrong unlock key. Use the one that the cluster had when this skepd last ran");
             }
         }
     }
@@ -202,7 +222,8 @@ internal static class RestoreCommand
     {
         if (IPAddress.TryParse(text, out var address) && !text.StartsWith('['))
             return new IPEndPoint(address, defaultPort);
-        return IPEndPoint.TryParse(text, out var endPoint) && endPoint.Port != 0 ? endPoint : throw new CommandException($"{option} {text} is not of the form IP[:PORT]");
+        return IPEndPoint.TryParse(text, out var endPoint) && endPoint.Port != 0 ? endPoint : throw new CommandException(
+            $"invalid {option} {text}: use IP[:PORT]");
     }
 
     private static int PortOf(string address) => IPEndPoint.TryParse(address, out var endPoint) ? endPoint.Port : DefaultPort;

@@ -88,7 +88,7 @@ internal static class StatusCommand
         var leader = status.Leader is null && status.Nodes.All(node => node.ManagerStatus?.Reachability != "unreachable") ? "" : $", leader [bold]{Markup.Escape(status.Leader ?? "none")}[/]";
         AnsiConsole.MarkupLine($"[bold]{status.Ready}[/] of {status.Nodes.Count} nodes ready{leader}");
         foreach (var node in status.Nodes.Where(IsRemarkable).Take(MostNodes))
-            AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "manager that the others do not reach" : $"{node.Status.State}, {node.Spec.Availability}")}");
+            AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "unreachable manager" : $"{node.Status.State}, {node.Spec.Availability}")}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         if (status.IsPaused)
@@ -96,7 +96,8 @@ internal static class StatusCommand
         foreach (var followed in status.Followed)
             Console.WriteLine($"  {followed.Describe()}");
         foreach (var errand in status.Errands.Where(errand => errand.Failures > 0))
-            AnsiConsole.MarkupLineInterpolated($"  [yellow]{errand.Name}[/] fails: {errand.Reason}{(errand.Failures > 1 ? $" ({errand.Failures} times so far; it is tried again)" : "")}");
+            AnsiConsole.MarkupLineInterpolated(
+                $"  [yellow]{errand.Name}[/] is failing: {errand.Reason}{(errand.Failures > 1 ? $" ({errand.Failures} times; retrying)" : "")}");
         foreach (var errand in status.Errands.Where(errand => errand.Progress.Length > 0))
             AnsiConsole.MarkupLineInterpolated($"  {errand.Name}: {errand.Progress}");
         foreach (var trouble in status.Addresses.Troubles.Take(MostNodes))
@@ -116,7 +117,10 @@ internal static class StatusCommand
         }
         if (status.Services.Count > 0)
             AnsiConsole.Write(table);
-        AnsiConsole.MarkupLine(!status.HasRoom ? "[red]no node takes tasks[/]: those that are ready are drained or paused. One takes tasks again with: docker node update --availability active NODE"
-            : status.IsWhole ? "[green]every service has all its tasks[/]" : "[red]some services lack tasks[/]: docker service ps NAME says why");
+        AnsiConsole.MarkupLine(!status.HasRoom
+            ? "[red]no node can run tasks[/]: all ready nodes are drained or paused. To activate one: docker node "
+            + "update --availability active NODE"
+            : status.IsWhole ? "[green]every service has all its tasks[/]"
+                : "[red]some services are missing tasks[/]. To find the cause: skep why NAME");
     }
 }

@@ -18,7 +18,8 @@ internal static class UnlockKeyInput
     {
         if (FromEnvironment() is { IsEmpty: false } set)
             return set;
-        return Parse(HiddenInput.Ask("Please enter unlock key: ") ?? throw new CommandException($"it is locked with the cluster's unlock key: type it, or give it on standard input or in {Variable}"));
+        return Parse(HiddenInput.Ask("Please enter unlock key: ") ?? throw new CommandException(
+            $"the cluster's unlock key is required. Type it, or pass it on stdin or in {Variable}"));
     }
 
     private static byte[] Parse(string text)

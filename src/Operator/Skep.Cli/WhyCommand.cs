@@ -12,7 +12,7 @@ internal static class WhyCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var service = new Argument<string>("SERVICE|TASK") { Description = "A service (web), or one of its tasks (web.2)" };
+        var service = new Argument<string>("SERVICE|TASK") { Description = "Service (web) or task (web.2)" };
         var json = CommonOptions.Json();
         return new Command("why", """
             Explain why a service or task is not running. For a pending task it shows what each node lacks, and for a

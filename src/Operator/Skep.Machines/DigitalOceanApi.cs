@@ -11,15 +11,22 @@ internal sealed class DigitalOceanApi(string url, string token, HttpMessageHandl
 
     protected override string Explain(HttpStatusCode status, string said) => status switch
     {
-        >= HttpStatusCode.InternalServerError => $"DigitalOcean fails with {(int)status} ({said}): try again in some minutes, and see https://status.digitalocean.com",
-        HttpStatusCode.Unauthorized => "DigitalOcean does not know the access token. Make one at https://cloud.digitalocean.com/account/api/tokens, and set DIGITALOCEAN_ACCESS_TOKEN",
-        HttpStatusCode.Forbidden => $"DigitalOcean forbids it ({said}): the access token needs the rights to read, create, update and delete droplets, to create tags, and to read ssh keys",
+        >= HttpStatusCode.InternalServerError =>
+            $"DigitalOcean returned HTTP {(int)status} ({said}). Try again in a few minutes, and see "
+            + "https://status.digitalocean.com",
+        HttpStatusCode.Unauthorized =>
+            "DigitalOcean rejected the access token. Create one at https://cloud.digitalocean.com/account/api/tokens, "
+            + "and set DIGITALOCEAN_ACCESS_TOKEN",
+        HttpStatusCode.Forbidden =>
+            $"DigitalOcean denied the request ({said}). The access token needs the scopes to read, create, update and "
+            + "delete droplets, create tags, and read ssh keys",
         HttpStatusCode.UnprocessableEntity when said.Contains("droplet limit", StringComparison.OrdinalIgnoreCase) =>
-            $"DigitalOcean makes no more machines for this account ({said}): destroy some, or ask for more at https://cloud.digitalocean.com/account/team/droplet_limit_increase",
+            $"the DigitalOcean account has reached its droplet limit ({said}). Destroy some machines, or request more "
+            + "at https://cloud.digitalocean.com/account/team/droplet_limit_increase",
         HttpStatusCode.UnprocessableEntity when said.Contains("image", StringComparison.OrdinalIgnoreCase) =>
             $"DigitalOcean refuses the image ({said}): it withdraws old ones, so change the setting 'image'. "
             + "'doctl compute image list-distribution' lists the current ones",
-        _ => $"DigitalOcean refuses it: {said}",
+        _ => $"DigitalOcean rejected the request: {said}",
     };
 }
 

@@ -52,7 +52,7 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
     public Task<IReadOnlyDictionary<string, string>> CreateAsync(MachineOrder order, CancellationToken cancellation)
     {
         if (order.Names.FirstOrDefault(name => !HostName().IsMatch(name)) is { } wrong)
-            throw new CommandException($"'{wrong}' cannot be the name of a machine: letters, digits, dashes and dots can");
+            throw new CommandException($"invalid machine name '{wrong}': use letters, digits, dashes and dots");
         return new Fulfilment(this, order, new Ordering(NamesPerCall, MostRounds, _pause * 5), (names, stop) => MakeAsync(order, names, stop)).RunAsync(cancellation);
     }
 
@@ -87,19 +87,21 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
                 // Something else is going on with it.
             }
             if (clock.Elapsed >= _pause * 600)
-                throw new CommandException($"{machine.Name} could not be destroyed, and costs money: see https://cloud.digitalocean.com/droplets/{machine.Id}");
+                throw new CommandException(
+                    $"{machine.Name} could not be destroyed, and is still billed. See "
+                    + $"https://cloud.digitalocean.com/droplets/{machine.Id}");
         }
         _destroyed[machine.Id] = true;
     }
 
     /// <summary>A machine may ignore that it shall shut down. Then its power is cut.</summary>
     public Task PowerAsync(Machine machine, bool on, CancellationToken cancellation) => on
-        ? ReachAsync(machine, "switched on", droplet => droplet.Status == "active", _ => new JsonObject { ["type"] = "power_on" }, cancellation)
-        : ReachAsync(machine, "switched off", droplet => droplet.Status == "off", elapsed => new JsonObject { ["type"] = elapsed < _pause * 60 ? "shutdown" : "power_off" }, cancellation);
+        ? ReachAsync(machine, "powered on", droplet => droplet.Status == "active", _ => new JsonObject { ["type"] = "power_on" }, cancellation)
+        : ReachAsync(machine, "powered off", droplet => droplet.Status == "off", elapsed => new JsonObject { ["type"] = elapsed < _pause * 60 ? "shutdown" : "power_off" }, cancellation);
 
     /// <summary>The disk stays as it is, so that the machine can become smaller again.</summary>
     public Task ResizeAsync(Machine machine, string size, CancellationToken cancellation) =>
-        ReachAsync(machine, $"given the size {size}", droplet => droplet.SizeSlug == size, _ => new JsonObject { ["type"] = "resize", ["size"] = size, ["disk"] = false }, cancellation);
+        ReachAsync(machine, $"resized to {size}", droplet => droplet.SizeSlug == size, _ => new JsonObject { ["type"] = "resize", ["size"] = size, ["disk"] = false }, cancellation);
 
     public async Task<string?> PriceAsync(string size, CancellationToken cancellation)
     {
@@ -157,7 +159,8 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
                 // It may have begun all the same, or something else is going on with the machine: look again.
             }
         }
-        throw new CommandException($"{machine.Name} could not be {goal}: see what DigitalOcean says of it at https://cloud.digitalocean.com/droplets/{machine.Id}");
+        throw new CommandException(
+            $"{machine.Name} could not be {goal}. See https://cloud.digitalocean.com/droplets/{machine.Id}");
     }
 
     private async Task<bool> IsGoneAsync(Machine machine, CancellationToken cancellation)

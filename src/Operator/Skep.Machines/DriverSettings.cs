@@ -35,7 +35,8 @@ internal sealed class DriverSettings
     {
         null => null,
         var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= 65535 => port,
-        var text => throw new CommandException($"the setting {key} of the driver {_driver} is a port from 1 to 65535, not '{text}'"),
+        var text => throw new CommandException(
+            $"invalid {key} '{text}' for the {_driver} driver: use a port from 1 to 65535"),
     };
 
     private string Variable(string key) => $"{_driver}_{key}".Replace('-', '_').ToUpperInvariant();

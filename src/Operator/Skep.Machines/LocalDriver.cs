@@ -12,9 +12,12 @@ internal static class LocalDriver
     {
         var clone = settings.Find("clone") ?? FindClone();
         if (clone is null || !File.Exists(Path.Combine(clone, Script)))
-            throw new CommandException($"the driver local needs {Script} of Skep's source{(clone is null ? "" : $", which is not in {clone}")}: get the source with git clone, and start skep there, or name the folder with the setting clone");
+            throw new CommandException(
+                $"the local driver needs {Script} from Skep's "
+                + $"source{(clone is null ? "" : $", which is not in {clone}")}. Run skep in a git clone of it, or "
+                + "name that directory with the setting clone");
         if (!int.TryParse(settings["lab"], NumberStyles.None, CultureInfo.InvariantCulture, out var lab) || lab is < 50 or > 99)
-            throw new CommandException($"the setting lab of the driver local is a number from 50 to 99, not '{settings["lab"]}'");
+            throw new CommandException($"invalid lab '{settings["lab"]}' for the local driver: use a number from 50 to 99");
         string Run(string arguments) => $"LAB={lab} exec '{Path.GetFullPath(Path.Combine(clone, Script)).Replace("'", "'\\''", StringComparison.Ordinal)}' {arguments}";
         var commands = MachineTemplate.Empty
             .With("create", Run("make \"$SKEP_NAME\""))

@@ -29,5 +29,6 @@ public static class MachineDrivers
     }
 
     private static (IReadOnlyList<MachineSetting> Settings, Func<DriverSettings, IMachineDriver> Open) Find(string driver) =>
-        Drivers.TryGetValue(driver, out var found) ? found : throw new CommandException($"there is no driver '{driver}'. The drivers are {string.Join(", ", Names)}");
+        Drivers.TryGetValue(driver, out var found) ? found : throw new CommandException(
+            $"unknown driver '{driver}'. Available: {string.Join(", ", Names)}");
 }

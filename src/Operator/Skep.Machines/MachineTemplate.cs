@@ -26,7 +26,8 @@ public sealed class MachineTemplate
         CommandException Wrong(Mark place, string message) => new($"{name}:{place.Line}: {message}");
         Dictionary<string, YamlNode> Mapping(YamlNode node, string what) => node switch
         {
-            YamlMappingNode mapping => mapping.Children.ToDictionary(pair => (pair.Key as YamlScalarNode)?.Value ?? throw Wrong(pair.Key.Start, "a key is one word"), pair => pair.Value),
+            YamlMappingNode mapping => mapping.Children.ToDictionary(pair => (pair.Key as YamlScalarNode)?.Value ?? throw Wrong(pair.Key.Start,
+                "a key must be a plain string"), pair => pair.Value),
             YamlScalarNode { Value: null or "" } => [],
             _ => throw Wrong(node.Start, $"{what} needs keys and values, as in digitalocean: {{region: nyc3}}"),
         };
@@ -44,7 +45,7 @@ public sealed class MachineTemplate
         }
         catch (ArgumentException)
         {
-            throw new CommandException($"{name}: a key stands there twice");
+            throw new CommandException($"{name}: duplicate key");
         }
     }
 

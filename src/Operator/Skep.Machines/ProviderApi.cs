@@ -35,9 +35,10 @@ internal abstract class ProviderApi : IDisposable
     protected ProviderApi(string provider, string url, string token, HttpMessageHandler? handler, TimeSpan pause)
     {
         if (!Uri.TryCreate(url.TrimEnd('/') + "/", UriKind.Absolute, out var address) || (address.Scheme != Uri.UriSchemeHttps && !(address.Scheme == Uri.UriSchemeHttp && address.IsLoopback)))
-            throw new CommandException($"the address of {provider}'s API must begin with https://, or http:// on this machine, not '{url}'");
+            throw new CommandException(
+                $"invalid {provider} API URL '{url}': it must begin with https://, or with http:// for this machine");
         if (token.Any(letter => letter is <= ' ' or > '~'))
-            throw new CommandException("the access token has letters that no token has: copy it again");
+            throw new CommandException("the access token contains invalid characters. Copy it again");
         // A redirect could lead the token elsewhere.
         _client = new HttpClient(handler ?? new SocketsHttpHandler { AllowAutoRedirect = false }) { BaseAddress = address, Timeout = Timeout, MaxResponseContentBufferSize = MostBytes };
         _client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
@@ -115,7 +116,9 @@ internal abstract class ProviderApi : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or IOException || (e is TaskCanceledException && !cancellation.IsCancellationRequested))
         {
-            throw new LostAnswerException($"{_provider} does not answer at {_client.BaseAddress}: {(e is TaskCanceledException ? $"nothing came for {Timeout.TotalSeconds} s" : e.Message)}");
+            throw new LostAnswerException(
+                $"cannot reach {_provider} at {_client.BaseAddress}: "
+                + $"{(e is TaskCanceledException ? $"timed out after {Timeout.TotalSeconds} s" : e.Message)}");
         }
         finally
         {
@@ -131,7 +134,9 @@ internal abstract class ProviderApi : IDisposable
             : headers.TryGetValues("ratelimit-reset", out var values) && long.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var second) && second < DateTimeOffset.MaxValue.ToUnixTimeSeconds() ? DateTimeOffset.FromUnixTimeSeconds(second)
             : now + _pause;
         if (until - now > LongestRest)
-            throw new CommandException($"{_provider} takes no more calls with this token before {until.ToLocalTime():HH:mm}: its limit for an hour is reached. Type the command again then");
+            throw new CommandException(
+                $"{_provider}'s hourly rate limit for this token is reached. Run the command again after "
+                + $"{until.ToLocalTime():HH:mm}");
         Interlocked.Exchange(ref _restsUntil, (until > now ? until : now + _pause).UtcTicks);
     }
 
@@ -153,7 +158,7 @@ internal abstract class ProviderApi : IDisposable
         }
         catch (JsonException)
         {
-            return "it says no reason";
+            return "no reason given";
         }
     }
 
@@ -165,7 +170,8 @@ internal abstract class ProviderApi : IDisposable
         }
         catch (JsonException e)
         {
-            throw new LostAnswerException($"{_client.BaseAddress} does not answer as {_provider}'s API does ({e.Message}): is the address right?");
+            throw new LostAnswerException(
+                $"unexpected response from {_client.BaseAddress} ({e.Message}). Check the URL of the {_provider} API");
         }
     }
 }

@@ -11,7 +11,9 @@ internal sealed class SshDriver : IMachineDriver
     {
         var targets = settings["hosts"].Split([' ', ',', '\n'], StringSplitOptions.RemoveEmptyEntries).SelectMany(HostPattern.Expand).ToList();
         if (targets.FirstOrDefault(target => target.User is not null || target.Port is not null) is { } own)
-            throw new CommandException($"'{own}': the setting hosts of the driver ssh has names or addresses alone. Their user and port are the settings ssh_user and ssh_port");
+            throw new CommandException(
+                $"invalid host '{own}' for the ssh driver: use only hostnames or IP addresses. Set the user and port "
+                + "with ssh_user and ssh_port");
         _hosts = [.. targets.Select(target => target.Host).Distinct()];
         Login = (settings["ssh_user"], settings.Port("ssh_port"));
         Identity = settings.Find("ssh_identity");
@@ -22,17 +24,21 @@ internal sealed class SshDriver : IMachineDriver
     public string? Identity { get; }
 
     public Task<IReadOnlyDictionary<string, string>> CreateAsync(MachineOrder order, CancellationToken cancellation) => Task.FromResult<IReadOnlyDictionary<string, string>>(
-        order.Names.Except(_hosts).ToDictionary(name => name, name => $"{name} is none of the hosts of the driver ssh: add it to the setting hosts"));
+        order.Names.Except(_hosts).ToDictionary(name => name, name =>
+            $"{name} is not a host of the ssh driver. Add it to the setting hosts"));
 
     public Task<IReadOnlyList<Machine>> ListAsync(string? tag, CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<Machine>>([.. _hosts.Select(host => new Machine(host, host, MachineState.Active, host) { Tags = tag is null ? [] : [tag] })]);
 
-    public Task DestroyAsync(Machine machine, CancellationToken cancellation) => throw new CommandException($"{machine.Name} is a host of your own: skep does not destroy it. Remove it from the setting hosts");
+    public Task DestroyAsync(Machine machine, CancellationToken cancellation) => throw new CommandException(
+        $"the ssh driver cannot destroy {machine.Name}. Remove it from the setting hosts");
 
     public Task PowerAsync(Machine machine, bool on, CancellationToken cancellation) =>
-        throw new CommandException(on ? $"{machine.Name} is a host of your own: switch it on yourself" : $"{machine.Name} is a host of your own: type ssh {Login.User}@{machine.Name} poweroff");
+        throw new CommandException(on ? $"the ssh driver cannot power on {machine.Name}. Do it yourself"
+            : $"the ssh driver cannot power off {machine.Name}. Run: ssh {Login.User}@{machine.Name} poweroff");
 
-    public Task ResizeAsync(Machine machine, string size, CancellationToken cancellation) => throw new CommandException($"{machine.Name} is a host of your own: it has the size that it has");
+    public Task ResizeAsync(Machine machine, string size, CancellationToken cancellation) => throw new CommandException(
+        $"the ssh driver cannot resize {machine.Name}");
 
     public Task<string?> PriceAsync(string size, CancellationToken cancellation) => Task.FromResult<string?>(null);
 

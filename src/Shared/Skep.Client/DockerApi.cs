@@ -318,7 +318,8 @@ public sealed class DockerApi : IDisposable
     }
 
     private CommandException Refusal(HttpResponseMessage answer, string text) =>
-        new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message ? message
+        new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message
+            ? CommandException.WithoutRpcPrefix(message)
             : $"{_host} returned HTTP {(int)answer.StatusCode}");
 
     /// <returns>Null if the text has another form.</returns>

@@ -38,7 +38,7 @@ public static class VolumeLabels
 
     /// <summary>The service that makes backups, and what starts it.</summary>
     public const string Scheduler = $"{Stack}_scheduler";
-    public const string UpCommand = "skep volume up --to STORAGE --key-file FILE";
+    public const string UpCommand = "skep volume enable-backups --to STORAGE --key-file FILE";
 
     /// <summary>Whether a label of a service says how it is saved.</summary>
     public static bool IsPolicy(string label) => label is Policy || label?.StartsWith($"{Policy}.", StringComparison.Ordinal) == true;

@@ -9,7 +9,7 @@ internal static class AddressRange
     public static IPNetwork Parse(string text) =>
         IPAddress.TryParse(text, out var one) ? new IPNetwork(one, one.GetAddressBytes().Length * 8)
         : text.Split('/') is [var from, var length] && IPAddress.TryParse(from, out var address) && int.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out var bits) && bits <= address.GetAddressBytes().Length * 8 ? new IPNetwork(First(address, bits), bits)
-        : throw new FormatException($"'{text}' is no address such as 10.1.2.3, and no range such as 10.0.0.0/8");
+        : throw new FormatException($"invalid IP address or range '{text}': use a value such as 10.1.2.3 or 10.0.0.0/8");
 
     public static bool Contain(IReadOnlyList<IPNetwork> ranges, IPAddress address)
     {

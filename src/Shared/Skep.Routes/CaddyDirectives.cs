@@ -53,7 +53,8 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
         }
         if (redirects is not null)
             routes.Add(new Route(redirects.Owner, 0, rule.ToRule()) { Steps = own });
-        return routes.Count > 0 ? routes : throw new FormatException("it leads to no service: add the label caddy.reverse_proxy={{upstreams 8000}}");
+        return routes.Count > 0 ? routes : throw new FormatException(
+            "it routes to no service: add the label caddy.reverse_proxy={{upstreams 8000}}");
     }
 
     public static bool IsMatcher(CaddyBlock directive) => directive.Name.StartsWith('@');
@@ -78,7 +79,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
             $"http://{to}{directive.Inner.FirstOrDefault(inner => inner.Name == "uri")?.Arguments[0]}",
             [.. directive.Inner.Where(inner => inner.Name == "copy_headers").SelectMany(inner => inner.Arguments.Concat(inner.Inner.Select(header => header.Name))).Select(header => LabelValue.Header(header, "", (name, _) => name))],
             name => services.Find(directive.Owner, name))],
-        _ => throw new FormatException($"this is not understood here. Understood are, in their simple forms, {Known}"),
+        _ => throw new FormatException($"this directive is not supported. Supported, in their simple forms: {Known}"),
     };
 
     /// <summary>In one line, or as a block with a line for each. A hyphen removes, and &gt; waits for the application's own.</summary>
@@ -87,17 +88,20 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
             .Select(header => header switch
             {
                 (['-', .. var name], []) => (name, ""),
-                (['+' or '?', ..], _) or (_, not [_]) => throw new FormatException($"{header.Item1} is not understood here: give a name and one value"),
-                (_, [var value]) when Placeholder().IsMatch(value) => throw new FormatException($"{value} is not understood here"),
+                (['+' or '?', ..], _) or (_, not [_]) => throw new FormatException(
+                    $"{header.Item1} is not supported: specify a name and one value"),
+                (_, [var value]) when Placeholder().IsMatch(value) => throw new FormatException(
+                    $"{value} is not supported"),
                 (var name, [var value]) => (name.TrimStart('>'), value),
             });
 
     private static Redirect Redirect(string to, string kind)
     {
         if (Placeholder().Matches(to).Select(place => place.Value).FirstOrDefault(place => place is not ("{uri}" or "{path}" or "{query}" or "{host}" or "{hostport}" or "{scheme}")) is { } unknown)
-            throw new FormatException($"{unknown} is not understood here");
+            throw new FormatException($"{unknown} is not supported");
         var status = kind switch { "permanent" => 301, "temporary" => 302, _ => (int)LabelValue.Number(kind) };
-        return status is < 300 or > 308 ? throw new FormatException($"{status} leads nobody elsewhere: give a status such as 301") : new Redirect(
+        return status is < 300 or > 308 ? throw new FormatException(
+            $"{status} is not a redirect status: use one such as 301") : new Redirect(
             asked => Placeholder().Replace(to, place => place.Value switch
             {
                 "{uri}" => asked.Path + asked.Query,
@@ -119,7 +123,8 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
     private Route Proxy(CaddyBlock directive, IReadOnlyList<string> arguments, CaddyRule rule, IReadOnlyList<RouteStep> steps)
     {
         if (arguments is not [var target] || Target().Match(target) is not { Success: true } match || !services.Contains(match.Groups["service"].Value))
-            throw new FormatException("it leads to something else than its service: write {{upstreams 8000}}, with the port in the container");
+            throw new FormatException(
+                "it can only proxy to its own service: write {{upstreams 8000}}, with the container's port");
         var (protocol, own) = (match.Groups["scheme"].Value switch { "https" => TaskProtocol.Https, "h2c" => TaskProtocol.H2c, _ => TaskProtocol.Http }, new List<RouteStep>(steps));
         foreach (var setting in directive.Inner)
         {
@@ -139,7 +144,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
                 case "flush_interval":
                     break;
                 default:
-                    throw new FormatException($"{setting.Name} is not understood here");
+                    throw new FormatException($"{setting.Name} is not supported");
             }
         }
         return new Route(match.Groups["service"].Value, LabelValue.Port(match.Groups["port"].Value), rule.ToRule()) { Protocol = protocol, Steps = own };

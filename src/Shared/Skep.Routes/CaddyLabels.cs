@@ -27,7 +27,7 @@ internal static partial class CaddyLabels
             }
             catch (FormatException e)
             {
-                fault((e as CaddyFault)?.Owner ?? owner, $"Caddy's site {site.Key} stays closed: {e.Message}");
+                fault((e as CaddyFault)?.Owner ?? owner, $"Caddy site {site.Key} is disabled: {e.Message}");
                 routes.AddRange(addresses.Skip(accepted).SelectMany(address => CloseSite(owner, address, directives)));
             }
         }
@@ -41,7 +41,7 @@ internal static partial class CaddyLabels
     private static IEnumerable<CaddyBlock> Import(CaddyBlock block, ILookup<string, CaddyBlock> snippets, int depth) =>
         block.Name != "import" ? [block]
         : depth < DeepestImport && block.Arguments is [var name] && snippets.Contains(name) ? snippets[name].SelectMany(snippet => snippet.Inner).SelectMany(inner => Import(inner, snippets, depth + 1))
-        : throw new CaddyFault(block, "import names no snippet that stands in labels");
+        : throw new CaddyFault(block, "import names a snippet that no label defines");
 
     private static IReadOnlyList<Route> CloseSite(string service, string address, IReadOnlyList<CaddyBlock> directives)
     {
@@ -64,11 +64,11 @@ internal static partial class CaddyLabels
     {
         var match = SiteAddress().Match(address);
         if (!match.Success)
-            throw new FormatException($"'{address}' is no name at port 80 or 443");
+            throw new FormatException($"'{address}' is not a hostname on port 80 or 443");
         var (host, isHttps) = (match.Groups["host"].Value, match.Groups["scheme"].Value != "http" && match.Groups["port"].Value != "80");
         var isAny = host is "" or "*";
         if (isAny && isHttps)
-            throw new FormatException("https needs a name: write http:// for all names");
+            throw new FormatException("https needs a hostname: write http:// to match all hostnames");
         var rule = isAny ? new CaddyRule("PathPrefix(`/`)", []) : new CaddyRule($"Host(`{host}`)", [RuleMatchers.Host([host])]);
         var hasExactHost = !isAny && !host.StartsWith('*');
         var routes = read(rule, hasExactHost);
@@ -102,7 +102,7 @@ internal sealed record CaddyRule(string Text, IReadOnlyList<RulePart> Parts)
         {
             { Arguments: ["path", ..], Inner: [] } => [.. matcher.Arguments.Skip(1)],
             { Arguments: [], Inner: [{ Name: "path" } path] } => path.Arguments,
-            _ => throw new CaddyFault(matcher, $"the matcher {matcher.Name} is not understood here: only those for paths are"),
+            _ => throw new CaddyFault(matcher, $"the matcher {matcher.Name} is not supported: only path matchers are"),
         }))).DistinctBy(matcher => matcher.Key).ToDictionary(),
     };
 
@@ -122,6 +122,6 @@ internal sealed record CaddyRule(string Text, IReadOnlyList<RulePart> Parts)
         var (path, isPrefix) = pattern.EndsWith('*') ? (pattern[..^1], true) : (pattern, false);
         return path.StartsWith('/') && !path.Contains('*', StringComparison.Ordinal)
             ? RulePart.Of((in RequestHead head) => isPrefix ? head.Path.StartsWith(path, StringComparison.OrdinalIgnoreCase) : head.Path.Equals(path, StringComparison.OrdinalIgnoreCase))
-            : throw new FormatException($"the matcher {pattern} is not understood here. Understood are paths such as /api and /api/*");
+            : throw new FormatException($"the matcher {pattern} is not supported: use a path such as /api or /api/*");
     }
 }

@@ -14,14 +14,14 @@ internal static class LabelExpression
     public static Regex Read(string text, RegexOptions options = RegexOptions.None)
     {
         if (text.Contains("[[:", StringComparison.Ordinal))
-            throw new FormatException($"'{text}' has a class such as [:alpha:], which is not understood here: write [a-zA-Z]");
+            throw new FormatException($"'{text}' has an unsupported class such as [:alpha:]: write [a-zA-Z]");
         try
         {
             return new Regex(text.Replace("(?P<", "(?<", StringComparison.Ordinal), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | options);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
-            throw new FormatException($"'{text}' is no regular expression that is understood here: {e.Message}", e);
+            throw new FormatException($"invalid or unsupported regular expression '{text}': {e.Message}", e);
         }
     }
 }

@@ -8,9 +8,11 @@ internal static partial class LabelValue
 {
     public static string[] List(string text) => text.Split([' ', ',', '\n', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
 
-    public static int Port(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : throw new FormatException($"'{text}' is no port: give the number that the application listens on in its container");
+    public static int Port(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : throw new FormatException(
+        $"invalid port '{text}': use the port that the application listens on in its container");
 
-    public static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException($"'{text}' is no number");
+    public static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException(
+        $"invalid number '{text}'");
 
     public static bool Flag(string text) => text.ToUpperInvariant() switch
     {
@@ -21,14 +23,17 @@ internal static partial class LabelValue
 
     /// <param name="text">Such as 1m30s; a number alone means seconds.</param>
     public static TimeSpan Duration(string text) =>
-        GoDuration.TryParse(text, out var nanoseconds) || GoDuration.TryParse($"{text}s", out nanoseconds) ? nanoseconds > 0 ? TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick) : throw new FormatException("a time must be longer than 0")
-        : throw new FormatException($"'{text}' is no time such as 30s or 1m30s");
+        GoDuration.TryParse(text, out var nanoseconds) || GoDuration.TryParse($"{text}s", out nanoseconds) ? nanoseconds > 0 ? TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick) : throw new FormatException(
+            "a duration must be greater than 0")
+        : throw new FormatException($"invalid duration '{text}': use a value such as 30s or 1m30s");
 
-    public static long Size(string text) => DockerSize.TryParse(text, out var bytes) ? bytes : throw new FormatException($"'{text}' is no size such as 10m");
+    public static long Size(string text) => DockerSize.TryParse(text, out var bytes) ? bytes : throw new FormatException(
+        $"invalid size '{text}': use a value such as 10m");
 
     /// <summary>Checks a header, which would fail each request otherwise.</summary>
     public static T Header<T>(string name, string value, Func<string, string, T> make) =>
-        HeaderName().IsMatch(name) && !value.AsSpan().ContainsAnyExceptInRange(' ', '~') ? make(name, value) : throw new FormatException($"'{name}: {value}' is no header: names have letters and hyphens, and values no line breaks and no letters beyond ASCII");
+        HeaderName().IsMatch(name) && !value.AsSpan().ContainsAnyExceptInRange(' ', '~') ? make(name, value) : throw new FormatException(
+            $"invalid header '{name}: {value}': names may have letters and hyphens, and values only printable ASCII");
 
     /// <summary>The words that a browser shows when it asks for a password.</summary>
     public static string Realm(string text) => Header("realm", text.Replace('"', '\''), (_, value) => value);

@@ -21,7 +21,7 @@ internal static partial class OwnLabels
         {
             var settings = ReadSettings(service);
             if (texts.Length == 0 && settings.IsGiven)
-                throw new FormatException($"its labels {Prefix}… need an address: {Ports}=app.example.com:8000/https");
+                throw new FormatException($"its {Prefix}* labels need a route: {Ports}=app.example.com:8000/https");
             return ReadAddresses(service.Name, texts, settings, fault);
         }
         catch (FormatException e)
@@ -71,7 +71,7 @@ internal static partial class OwnLabels
             }
             catch (FormatException e)
             {
-                throw new FormatException($"{label}: {e.Message}. Until then its addresses stay closed", e);
+                throw new FormatException($"{label}: {e.Message}. Its routes are disabled until this is fixed", e);
             }
         }
         return settings;
@@ -80,21 +80,25 @@ internal static partial class OwnLabels
     private static EdgeSettings Read(string service, EdgeSettings settings, string name, string value) => name.Split('.', 2) switch
     {
         ["login"] => settings with { Steps = [new Login(PasswordHashes.Read(value), service), .. settings.Steps] },
-        ["redirect"] => settings with { Redirected = [.. LabelValue.List(value).Select(host => HostText().IsMatch(host) ? host : throw new FormatException($"'{host}' is no name such as www.example.com"))] },
+        ["redirect"] => settings with { Redirected = [.. LabelValue.List(value).Select(host => HostText().IsMatch(host) ? host : throw new FormatException(
+            $"invalid hostname '{host}': use one such as www.example.com"))] },
         ["strip-path"] => settings with { HidesPath = LabelValue.Flag(value) },
         ["sticky"] => settings with { Session = LabelValue.Flag(value) ? CookieOf(service) : null },
         ["max-body"] => settings with { Steps = [.. settings.Steps, new BodyLimit(LabelValue.Size(value))] },
         ["timeout"] => settings with { TimeLimit = LabelValue.Duration(value) },
         ["request-header", var header] => settings with { Steps = [.. settings.Steps, LabelValue.Header(header, value, (name, text) => new RequestHeader(name, text))] },
         ["response-header", var header] => settings with { Steps = [.. settings.Steps, LabelValue.Header(header, value, (name, text) => new ResponseHeader(name, text))] },
-        _ => throw new FormatException("there is no such setting. There are login, redirect, strip-path, sticky, max-body, timeout, request-header.NAME and response-header.NAME"),
+        _ => throw new FormatException(
+            "unknown setting. Available: login, redirect, strip-path, sticky, max-body, timeout, request-header.NAME "
+            + "and response-header.NAME"),
     };
 
     private static Route OfPort(string service, string text, EdgeSettings settings)
     {
         var match = PortText().Match(text);
         if (!match.Success || !ushort.TryParse(match.Groups["port"].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0)
-            throw new FormatException($"'{text}' is no address: give NAME:PORT/https, as in app.example.com:8000/https");
+            throw new FormatException(
+                $"invalid route '{text}': use HOSTNAME:PORT/https, such as app.example.com:8000/https");
         var path = match.Groups["path"].Value.TrimEnd('/');
         return new Route(service, port, RequestRule.Of(match.Groups["host"].Value, path))
         {

@@ -16,7 +16,8 @@ public static partial class PasswordHashes
                 throw new FormatException($"the password of '{(colon < 0 ? "…" : user[..colon])}' is not hashed: 'htpasswd -nB NAME' prints what to write. In a Compose file each $ of it is doubled ($$), and a shell needs single quotes around it");
             users[user[..colon]] = user[(colon + 1)..];
         }
-        return users.Count > 0 ? users : throw new FormatException("it names nobody: 'htpasswd -nB NAME' prints what to write");
+        return users.Count > 0 ? users : throw new FormatException(
+            "it lists no user: 'htpasswd -nB NAME' prints what to write");
     }
 
     /// <summary>bcrypt up to a cost of a few seconds, Apache's MD5, and SHA-1.</summary>

@@ -31,7 +31,8 @@ public sealed record AskedLogin(string Service, TaskProtocol Protocol, string Ho
     public static AskedLogin Of(string address, IReadOnlyList<string> headers, Func<string, string> find) =>
         Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
             ? new(find(uri.Host), uri.Scheme == "https" ? TaskProtocol.Https : TaskProtocol.Http, uri.Authority, uri.Port, uri.PathAndQuery, headers)
-            : throw new FormatException($"'{address}' is no address of a service, such as http://authelia:9091/api/verify");
+            : throw new FormatException(
+                $"invalid service URL '{address}': use one such as http://authelia:9091/api/verify");
 }
 
 /// <summary>Only clients with these addresses pass.</summary>

@@ -9,7 +9,7 @@ internal static partial class RuleMatchers
     public static RulePart Of(string name, IReadOnlyList<string> values)
     {
         if (values.Any(value => value.Length == 0) && !name.StartsWith("Header", StringComparison.OrdinalIgnoreCase))
-            throw new FormatException($"{name}(…) needs a text between the quotes");
+            throw new FormatException($"{name}(…) needs a non-empty argument");
         switch (name.ToUpperInvariant())
         {
             case "HOST" or "HOSTHEADER":
@@ -40,7 +40,9 @@ internal static partial class RuleMatchers
                 var ranges = values.Select(AddressRange.Parse).ToArray();
                 return RulePart.Of((in RequestHead head) => head.Details?.Client is { } client && AddressRange.Contain(ranges, client), asksDetails: true);
             default:
-                throw new FormatException($"{name}(…) is not understood here. Known are Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, Header, HeaderRegexp, Query, QueryRegexp and ClientIP");
+                throw new FormatException(
+                    $"{name}(…) is not supported. Supported: Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, "
+                    + "Header, HeaderRegexp, Query, QueryRegexp and ClientIP");
         }
     }
 
@@ -125,7 +127,7 @@ internal static partial class RuleMatchers
                 for (var depth = 0; end < text.Length && ((depth += text[end] switch { '{' => 1, '}' => -1, _ => 0 }) > 0);)
                     end++;
                 if (end == text.Length)
-                    throw new FormatException($"a bracket has no end in {text}");
+                    throw new FormatException($"unclosed bracket in {text}");
                 var colon = text.IndexOf(':', at, end - at);
                 expression.Append(CultureInfo.InvariantCulture, $"(?:{(colon < 0 ? usual : text[(colon + 1)..end])})");
                 at = end + 1;

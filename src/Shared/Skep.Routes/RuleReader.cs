@@ -19,7 +19,7 @@ internal sealed class RuleReader(string text, bool isLenient = false)
     private RulePart ReadAny()
     {
         if (++_depth > DeepestNesting)
-            throw new FormatException($"a rule has at most {DeepestNesting} parentheses in each other");
+            throw new FormatException($"a rule can nest at most {DeepestNesting} parentheses");
         var any = new List<RulePart>();
         do
             any.Add(ReadEach());
@@ -97,7 +97,7 @@ internal sealed class RuleReader(string text, bool isLenient = false)
             value.Append(text[_at]);
         }
         if (_at == text.Length)
-            throw new FormatException($"the text that begins at character {from + 1} has no end: {text}");
+            throw new FormatException($"unterminated string at character {from + 1}: {text}");
         _at++;
         SkipSpace();
         return value.ToString();
@@ -125,5 +125,6 @@ internal sealed class RuleReader(string text, bool isLenient = false)
             _at++;
     }
 
-    private FormatException Unexpected() => new(_at == text.Length ? $"the rule ends too early: {text}" : $"'{text[_at]}' at character {_at + 1} does not fit there: {text}");
+    private FormatException Unexpected() => new(_at == text.Length ? $"the rule ends too early: {text}"
+        : $"unexpected '{text[_at]}' at character {_at + 1}: {text}");
 }

@@ -16,8 +16,9 @@ internal sealed class ServiceNames(IReadOnlyList<RoutedService> services)
         return _all.Contains(near) ? near : _all.Contains(name) ? name : _short[name].ToList() switch
         {
             [var one] => one,
-            [] => throw new FormatException($"there is no service {name} with an address of its own"),
-            var several => throw new FormatException($"{name} may be {string.Join(" or ", several)}: write the whole name"),
+            [] => throw new FormatException($"there is no routed service {name}"),
+            var several => throw new FormatException(
+                $"{name} is ambiguous ({string.Join(" or ", several)}): write the full name"),
         };
     }
 }

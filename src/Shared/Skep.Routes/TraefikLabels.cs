@@ -34,7 +34,9 @@ internal sealed partial class TraefikLabels
         var routes = new List<Route>();
         var routers = _all[service.Name].Where(part => part.Key.Kind == "routers").OrderBy(router => router.Key.Name, StringComparer.Ordinal).ToList();
         if (routers.Count == 0 && service.Labels.Keys.FirstOrDefault(label => OtherRouter().IsMatch(label)) is { } other)
-            fault(other.Contains("frontend", StringComparison.OrdinalIgnoreCase) ? $"{other} is a label of Traefik 1: write traefik.http.routers.{service.Name}.rule=Host(`app.example.com`)" : $"{other} is about TCP or UDP, which have no names to be led by: publish the port instead (docker service update --publish-add)");
+            fault(other.Contains("frontend", StringComparison.OrdinalIgnoreCase) ? $"{other} is a label of Traefik 1: write traefik.http.routers.{service.Name}.rule=Host(`app.example.com`)"
+                : $"{other} is a TCP or UDP router, which is not supported: publish the port instead (docker service "
+                + "update --publish-add)");
         foreach (var router in routers)
         {
             var settings = router.ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.OrdinalIgnoreCase);
@@ -44,7 +46,7 @@ internal sealed partial class TraefikLabels
             }
             catch (FormatException e)
             {
-                fault($"Traefik's router {router.Key.Name} stays closed: {e.Message}");
+                fault($"Traefik router {router.Key.Name} is disabled: {e.Message}");
                 if (settings.GetValueOrDefault("rule") is { Length: > 0 } rule)
                     routes.Add(WithPriority(ClosedRouter(service.Name, rule, settings), settings));
             }
@@ -55,9 +57,10 @@ internal sealed partial class TraefikLabels
     private Route ReadRouter(string service, string router, Dictionary<string, string> settings)
     {
         if (settings.Keys.FirstOrDefault(name => !RouterSetting().IsMatch(name)) is { } unknown)
-            throw new FormatException($"its setting {unknown} is not understood here");
+            throw new FormatException($"its setting {unknown} is not supported");
         if (settings.GetValueOrDefault("tls.options", "default").Split('@')[0] != "default")
-            throw new FormatException("tls.options names a file of Traefik's: leave it out, if clients need no certificates");
+            throw new FormatException(
+                "tls.options refers to Traefik's file configuration: remove it, unless clients must present certificates");
         if (settings.GetValueOrDefault("rule") is not { Length: > 0 } rule)
             throw new FormatException($"it has no rule: add the label traefik.http.routers.{router}.rule=Host(`app.example.com`)");
         var (isHttp, isHttps) = PointsOf(settings);
@@ -105,7 +108,7 @@ internal sealed partial class TraefikLabels
     {
         var points = LabelValue.List(settings.GetValueOrDefault("entrypoints") ?? "").Select(point => point.ToLowerInvariant()).ToList();
         if (points.Find(point => !s_httpPoints.Contains(point) && !s_httpsPoints.Contains(point)) is { } unknown)
-            throw new FormatException($"nobody knows here which port the entry point {unknown} is: write web for http, or websecure for https");
+            throw new FormatException($"unknown entry point {unknown}: use web for HTTP, or websecure for HTTPS");
         return settings.Any(setting => setting.Key.StartsWith("tls", StringComparison.OrdinalIgnoreCase) && !setting.Value.Equals("false", StringComparison.OrdinalIgnoreCase))
             ? (false, true)
             : (points.Count == 0 || points.Exists(s_httpPoints.Contains), points.Exists(s_httpsPoints.Contains));
@@ -118,7 +121,7 @@ internal sealed partial class TraefikLabels
         if (name == "noop@internal")
             return route;
         if (name?.EndsWith("@internal", StringComparison.OrdinalIgnoreCase) == true)
-            throw new FormatException($"{name} is a part of Traefik itself: leave this router out");
+            throw new FormatException($"{name} is internal to Traefik: remove this router");
         var (owner, settings) = name is null ? (service, OnlyService(service)) : Find("services", service, name) ?? throw new FormatException($"there is no service {name}: add the label traefik.http.services.{name.Split('@')[0]}.loadbalancer.server.port=8000");
         route = route with { Service = owner };
         var cookie = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -131,10 +134,13 @@ internal sealed partial class TraefikLabels
                     route = route with { Port = LabelValue.Port(value) };
                     break;
                 case "loadbalancer.server.scheme":
-                    route = route with { Protocol = Enum.TryParse<TaskProtocol>(value, ignoreCase: true, out var protocol) && !char.IsAsciiDigit(value[0]) ? protocol : throw new FormatException($"its service's scheme is '{value}': give http, https or h2c") };
+                    route = route with { Protocol = Enum.TryParse<TaskProtocol>(value, ignoreCase: true, out var protocol) && !char.IsAsciiDigit(value[0]) ? protocol : throw new FormatException(
+                        $"invalid service scheme '{value}': use http, https or h2c") };
                     break;
                 case "loadbalancer.passhostheader" when !LabelValue.Flag(value):
-                    throw new FormatException("passhostheader=false is not understood here: leave it out, or give the application a name by the middleware headers.customrequestheaders.Host");
+                    throw new FormatException(
+                        "passhostheader=false is not supported: remove it, or set the hostname with the middleware "
+                        + "headers.customrequestheaders.Host");
                 case var sticky when sticky.StartsWith("loadbalancer.sticky", StringComparison.Ordinal):
                     cookie[sticky["loadbalancer.sticky".Length..].TrimStart('.')] = value;
                     break;
@@ -142,7 +148,7 @@ internal sealed partial class TraefikLabels
                 case var known when ServiceSetting().IsMatch(known):
                     break;
                 default:
-                    throw new FormatException($"its service's setting {setting.Name} is not understood here");
+                    throw new FormatException($"its service's setting {setting.Name} is not supported");
             }
         }
         return route.Port == 0 ? throw new FormatException($"its port is not known: add the label traefik.http.services.{name?.Split('@')[0] ?? router}.loadbalancer.server.port=8000") : route with { Session = CookieOf(owner, cookie) };
@@ -152,7 +158,9 @@ internal sealed partial class TraefikLabels
     {
         [] => [],
         [var one] => one,
-        var several => throw new FormatException($"it does not say which service it is for: add its setting service, with {string.Join(" or ", several.Select(part => part.Key.Name))}"),
+        var several => throw new FormatException(
+            "its service is ambiguous: set the router's service to "
+            + $"{string.Join(" or ", several.Select(part => part.Key.Name))}"),
     };
 
     private static SessionCookie? CookieOf(string service, Dictionary<string, string> settings)
@@ -172,7 +180,7 @@ internal sealed partial class TraefikLabels
                 "cookie.maxage" => cookie with { MaxAge = (int)LabelValue.Number(value) },
                 "cookie.path" => cookie with { Path = value },
                 "cookie.domain" => cookie with { Domain = value },
-                _ => throw new FormatException($"its service's setting sticky.{name} is not understood here"),
+                _ => throw new FormatException($"its service's setting sticky.{name} is not supported"),
             };
         }
         return cookie;
@@ -188,7 +196,8 @@ internal sealed partial class TraefikLabels
             return (service, _all[service][key]);
         var owners = _owners[key].ToList();
         var settings = owners.Count > 0 ? _all[owners[0]][key].ToHashSet() : [];
-        return owners.Find(owner => !settings.SetEquals(_all[owner][key])) is { } other ? throw new FormatException($"{name} means something else at {owners[0]} than at {other}: give one of them another name")
+        return owners.Find(owner => !settings.SetEquals(_all[owner][key])) is { } other ? throw new FormatException(
+            $"{name} is defined differently by {owners[0]} and {other}: rename one of them")
             : owners.Count > 0 ? (owners[0], settings) : null;
     }
 

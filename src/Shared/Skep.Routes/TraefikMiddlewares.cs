@@ -21,7 +21,8 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
             throw new FormatException($"the middleware {name} is a chain that contains itself");
         var plain = name.Split('@')[0];
         var (owner, labels) = find("middlewares", service, name)
-            ?? (s_toHttps.Contains(plain) ? (service, [new("redirectscheme.scheme", "https")]) : throw new FormatException($"no label says what the middleware {name} is: add traefik.http.middlewares.{plain}.… to any service"));
+            ?? (s_toHttps.Contains(plain) ? (service, [new("redirectscheme.scheme", "https")]) : throw new FormatException(
+                $"no label defines the middleware {name}: add traefik.http.middlewares.{plain}.… to any service"));
         var settings = new MiddlewareSettings(labels);
         try
         {
@@ -44,7 +45,7 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
                 "compress" => Compress(settings),
                 // What cannot have reached a task goes to another one anyway.
                 "retry" => settings.Pass("attempts", "initialinterval", "timeout"),
-                _ => throw new FormatException($"'{settings.Kind}' is not understood here. Understood are {Known}"),
+                _ => throw new FormatException($"'{settings.Kind}' is not supported. Supported: {Known}"),
             };
             settings.End();
             return steps;
@@ -99,7 +100,8 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
     }
 
     private static IReadOnlyList<RouteStep> Login(MiddlewareSettings settings) =>
-        settings.Take("usersfile", text => text, "").Length > 0 ? throw new FormatException("usersfile names a file of Traefik's: write its lines into the label users, with commas in between")
+        settings.Take("usersfile", text => text, "").Length > 0 ? throw new FormatException(
+            "usersfile is not supported: put its lines into the users label, separated by commas")
         : [new Login(settings.Need("users", PasswordHashes.Read), settings.Take("realm", LabelValue.Realm, "traefik")) { IsHidden = settings.Take("removeheader", LabelValue.Flag, false), NameHeader = settings.Take("headerfield", text => LabelValue.Header(text, "", (name, _) => name), null) }];
 
     private IReadOnlyList<RouteStep> AskLogin(MiddlewareSettings settings, string owner)
@@ -139,7 +141,7 @@ internal sealed class MiddlewareSettings
         var all = labels.Select(label => (Parts: label.Name.Split('.', 2), label.Value)).ToList();
         Kind = all[0].Parts[0].ToLowerInvariant();
         if (all.Exists(label => !label.Parts[0].Equals(Kind, StringComparison.OrdinalIgnoreCase)))
-            throw new FormatException("a middleware of Traefik's does one thing: write several, and name them all in the router");
+            throw new FormatException("a Traefik middleware has one type: define several, and list them all in the router");
         _left = all.ToDictionary(label => label.Parts is [_, var name] ? name : "", label => label.Value, StringComparer.OrdinalIgnoreCase);
     }
 
@@ -184,6 +186,6 @@ internal sealed class MiddlewareSettings
     public void End()
     {
         if (_left.Count > 0)
-            throw new FormatException($"the setting {Kind}.{_left.Keys.First()} is not understood here");
+            throw new FormatException($"the setting {Kind}.{_left.Keys.First()} is not supported");
     }
 }

@@ -21,11 +21,6 @@ public sealed class CommonOptionsTests
         ["edge certificate root"] = "prints PEM",
     };
 
-    private static readonly Dictionary<string, string> WithoutDryRun = new()
-    {
-        ["rollback"] = "not implemented yet",
-    };
-
     [Fact]
     public void Shared_flags_have_one_definition() =>
         Assert.All(new[] { CommonOptions.DryRun(), CommonOptions.Yes(), CommonOptions.Json() }, shared =>
@@ -40,7 +35,7 @@ public sealed class CommonOptionsTests
     public void A_command_that_asks_or_destroys_has_a_dry_run() => Assert.Empty(
         from entry in Commands
         where Has(entry.Command, "--yes") || entry.Command.Name is "rm" or "down" or "stop" or "revoke" or "expel"
-        where !Has(entry.Command, "--dry-run") && !WithoutDryRun.ContainsKey(entry.Path)
+        where !Has(entry.Command, "--dry-run")
         select entry.Path);
 
     [Fact]
@@ -73,6 +68,21 @@ public sealed class CommonOptionsTests
     public void An_invalid_duration_is_a_usage_error(string text) => Assert.All(Durations<int>(), entry => Assert.Contains(
         CommandTree.Parse($"{entry.Path} {entry.Name} {text}").Errors,
         error => error.Message.StartsWith($"invalid duration '{text}' for {entry.Name}", StringComparison.Ordinal)));
+
+    [Theory]
+    [InlineData("30", 30)]
+    [InlineData("30d", 30)]
+    [InlineData("48h", 2)]
+    public void Days_take_units(string text, int days) =>
+        Assert.Equal(days, SkepCommand.Create().Parse(["access", "grant", "alice", "--days", text]).GetValue<int>("--days"));
+
+    [Theory]
+    [InlineData("5m")]
+    [InlineData("soon")]
+    public void Days_must_be_whole(string text) => Assert.StartsWith(
+        $"invalid duration '{text}' for --days",
+        Assert.Single(SkepCommand.Create().Parse(["access", "grant", "alice", "--days", text]).Errors).Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public void The_lab_takes_fractions_of_seconds() => Assert.All(Durations<double>(), entry =>

@@ -57,7 +57,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account, 
     {
         using var answer = await http.GetAsync(directory, cancellation);
         if (!answer.IsSuccessStatusCode)
-            throw new AcmeException($"{directory} answers {(int)answer.StatusCode}");
+            throw new AcmeException($"{directory} returned HTTP {(int)answer.StatusCode}");
         var places = new AcmeAnswer(null, await answer.Content.ReadAsByteArrayAsync(cancellation), null).Read(EdgeJson.Default.AcmeDirectory);
         _link.Nonces = places.NewNonce;
         var wanted = new AcmeAccount(TermsOfServiceAgreed: true, email is null ? null : [$"mailto:{email}"]);
@@ -74,7 +74,9 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account, 
         if (authorization.Status == "valid")
             return;
         var challenge = authorization.Challenges.FirstOrDefault(challenge => challenge.Type == way)
-            ?? throw new AcmeException($"for {authorization.Identifier.Value}, the authority takes no proof by {way}, only by {string.Join(" or ", authorization.Challenges.Select(other => other.Type))}");
+            ?? throw new AcmeException(
+                $"the CA does not offer the {way} challenge for {authorization.Identifier.Value}, only "
+                + $"{string.Join(" or ", authorization.Challenges.Select(other => other.Type))}");
         var proof = new Proof(authorization.Identifier.Value, challenge.Token, _link.ProofOf(challenge.Token));
         await proofs.ShowAsync(proof, cancellation);
         try
@@ -99,7 +101,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account, 
             if (status == "valid")
                 return answer;
             if (status is "invalid" or "deactivated" or "expired" or "revoked" || TimeProvider.System.GetElapsedTime(began) > Patience)
-                throw new AcmeException(problem?.Detail ?? $"the authority leaves it {status}") { Kind = problem?.Type };
+                throw new AcmeException(problem?.Detail ?? $"the CA left the order {status}") { Kind = problem?.Type };
             await Task.Delay(found.Later is { } wanted && wanted > Pause && wanted < Patience ? wanted : Pause, cancellation);
         }
     }

@@ -43,7 +43,7 @@ internal sealed class AcmeLink(HttpClient http, ECDsa key)
                 return found;
             var problem = answer.Content.Headers.ContentType?.MediaType == "application/problem+json" ? found.Read(EdgeJson.Default.AcmeProblem) : null;
             if (problem?.Type != BadNonce || tries == MostTries)
-                throw new AcmeException(problem?.Detail ?? $"{place} answers {(int)answer.StatusCode}") { Kind = problem?.Type, IsTooOften = answer.StatusCode == HttpStatusCode.TooManyRequests, Later = later };
+                throw new AcmeException(problem?.Detail ?? $"{place} returned HTTP {(int)answer.StatusCode}") { Kind = problem?.Type, IsTooOften = answer.StatusCode == HttpStatusCode.TooManyRequests, Later = later };
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class AcmeLink(HttpClient http, ECDsa key)
             return known;
         using var request = new HttpRequestMessage(HttpMethod.Head, Nonces);
         using var answer = await http.SendAsync(request, cancellation);
-        return NonceOf(answer) ?? throw new AcmeException($"{Nonces} gives no nonce");
+        return NonceOf(answer) ?? throw new AcmeException($"{Nonces} returned no nonce");
     }
 
     private static string? NonceOf(HttpResponseMessage answer) => answer.Headers.TryGetValues("Replay-Nonce", out var values) ? values.First() : null;
@@ -85,11 +85,11 @@ internal sealed record AcmeAnswer(Uri? Place, byte[] Content, TimeSpan? Later)
     {
         try
         {
-            return JsonSerializer.Deserialize(Content, form) ?? throw new AcmeException("the authority answers nothing");
+            return JsonSerializer.Deserialize(Content, form) ?? throw new AcmeException("empty response from the CA");
         }
         catch (JsonException e)
         {
-            throw new AcmeException($"the authority's answer is not understood: {e.Message}");
+            throw new AcmeException($"invalid response from the CA: {e.Message}");
         }
     }
 }

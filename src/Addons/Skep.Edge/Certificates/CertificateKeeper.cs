@@ -95,7 +95,7 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
         try
         {
             if (Uri.CheckHostName(host) != UriHostNameType.Dns)
-                throw new AcmeException($"'{host}' is no name that can have a certificate") { IsFromHere = true };
+                throw new AcmeException($"'{host}' is not a valid hostname for a certificate") { IsFromHere = true };
             var pem = authority.Of(host) == KeptCertificate.Internal ? (await store.NeedAuthorityAsync(cancellation)).Give(host, now) : await AskAsync(client!, host, tries, cancellation);
             using var certificate = X509Certificate2.CreateFromPem(pem);
             await PutAsync(new KeptCertificate(host, certificate.NotBefore, certificate.NotAfter, authority.Of(host)), pem, cancellation);
@@ -106,8 +106,8 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
         {
             _client = null;
             var next = DateTimeOffset.UtcNow + OrderPause.After(tries + 1, e as AcmeException);
-            var message = e is TaskCanceledException ? $"{authority.Directory.Host} does not answer" : string.Concat(e.Message.Where(character => !char.IsControl(character)).Take(LongestFailure));
-            say($"{host} gets no certificate: {message}. The next try is at {next:yyyy-MM-dd HH:mm} UTC");
+            var message = e is TaskCanceledException ? $"{authority.Directory.Host} timed out" : string.Concat(e.Message.Where(character => !char.IsControl(character)).Take(LongestFailure));
+            say($"cannot obtain a certificate for {host}: {message}. Next attempt at {next:yyyy-MM-dd HH:mm} UTC");
             await store.PutAsync(claimed, claimed.Order with { Next = next, Failure = message }, cancellation);
         }
     }
@@ -133,7 +133,8 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
     private async Task<string> AskAsync(AcmeClient client, string host, int tries, CancellationToken cancellation)
     {
         if (authority.IsPublic && !await HasAddressAsync(host, cancellation))
-            throw new AcmeException($"DNS has no address for {host}, so {authority.Directory.Host} was not asked") { IsFromHere = true };
+            throw new AcmeException(
+                $"{host} has no DNS record, so no certificate was requested from {authority.Directory.Host}") { IsFromHere = true };
         var (first, second) = tries % 2 == 0 ? (AcmeClient.ByHttp, AcmeClient.ByTls) : (AcmeClient.ByTls, AcmeClient.ByHttp);
         try
         {
@@ -165,11 +166,13 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
         {
             var certificate = OwnCertificate.Read(await store.OpenAsync(content, cancellation));
             await store.PutAsync(certificate.About, certificate.Pem, cancellation);
-            say($"{string.Join(", ", certificate.About.Names)}: a certificate was brought, until {certificate.About.Until:yyyy-MM-dd}");
+            say(
+                $"{string.Join(", ", certificate.About.Names)}: added a certificate, valid until "
+                + $"{certificate.About.Until:yyyy-MM-dd}");
         }
         catch (Exception e) when (e is CryptographicException or FormatException)
         {
-            say($"a certificate that somebody has brought cannot be used: {e.Message}");
+            say($"cannot use an added certificate: {e.Message}");
         }
         await store.RemoveAsync(id, cancellation);
     }

@@ -10,8 +10,9 @@ internal static class CertificateMetrics
     {
         var (text, table) = (new MetricsText(), new CertificateTable<SealedCertificate>(certificates));
         var names = hosts.Select(host => (Labels: ((string, string)[])[("name", host)], Certificate: table.Find(host, now))).ToList();
-        text.Add("skep_edge_certificate_end_timestamp_seconds", "gauge", "When the certificate of a name ends; 0 if it has none.", names.Select(name => (name.Labels, (double?)(name.Certificate?.Until.ToUnixTimeSeconds() ?? 0))));
-        text.Add("skep_edge_certificate_late_timestamp_seconds", "gauge", "From then on it should have been renewed.", names.Select(name => (name.Labels, (double?)(name.Certificate?.LateAt.ToUnixTimeSeconds() ?? 0))));
+        text.Add("skep_edge_certificate_end_timestamp_seconds", "gauge",
+            "When the hostname's certificate expires; 0 if it has none.", names.Select(name => (name.Labels, (double?)(name.Certificate?.Until.ToUnixTimeSeconds() ?? 0))));
+        text.Add("skep_edge_certificate_late_timestamp_seconds", "gauge", "When the renewal of the certificate is overdue.", names.Select(name => (name.Labels, (double?)(name.Certificate?.LateAt.ToUnixTimeSeconds() ?? 0))));
         return text.ToString();
     }
 }

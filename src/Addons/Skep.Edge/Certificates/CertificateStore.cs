@@ -89,7 +89,9 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     /// <returns>The letter's id. It goes when the control has taken it.</returns>
     public async Task<string> PostAsync(string pem, CancellationToken cancellation)
     {
-        var box = await FindPublicAsync(Box, cancellation) ?? throw new CommandException("no edge takes certificates here: start them with 'skep edge up', and if you just have, wait until 'docker service ps skep-edge_control' says that it runs");
+        var box = await FindPublicAsync(Box, cancellation) ?? throw new CommandException(
+            "the reverse proxy is not ready for certificates. Start it with 'skep edge up', and wait until 'docker "
+            + "service ps skep-edge_control' shows it running");
         var labels = Labels();
         labels[LetterLabel] = "certificate";
         return await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = $"{EdgeStack.Name}_letter_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}", Labels = labels, Data = Letterbox.Seal(box, pem) }, cancellation);
@@ -144,7 +146,7 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         {
             // Another control was faster.
         }
-        return await FindAsync(name, cancellation) ?? throw new CommandException($"the config {name} has gone");
+        return await FindAsync(name, cancellation) ?? throw new CommandException($"config {name} was removed");
     }
 }
 

@@ -47,7 +47,8 @@ internal sealed class DnsCommand(string command, TimeSpan wait, Action<string> s
         {
             process.Kill(entireProcessTree: true);
             cancellation.ThrowIfCancellationRequested();
-            throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"'{command} {what}' did not end within {Patience.TotalMinutes} minutes"));
+            throw new CommandException(string.Create(CultureInfo.InvariantCulture,
+                $"'{command} {what}' timed out after {Patience.TotalMinutes} minutes"));
         }
         if (process.ExitCode != 0)
             throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"'{command} {what} _acme-challenge.{proof.Host}. {value}' failed with exit code {process.ExitCode}"));

@@ -44,7 +44,9 @@ public sealed class OperatorCertificates(DockerApi api)
     {
         ArgumentNullException.ThrowIfNull(authority);
         if (authority.Directory == Authority.Inside)
-            throw new CommandException("the cluster's own authority wants no proof: 'skep edge up --authority internal' makes it give all certificates");
+            throw new CommandException(
+                "the internal CA needs no DNS challenge. To use it for all certificates: skep edge up --authority "
+                + "internal");
         var now = DateTimeOffset.UtcNow;
         if ((await _store.ReadAsync(cancellation)).Certificates.Any(present => present.RenewedAt > now && hosts.All(host => present.Names.Contains(host, StringComparer.OrdinalIgnoreCase))))
             return null;
@@ -58,7 +60,7 @@ public sealed class OperatorCertificates(DockerApi api)
         }
         catch (Exception e) when (e is AcmeException or HttpRequestException or FormatException)
         {
-            throw new CommandException($"no certificate: {e.Message}");
+            throw new CommandException($"cannot obtain the certificate: {e.Message}");
         }
     }
 

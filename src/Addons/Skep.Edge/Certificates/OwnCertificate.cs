@@ -22,16 +22,20 @@ public sealed record OwnCertificate(KeptCertificate About, string Pem)
         }
         catch (CryptographicException e)
         {
-            throw new FormatException($"a certificate in it is damaged: {e.Message}");
+            throw new FormatException($"a certificate in the file is damaged: {e.Message}");
         }
         if (all.Count == 0)
-            throw new FormatException("there is no certificate in it. It must have a part that begins with -----BEGIN CERTIFICATE-----. From a .pfx or .p12 file, 'openssl pkcs12 -in FILE -nodes -out certificate.pem' makes such a file");
+            throw new FormatException(
+                "no certificate found: the file must contain -----BEGIN CERTIFICATE-----. To convert a .pfx or .p12 "
+                + "file: openssl pkcs12 -in FILE -nodes -out certificate.pem");
         using var key = ReadKey(text);
-        var own = all.FirstOrDefault(certificate => IsKeyOf(key, certificate)) ?? throw new FormatException($"this is the key of another certificate, not of the one for {NamesOf(all[0])}");
+        var own = all.FirstOrDefault(certificate => IsKeyOf(key, certificate)) ?? throw new FormatException(
+            $"the private key does not match the certificate for {NamesOf(all[0])}");
         if (NamesOf(own) is not { Length: > 0 } names)
-            throw new FormatException("the certificate has no names. Browsers refuse such a one");
+            throw new FormatException("the certificate has no subject alternative names, so browsers would reject it");
         if (own.NotAfter.ToUniversalTime() <= DateTime.UtcNow)
-            throw new FormatException(string.Create(CultureInfo.InvariantCulture, $"the certificate for {names} has ended on {own.NotAfter:yyyy-MM-dd}"));
+            throw new FormatException(string.Create(CultureInfo.InvariantCulture,
+                $"the certificate for {names} expired on {own.NotAfter:yyyy-MM-dd}"));
         var pem = new StringBuilder();
         for (var next = own; next is not null; next = IssuerOf(next, all))
         {
@@ -51,9 +55,10 @@ public sealed record OwnCertificate(KeptCertificate About, string Pem)
     private static AsymmetricAlgorithm ReadKey(string text)
     {
         if (text.Contains("ENCRYPTED", StringComparison.Ordinal))
-            throw new FormatException("the key has a password, which the edges do not know. Take it off: openssl pkey -in KEY -out key.pem");
+            throw new FormatException(
+                "the private key is encrypted. Remove its password: openssl pkey -in KEY -out key.pem");
         if (!text.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
-            throw new FormatException("there is no key in it. It must have a part that begins with -----BEGIN PRIVATE KEY-----");
+            throw new FormatException("no private key found: the file must contain -----BEGIN PRIVATE KEY-----");
         foreach (var make in (Func<AsymmetricAlgorithm>[])[ECDsa.Create, RSA.Create])
         {
             var key = make();
@@ -67,7 +72,7 @@ public sealed record OwnCertificate(KeptCertificate About, string Pem)
                 key.Dispose(); // it may be of the other kind
             }
         }
-        throw new FormatException("the key is damaged, or of a kind that browsers do not know. They know RSA and the curves P-256 and P-384");
+        throw new FormatException("the private key is damaged, or of an unsupported type. Use RSA, P-256 or P-384");
     }
 
     /// <summary>Files with keys often have parameters of the curve in front.</summary>

@@ -46,15 +46,17 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskA
                 return await _services.PassAsync(http, login) switch
                 {
                     { } passes => passes,
-                    null => await RefuseAsync(response, StatusCodes.Status503ServiceUnavailable, "The service that knows who may log in does not run just now."),
+                    null => await RefuseAsync(response, StatusCodes.Status503ServiceUnavailable,
+                        "The authentication service is unavailable."),
                 };
             case AllowedClients clients:
                 return ForwardedRequest.ClientOf(http) is { } client && clients.Contain(client) ? true : await RefuseAsync(response, clients.Refusal, "Requests from your address are not allowed here.");
             case RateLimit limit when _rates.WaitOf(limit, ForwardedRequest.ClientOf(http) ?? System.Net.IPAddress.None) is { Ticks: > 0 } wait:
                 response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
-                return await RefuseAsync(response, StatusCodes.Status429TooManyRequests, "These were too many requests at once.");
+                return await RefuseAsync(response, StatusCodes.Status429TooManyRequests, "Too many requests.");
             case BodyLimit limit when request.ContentLength > limit.Bytes:
-                return await RefuseAsync(response, StatusCodes.Status413PayloadTooLarge, $"At most {limit.Bytes} bytes are taken here.");
+                return await RefuseAsync(response, StatusCodes.Status413PayloadTooLarge,
+                    $"The request body exceeds {limit.Bytes} bytes.");
             case BodyLimit limit when http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size:
                 size.MaxRequestBodySize = limit.Bytes;
                 return true;
@@ -96,11 +98,12 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskA
                 return true;
             }
             http.Response.Headers.WWWAuthenticate = $"Basic realm=\"{login.Realm}\", charset=\"UTF-8\"";
-            return await RefuseAsync(http.Response, StatusCodes.Status401Unauthorized, "This needs a name and a password.");
+            return await RefuseAsync(http.Response, StatusCodes.Status401Unauthorized, "Authentication required.");
         }
         catch (TimeoutException)
         {
-            return await RefuseAsync(http.Response, StatusCodes.Status429TooManyRequests, "Too many log in at once. Try again in a minute.");
+            return await RefuseAsync(http.Response, StatusCodes.Status429TooManyRequests,
+                "Too many login attempts. Try again in a minute.");
         }
     }
 

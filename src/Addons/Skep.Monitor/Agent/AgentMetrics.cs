@@ -33,10 +33,10 @@ internal sealed class AgentMetrics(string host, string node, string dockerRoot, 
     {
         (string, string) self = ("node", node);
         var (memory, available) = _node.Memory;
-        text.Add("skep_node_load1", "gauge", "Processes that run or wait for a processor, on average of the last minute.", [([self], _node.Load)]);
-        text.Add("skep_node_cpu_seconds_total", "counter", "Time of all processors by what they did.", _node.CpuSeconds.Select(time => (((string, string)[])[self, ("mode", time.Mode)], (double?)time.Seconds)));
+        text.Add("skep_node_load1", "gauge", "Load average over the last minute.", [([self], _node.Load)]);
+        text.Add("skep_node_cpu_seconds_total", "counter", "CPU time by mode.", _node.CpuSeconds.Select(time => (((string, string)[])[self, ("mode", time.Mode)], (double?)time.Seconds)));
         text.Add("skep_node_memory_bytes", "gauge", "Memory of the node.", [([self], memory)]);
-        text.Add("skep_node_memory_available_bytes", "gauge", "Memory that new processes can have.", [([self], available)]);
+        text.Add("skep_node_memory_available_bytes", "gauge", "Memory available to new processes.", [([self], available)]);
         var disks = _disks.Where(disk => Path.Exists(disk.Mount)).Select(disk => (Labels: ((string, string)[])[self, ("path", disk.Path)], Drive: new DriveInfo(disk.Mount))).ToList();
         text.Add("skep_node_disk_bytes", "gauge", "Size of a file system.", disks.Select(disk => (disk.Labels, (double?)disk.Drive.TotalSize)));
         text.Add("skep_node_disk_free_bytes", "gauge", "Free space of a file system.", disks.Select(disk => (disk.Labels, (double?)disk.Drive.AvailableFreeSpace)));
@@ -52,14 +52,14 @@ internal sealed class AgentMetrics(string host, string node, string dockerRoot, 
             .Select(container => (Labels: ((string, string)[])[("service", container.Service), ("slot", container.Slot), ("node", node)], Container: container, Usage: _groups.Read(container.Id), Network: _node.NetworkOf(container.Pid)))
             .ToList();
         var memory = _node.Memory.Total;
-        Add("skep_container_cpu_seconds_total", "counter", "Processor time that the task's container has used.", task => task.Usage?.CpuSeconds);
-        Add("skep_container_memory_bytes", "gauge", "Memory that it uses, without caches that can be freed.", task => task.Usage?.MemoryBytes);
-        Add("skep_container_memory_limit_bytes", "gauge", "Memory that it may use: its limit, or all that the node has.", task => task.Usage is null ? null : Math.Min(task.Usage.MemoryLimitBytes ?? memory, memory));
-        Add("skep_container_network_receive_bytes_total", "counter", "Bytes that it received.", task => task.Network?.Received);
-        Add("skep_container_network_transmit_bytes_total", "counter", "Bytes that it sent.", task => task.Network?.Sent);
-        Add("skep_container_disk_read_bytes_total", "counter", "Bytes that it read from disks.", task => task.Usage?.ReadBytes);
-        Add("skep_container_disk_written_bytes_total", "counter", "Bytes that it wrote to disks.", task => task.Usage?.WrittenBytes);
-        Add("skep_container_restarts_total", "counter", "How often the task was replaced on this node since the agent began.", task => _restarts.Of(task.Container));
+        Add("skep_container_cpu_seconds_total", "counter", "CPU time used by the task's container.", task => task.Usage?.CpuSeconds);
+        Add("skep_container_memory_bytes", "gauge", "Memory in use, without reclaimable cache.", task => task.Usage?.MemoryBytes);
+        Add("skep_container_memory_limit_bytes", "gauge", "Memory limit, or the node's memory if there is none.", task => task.Usage is null ? null : Math.Min(task.Usage.MemoryLimitBytes ?? memory, memory));
+        Add("skep_container_network_receive_bytes_total", "counter", "Network bytes received.", task => task.Network?.Received);
+        Add("skep_container_network_transmit_bytes_total", "counter", "Network bytes sent.", task => task.Network?.Sent);
+        Add("skep_container_disk_read_bytes_total", "counter", "Bytes read from disk.", task => task.Usage?.ReadBytes);
+        Add("skep_container_disk_written_bytes_total", "counter", "Bytes written to disk.", task => task.Usage?.WrittenBytes);
+        Add("skep_container_restarts_total", "counter", "Task restarts on this node since the agent started.", task => _restarts.Of(task.Container));
 
         void Add(string name, string kind, string description, Func<((string, string)[] Labels, TaskContainer Container, Counters? Usage, (long Received, long Sent)? Network), double?> value) =>
             text.Add(name, kind, description, tasks.Select(task => (task.Labels, value(task))));

@@ -39,7 +39,7 @@ internal static class UsageLog
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or FormatException)
         {
-            log.WriteLine($"this minute is not known: {e.Message}");
+            log.WriteLine($"no usage data for this minute: {e.Message}");
         }
     }
 }

@@ -12,30 +12,53 @@ internal static class CloudCommand
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
 
-    private static readonly Option<int> Hosts = new("--hosts") { Description = "So many hosts run from the start: NETWORK.0.1, NETWORK.0.2 and so on, 250 in each NETWORK.X" };
-    private static readonly Option<bool> Bare = new("--bare") { Description = "The hosts have neither the Docker Engine nor skepd, as a provider's own images; skep up installs them" };
-    private static readonly Option<double> Failures = new("--failures") { Description = "Share of the API's calls that fail, 0 to 1" };
-    private static readonly Option<int> Dead = new("--dead") { Description = "So many machines are made by the API and never come up" };
-    private static readonly Option<string> Boot = new("--boot") { Description = "Seconds until a new machine is up", DefaultValueFactory = _ => "2s" };
+    private static readonly Option<int> Hosts = new("--hosts")
+    {
+        Description = "Number of hosts to start: NETWORK.0.1, NETWORK.0.2 and so on, 250 in each NETWORK.X",
+    };
+    private static readonly Option<bool> Bare = new("--bare")
+    {
+        Description = "Start the hosts without Docker Engine and skepd, like a provider's images; skep up installs them",
+    };
+    private static readonly Option<double> Failures = new("--failures")
+    {
+        Description = "Fraction of API calls that fail, 0 to 1",
+    };
+    private static readonly Option<int> Dead = new("--dead") { Description = "Number of created machines that never boot" };
+    private static readonly Option<string> Boot = new("--boot") { Description = "How long a new machine takes to boot", DefaultValueFactory = _ => "2s" };
     private static readonly Option<int> Seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
-    private static readonly Option<string> Network = new("--network") { Description = "The first two numbers of the hosts' addresses; each cloud on this machine needs its own", DefaultValueFactory = _ => "127.77" };
-    private static readonly Option<bool> Background = new("--background") { Description = "Return when the cloud runs, and leave it running" };
-    private static readonly Option<bool> Stop = new("--stop") { Description = "End the cloud that runs, with all its hosts and files" };
-    private static readonly Option<string[]> Off = new("--off") { Description = "Cut the power of hosts of the cloud that runs", HelpName = "host", AllowMultipleArgumentsPerToken = true };
-    private static readonly Option<string[]> On = new("--on") { Description = "Switch them on again", HelpName = "host", AllowMultipleArgumentsPerToken = true };
+    private static readonly Option<string> Network = new("--network")
+    {
+        Description = "First two octets of the hosts' addresses; each cloud on this machine needs its own",
+        DefaultValueFactory = _ => "127.77",
+    };
+    private static readonly Option<bool> Background = new("--background")
+    {
+        Description = "Return once the cloud is running, and leave it running",
+    };
+    private static readonly Option<bool> Stop = new("--stop")
+    {
+        Description = "Stop the running cloud, and delete its hosts and files",
+    };
+    private static readonly Option<string[]> Off = new("--off")
+    {
+        Description = "Power off these hosts of the running cloud",
+        HelpName = "host", AllowMultipleArgumentsPerToken = true,
+    };
+    private static readonly Option<string[]> On = new("--on") { Description = "Power on these hosts", HelpName = "host", AllowMultipleArgumentsPerToken = true };
 
     public static Command Create()
     {
         var command = new Command("cloud", """
-            A cloud on this machine: hosts that ssh reaches, with simulated engines and real managers, and the API of a provider that makes more of them.
-            It prints what other terminals must know. No ssh server is needed, nor root's rights, and nothing listens outside this machine.
+            Run a simulated cloud on this machine. It has ssh hosts with simulated engines and real managers, and a provider API.
+            It prints the variables that other shells need. It needs neither sshd nor root, and listens only on loopback.
 
             Examples:
               eval "$(skep lab cloud --hosts 100 --background)"   a hundred hosts
-              skep up root@127.77.0.[1:100]                       become a cluster of three managers and 97 workers
+              skep up root@127.77.0.[1:100]                       create a cluster of three managers and 97 workers
               docker -H ssh://root@127.77.0.1 node ls
               skep lab cloud --off 127.77.0.9                     one of them fails
-              skep lab cloud --stop                               and all are gone
+              skep lab cloud --stop                               remove them all
             """)
         {
             Hosts, Bare, Background, Stop, Off, On, Failures, Dead, Boot, Seed, Network,
@@ -150,11 +173,13 @@ internal static class CloudCommand
         public async Task TakeAsync(CancellationToken cancellation)
         {
             if (Network.Split('.') is not ["127", var second] || !byte.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out _))
-                throw new CommandException($"--network {Network} is no part of this machine's loopback: give 127.N, such as 127.78");
+                throw new CommandException($"--network {Network} is not a loopback network: use 127.N, such as 127.78");
             if (File.Exists(Socket))
             {
                 if (await AnswersAsync(cancellation))
-                    throw new CommandException($"a cloud runs already at {Network}: end it with 'skep lab cloud --stop', or give this one another --network");
+                    throw new CommandException(
+                        $"a cloud is already running at {Network}: stop it with 'skep lab cloud --stop', or use "
+                        + "another --network");
                 Directory.Delete(Folder, recursive: true);
             }
             Directory.CreateDirectory(Folder, OwnerOnly);

@@ -55,7 +55,7 @@ internal sealed class SshRelay : IDisposable
         }
         catch (Exception e) when (e is SocketException or IOException or ArgumentOutOfRangeException)
         {
-            throw new CommandException("no simulated cloud runs here. Start one: skep lab cloud");
+            throw new CommandException("no simulated cloud is running. To start one: skep lab cloud");
         }
     }
 

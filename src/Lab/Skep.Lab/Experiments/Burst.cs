@@ -91,7 +91,7 @@ internal sealed class Burst(ExperimentPlan plan, LabManagers managers, Timeline 
         narrator.Say("started again", $"answers {clock() - KilledAt:0.0} s after the kill");
         while (Writes.FirstAfter(KilledAt.Value) is null)
             await Task.Delay(Poll, cancellation);
-        narrator.Say("writes go on", $"first acknowledged {Writes.FirstAfter(KilledAt.Value):0.00} s after the kill");
+        narrator.Say("writes resume", $"first acknowledged {Writes.FirstAfter(KilledAt.Value):0.00} s after the kill");
     }
 
     private async Task CheckAsync(CancellationToken cancellation)

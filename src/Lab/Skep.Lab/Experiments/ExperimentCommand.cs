@@ -13,22 +13,26 @@ internal sealed class ExperimentCommand
     private readonly Option<int> _nodes;
     private readonly Option<int> _tasks;
     private readonly Option<int> _networks;
-    private readonly Option<bool> _noKill = new("--no-kill") { Description = "Leave the leader alive" };
-    private readonly Option<string> _peer = new("--peer") { Description = "skep, or dockerd: the same with stock managers", DefaultValueFactory = _ => "skep" };
+    private readonly Option<bool> _noKill = new("--no-kill") { Description = "Do not kill the leader" };
+    private readonly Option<string> _peer = new("--peer")
+    {
+        Description = "Managers to test: skep, or dockerd for stock managers",
+        DefaultValueFactory = _ => "skep",
+    };
     private readonly Option<double> _timeLimit = LabOptions.Seconds("--time-limit", "Stop after this time, and report the results so far", 600);
     private readonly Option<int> _seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private readonly Option<string> _startLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
     private readonly Option<double> _idle = LabOptions.Seconds("--idle", "Idle time before the burst, to measure the cost of the nodes alone", 0);
     private readonly Option<bool> _json = LabOptions.Json();
     private readonly Option<string?> _html = new("--html") { Description = $"Write the report to this file, or '{NoFile}' (default: lab-NAME.html in the current folder; with --json: {NoFile})" };
-    private readonly Option<bool> _keep = new("--keep") { Description = "Leave the folder with logs and data" };
+    private readonly Option<bool> _keep = new("--keep") { Description = "Keep the directory with logs and data" };
 
     private ExperimentCommand(ExperimentPlan plan)
     {
         _default = plan;
-        _managers = new Option<int>("--managers") { Description = "1 to 7", DefaultValueFactory = _ => plan.Managers };
-        _nodes = new Option<int>("--nodes") { Description = "Simulated engines", DefaultValueFactory = _ => plan.Nodes };
-        _tasks = new Option<int>("--tasks") { Description = "Replicas of the one service", DefaultValueFactory = _ => plan.Tasks };
+        _managers = new Option<int>("--managers") { Description = "Number of managers, 1 to 7", DefaultValueFactory = _ => plan.Managers };
+        _nodes = new Option<int>("--nodes") { Description = "Number of simulated engines", DefaultValueFactory = _ => plan.Nodes };
+        _tasks = new Option<int>("--tasks") { Description = "Replicas of the test service", DefaultValueFactory = _ => plan.Tasks };
         _networks = new Option<int>("--networks") { Description = "Overlay networks, each with a service of two replicas", DefaultValueFactory = _ => plan.Networks };
     }
 
@@ -38,8 +42,8 @@ internal sealed class ExperimentCommand
     {
         var command = new Command(_default.Name, string.Create(CultureInfo.InvariantCulture, $"""
             {_default.Nodes:#,##0} simulated engines, {_default.Tasks:#,##0} tasks, {_default.Managers} manager{(_default.Managers > 1 ? "s" : "")}{(_default.KillsLeader ? "; the leader is killed in the middle and started again" : "")}{(_default.Networks > 0 ? $"; first {_default.Networks:#,##0} networks with services of their own, then all tasks behind one published port" : "")}.
-            Starts managers and agents in a network of their own on this machine (as root), scales one service to all tasks, tells what happens, and removes everything.
-            Exit code 0 when all tasks came to run and nothing was lost.
+            It starts managers and agents in a network namespace (as root), scales one service, reports, and cleans up.
+            The exit code is 0 if all tasks ran and nothing was lost.
 
             Example:
               skep lab {_default.Name} --nodes 500 --tasks 5000 --html {_default.Name}.html
@@ -77,7 +81,10 @@ internal sealed class ExperimentCommand
         else
             Show(figures, experiment.Timeline, HtmlFile(arguments));
         if (!figures.Reached)
-            throw new CommandException($"the time limit of {plan.TimeLimit.TotalSeconds:0} s ended it while {figures.EndedWhile}: {figures.NodesJoined} of {plan.Nodes} nodes joined, {figures.TasksRunning} of {plan.Tasks} tasks ran");
+            throw new CommandException(
+                $"the time limit of {plan.TimeLimit.TotalSeconds:0} s was reached while {figures.EndedWhile}: "
+                + $"{figures.NodesJoined} of {plan.Nodes} nodes joined, {figures.TasksRunning} of {plan.Tasks} tasks "
+                + "ran");
         if (!figures.IsGood)
             throw new CommandException($"lost: {figures.TasksLost} tasks, {figures.WritesLost} of {figures.WritesAcknowledged} acknowledged writes");
     }

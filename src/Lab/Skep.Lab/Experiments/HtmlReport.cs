@@ -40,7 +40,7 @@ internal static class HtmlReport
         Chart("Tasks by state", "tasks",
             [("running, as docker service ls counts", timeline.Running), .. timeline.States.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => ($"{s.Key} on the nodes", s.Value))]);
         Chart("CPU", "cores", ("managers", timeline.ManagerCores), ("agents", timeline.AgentCores));
-        Chart("Answers of the API", "ms", ("docker node ls", timeline.NodeList), ("docker service ls", timeline.ServiceList));
+        Chart("API response times", "ms", ("docker node ls", timeline.NodeList), ("docker service ls", timeline.ServiceList));
         page.AppendLine("<h2>Figures</h2>").AppendLine("<table>");
         foreach (var (name, value) in figures.Rows())
             page.AppendLine($"<tr><td>{WebUtility.HtmlEncode(name)}<td>{WebUtility.HtmlEncode(value)}");

@@ -22,9 +22,11 @@ internal sealed class CapacityReport(CapacityPlan plan)
     {
         var (demand, machine) = (plan.Question.Demand, plan.Size.Machine);
         console.MarkupLineInterpolated($"{Words.Number(demand.Nodes)} nodes, {Words.Number(demand.Tasks)} tasks, {Words.Starts(demand.StartsPerSecond)}");
-        console.MarkupLineInterpolated($"[bold]Take {plan.Size.Managers} {(plan.Size.Managers == 1 ? "manager" : "managers")} of {machine.Cores} vCPU, {machine.MemoryGiB} GiB, {machine.DiskGiB} GiB of disk[/]: {Places()}");
+        console.MarkupLineInterpolated(
+            $"[bold]Use {plan.Size.Managers} {(plan.Size.Managers == 1 ? "manager" : "managers")} with {machine.Cores} vCPU, {machine.MemoryGiB} GiB, {machine.DiskGiB} GiB of disk[/]: {Places()}");
         if (plan.IsChurnTooHigh)
-            console.MarkupLineInterpolated($"[red]The leader's loop decides {Words.Number(plan.Model.MostStartsPerSecond, "#,##0")} starts a second at most: no number or size of managers carries this churn[/]");
+            console.MarkupLineInterpolated(
+                $"[red]The leader can start at most {Words.Number(plan.Model.MostStartsPerSecond, "#,##0")} tasks per second: no number or size of managers can handle this churn[/]");
         console.MarkupLineInterpolated($"  all {Words.Number(demand.Nodes)} nodes joining one of them at once: {Words.Seconds(plan.JoinAllSeconds)}; all {Words.Number(demand.Tasks)} tasks created at once: {Words.Seconds(plan.StartAllSeconds)}; docker node ls: {Words.Seconds(plan.ListNodesSeconds)}");
         console.MarkupLineInterpolated($"  log {Words.Bytes(plan.Disk.LogBytesPerDay)} a day on each, snapshots of {Words.Bytes(plan.Disk.SnapshotBytes)}, at most {Words.Number(plan.Disk.SnapshotsPerDay, "#,##0")} a day; {Words.Bytes(plan.Disk.DiskBytes)} on the disk");
         console.WriteLine();
@@ -32,7 +34,9 @@ internal sealed class CapacityReport(CapacityPlan plan)
 
     private void PrintSizes(IAnsiConsole console)
     {
-        console.MarkupLine("Predicted while all managers live; the machine is for when as many have failed as may, uncertainty included:");
+        console.MarkupLine(
+            "Predicted usage with all managers up. The machine size allows for the tolerated failures, and for "
+            + "uncertainty:");
         var table = new Table { Border = TableBorder.Simple };
         foreach (var column in new[] { "managers", "may fail", "leader cores", "follower cores", "memory", "leader net", "follower net", "machine each" })
             table.AddColumn(column);
@@ -71,10 +75,12 @@ internal sealed class CapacityReport(CapacityPlan plan)
     private void PrintGround(IAnsiConsole console)
     {
         var (measurement, off) = (plan.Measured.Measurement, plan.Uncertainty);
-        console.MarkupLineInterpolated($"Stands on: {measurement.Source}, measured {measurement.Date} on {measurement.Machine}; {measurement.Conditions}.");
+        console.MarkupLineInterpolated(
+            $"Based on: {measurement.Source}, measured {measurement.Date} on {measurement.Machine}; {measurement.Conditions}.");
         console.MarkupLineInterpolated($"May be off either way by a factor of: CPU {Words.Number(off.Cpu)}, memory {Words.Number(off.Memory)}, log {Words.Number(off.Log)} ({off.Checks} measurements that no constant was taken from, and never less than {Words.Number(Uncertainty.OtherMachines)} for other machines).");
         var estimated = plan.Measured.Costs.All.Where(cost => cost.Value.Basis == CostBasis.Estimated).Select(cost => Words.Apart(cost.Key));
-        console.MarkupLineInterpolated($"Not measured yet, only estimated: {string.Join(", ", estimated)}. Commits: disk sync {Words.Milliseconds(plan.Question.Disk.Median)} (p99 {Words.Milliseconds(plan.Question.Disk.P99)}), seed {plan.Question.Seed}; time of the processors not included.");
+        console.MarkupLineInterpolated(
+            $"Not measured yet, only estimated: {string.Join(", ", estimated)}. Commits: disk sync {Words.Milliseconds(plan.Question.Disk.Median)} (p99 {Words.Milliseconds(plan.Question.Disk.P99)}), seed {plan.Question.Seed}; CPU time not included.");
     }
 
     // The names of the example sites mean nothing to the user, so they are not shown here.

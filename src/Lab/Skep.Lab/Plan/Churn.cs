@@ -18,6 +18,7 @@ internal static class Churn
         };
         return seconds > 0 && double.TryParse(parts[0], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var starts) && starts <= 1e9
             ? starts / seconds
-            : throw new CommandException($"--churn '{text}' is no number of task starts such as 10/s, 600/min or 5000/d (alone: per minute)");
+            : throw new CommandException(
+                $"invalid --churn '{text}': use task starts such as 10/s, 600/min or 5000/d (a bare number is per minute)");
     }
 }

@@ -17,30 +17,34 @@ internal sealed class PlanOptions
         ["two-sites"] = FailureKind.TwoSites,
     };
 
-    public Option<int> Nodes { get; } = new("--nodes") { Description = "Engines in the cluster", Required = true, CustomParser = Amount };
+    public Option<int> Nodes { get; } = new("--nodes") { Description = "Number of nodes", Required = true, CustomParser = Amount };
 
-    public Option<int> Tasks { get; } = new("--tasks") { Description = "Tasks that run at a time", Required = true, CustomParser = Amount };
+    public Option<int> Tasks { get; } = new("--tasks") { Description = "Number of running tasks", Required = true, CustomParser = Amount };
 
     public Option<string> Churn { get; } = new("--churn")
     {
-        Description = "Tasks that start, and as many that end: 10/s, 600/min, 500/h, 2000/d; a number alone is per minute",
+        Description = "Rate of task starts and stops: 10/s, 600/min, 500/h, 2000/d; a bare number is per minute",
         DefaultValueFactory = _ => "0",
     };
 
     public Option<string?> Managers { get; } = new("--managers")
     {
-        Description = "Their number, such as 5, or their places, one number per site in the order of --sites, such as 2+2+1 (default: the fewest that survive --survive)",
+        Description =
+            "Number of managers, such as 5, or one number per site in the order of --sites, such as 2+2+1 (default: "
+            + "the fewest that meet --survive)",
     };
 
     public Option<string?> Sites { get; } = new("--sites")
     {
-        Description = "Datacenters by the links between them, round trips in ms: fra-ams=8,fra-lon=14,ams-lon=9; inside one: fra=0.5 (default 0.3); one alone: fra "
-            + "(default: one datacenter is planned, four serve as an example of the others)",
+        Description =
+            "Sites and their round-trip times in ms: fra-ams=8,fra-lon=14,ams-lon=9. Within a site: fra=0.5 (default "
+            + "0.3). A single site: fra (default: one site, and four example sites for comparison)",
     };
 
     public Option<string?> Survive { get; } = new("--survive")
     {
-        Description = "What must be survived at any time: " + string.Join(", ", Failures.Keys) + " (default: site with three sites and more, else manager)",
+        Description = "Failure that the cluster must survive: " + string.Join(", ", Failures.Keys)
+            + " (default: site with three or more sites, otherwise manager)",
     };
 
     public Option<double?> SyncMs { get; } = LabOptions.OptionalDuration("--sync-ms", "Median fsync time of the managers' disks; a bare number is ms (default: as measured)", inMilliseconds: true);
@@ -92,14 +96,15 @@ internal sealed class PlanOptions
 
     private static FailureKind ReadSurvive(string? text, bool areThreeSitesGiven) => text is null
         ? areThreeSitesGiven ? FailureKind.Site : FailureKind.Manager
-        : Failures.TryGetValue(text, out var kind) ? kind : throw new CommandException($"--survive '{text}' is none of {string.Join(", ", Failures.Keys)}");
+        : Failures.TryGetValue(text, out var kind) ? kind : throw new CommandException(
+            $"invalid --survive '{text}': use one of {string.Join(", ", Failures.Keys)}");
 
     /// <summary>Reads 2300 and 2,300.</summary>
     private static int Amount(System.CommandLine.Parsing.ArgumentResult given)
     {
         var text = given.Tokens.Count > 0 ? given.Tokens[0].Value : "";
         if (!int.TryParse(text, NumberStyles.AllowThousands | NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var amount))
-            given.AddError($"'{text}' is no number such as 2300 or 2,300");
+            given.AddError($"invalid number '{text}': use one such as 2300 or 2,300");
         return amount;
     }
 }

@@ -47,7 +47,8 @@ internal static class RulesCommand
         foreach (var rule in rules)
             table.AddRow(Markup.Escape(rule.Rule), InWords(rule.Verdict), Markup.Escape(rule.Figure));
         console.Write(table);
-        console.MarkupLineInterpolated($"Stands on: {measurement.Source}, measured {measurement.Date} on {measurement.Machine}; {measurement.Conditions}.");
+        console.MarkupLineInterpolated(
+            $"Based on: {measurement.Source}, measured {measurement.Date} on {measurement.Machine}; {measurement.Conditions}.");
     }
 
     private static JsonObject ToJson(IReadOnlyList<SeedRule> rules, Measurement measurement) => new()

@@ -68,5 +68,6 @@ internal static class SitesSpec
             ? TimeSpan.FromMilliseconds(value)
             : throw new CommandException($"--sites '{part}' has no round trip of up to {MaxMilliseconds} ms");
 
-    private static CommandException Unreadable(string part) => new($"--sites '{part}' is no link such as fra-ams=8 (round trip in ms)");
+    private static CommandException Unreadable(string part) => new(
+        $"invalid --sites link '{part}': use one such as fra-ams=8 (round trip in ms)");
 }

@@ -36,7 +36,8 @@ internal sealed class Askers(ServerTls? tls)
             return asker;
         return asker.Permit == Permit.All
             ? asker with { Permit = Permit.Of(role ?? Permit.NameOf(Role.Admin), space) }
-            : throw new ApiException(403, $"{asker.By} is {asker.Permit} here, and only admins can choose a namespace or a role");
+            : throw new ApiException(403,
+                $"{asker.By} has the role {asker.Permit}, and only admins can choose a namespace or a role");
     }
 
     private Asker OfNetwork(HttpContext http)
@@ -47,7 +48,8 @@ internal sealed class Askers(ServerTls? tls)
         if (http.Request.Headers.Authorization.ToString().Split(' ', 2) is ["Bearer" or "bearer", var token] && tls.Admit(http, token.Trim()) is { } person)
             return Asker.Of(person, address);
         http.Response.Headers.Connection = "close";
-        throw new ApiException(401, "this manager needs a certificate or a valid token. An admin gives one: skep access grant NAME");
+        throw new ApiException(401,
+            "this manager requires a client certificate or a valid token. An admin can issue one: skep access grant NAME");
     }
 
     private static Asker OfSocket(HttpContext http)

@@ -46,8 +46,11 @@ internal static partial class Rights
         if (permit == Permit.All || (isReading && path is "/_ping" or "/version") || (permit.Role >= Role.Developer && (isOpen || isForRegistry)))
             return null;
         if (permit.Namespace.Length > 0 && !isOpen)
-            return Refusal(asker, "the containers, images, volumes and local networks of the manager's engine are outside of the namespace. Use docker service, docker stack and overlay networks");
-        return isReading && (Lists().IsMatch(path) || (permit.Role >= Role.LogViewer && Logs().IsMatch(path))) ? null : Refusal(asker, "that role only looks at the manager's engine");
+            return Refusal(asker,
+                "the containers, images, volumes and local networks of the manager's engine are outside the "
+                + "namespace. Use docker service, docker stack and overlay networks");
+        return isReading && (Lists().IsMatch(path) || (permit.Role >= Role.LogViewer && Logs().IsMatch(path))) ? null : Refusal(asker,
+            "that role has read-only access to the manager's engine");
     }
 
     public static ApiException Refusal(Asker asker, string why) =>

@@ -30,7 +30,7 @@ public sealed record EngineAddress
         const string scheme = "unix://";
         if (text.StartsWith(scheme, StringComparison.Ordinal) && text.Length > scheme.Length && text[scheme.Length] == '/')
             return new EngineAddress(text[scheme.Length..]);
-        throw new FormatException($"invalid engine address '{text}': give unix:///path/to/docker.sock or none");
+        throw new FormatException($"invalid engine address '{text}': use unix:///path/to/docker.sock or none");
     }
 
     public override string ToString() => SocketPath is null ? "none" : "unix://" + SocketPath;

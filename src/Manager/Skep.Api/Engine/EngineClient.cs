@@ -102,7 +102,7 @@ public sealed class EngineClient : IEngineClient, IDisposable
         }
         catch (HttpRequestException e)
         {
-            throw new ApiException(502, $"the Docker daemon at {Address} gave no usable answer: {e.Message}", e);
+            throw new ApiException(502, $"invalid response from the Docker daemon at {Address}: {e.Message}", e);
         }
         catch (OperationCanceledException e) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {

@@ -51,7 +51,9 @@ public sealed class EngineForwarder : IDisposable
         http.Response.Clear();
         if (cause is ApiException refusal) throw refusal;
         if (cause is HttpRequestException e && EngineHandler.IsUnreachable(e)) throw new EngineUnavailableException(_address, e);
-        throw new ApiException(502, $"the Docker daemon at {_address} broke off while answering: {cause?.Message ?? error.ToString()}", cause);
+        throw new ApiException(502,
+            $"the Docker daemon at {_address} closed the connection during its response: "
+            + $"{cause?.Message ?? error.ToString()}", cause);
     }
 
     public void Dispose() => _invoker.Dispose();

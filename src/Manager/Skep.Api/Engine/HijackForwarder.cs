@@ -47,7 +47,8 @@ internal sealed class HijackForwarder(EngineAddress address, ILogger<HijackForwa
         }
         catch (HttpRequestException e)
         {
-            throw new ApiException(502, $"the Docker daemon at {address} broke off while answering: {e.Message}", e);
+            throw new ApiException(502,
+                $"the Docker daemon at {address} closed the connection during its response: {e.Message}", e);
         }
 
         using (response)

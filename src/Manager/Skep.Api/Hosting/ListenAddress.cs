@@ -63,7 +63,7 @@ public abstract record ListenAddress
             if (setting.Split('=') is not [("namespace" or "role" or "group") and var name, var value] || !settings.TryAdd(name, value))
                 throw Bad(text, "a socket may have namespace, role and group, as in unix:///run/team-a.sock?namespace=team-a&role=viewer&group=staff");
         }
-        if (!path.StartsWith('/')) throw Bad(text, "a socket is named by an absolute path, as in unix:///run/skep.sock");
+        if (!path.StartsWith('/')) throw Bad(text, "the socket's path must be absolute, such as unix:///run/skep.sock");
         if (System.Text.Encoding.UTF8.GetByteCount(path) > 107) throw Bad(text, "the path of a socket may hold at most 107 bytes");
         return new Unix(path) { Permit = Permit.Of(settings.GetValueOrDefault("role"), settings.GetValueOrDefault("namespace")), Group = settings.GetValueOrDefault("group") };
     }
@@ -83,7 +83,7 @@ public abstract record ListenAddress
         if (host is "" or "localhost") return new Tcp(IPAddress.Loopback, port);
         var bare = host.StartsWith('[') && host.EndsWith(']') ? host[1..^1] : host;
         if (!IPAddress.TryParse(bare, out var address) || (bare.Contains(':') != (bare.Length != host.Length)))
-            throw Bad(text, "give an IP address of this host (IPv6 in brackets)");
+            throw Bad(text, "use an IP address of this host (IPv6 in brackets)");
         return new Tcp(address, port);
     }
 

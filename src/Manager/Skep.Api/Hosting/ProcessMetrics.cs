@@ -19,17 +19,24 @@ internal sealed class ProcessMetrics
     public ProcessMetrics()
     {
         var meter = new Meter("Skep.Process");
-        meter.CreateObservableCounter("process_cpu_seconds_total", () => Environment.CpuUsage.TotalTime.TotalSeconds, description: "CPU time of this process, of user and system.");
-        meter.CreateObservableGauge("process_cpu_count", () => (long)Environment.ProcessorCount, description: "Processors that this process may use.");
+        meter.CreateObservableCounter("process_cpu_seconds_total", () => Environment.CpuUsage.TotalTime.TotalSeconds, description: "User "
+            + "and system CPU time of this process.");
+        meter.CreateObservableGauge("process_cpu_count", () => (long)Environment.ProcessorCount, description: "CPUs "
+            + "that this process may use.");
         var started = (_process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds;
         meter.CreateObservableGauge("process_start_time_seconds", () => started, description: "When this process started, in Unix time.");
-        meter.CreateObservableGauge("process_working_set_bytes", () => Look().WorkingSet64, description: "Memory of this process that is resident.");
-        meter.CreateObservableGauge("process_private_memory_bytes", () => Look().PrivateMemorySize64, description: "Memory of this process that it shares with no other.");
-        meter.CreateObservableGauge("process_memory_limit_bytes", () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, description: "Memory that this process can have: the machine's, or what its control group may use.");
-        meter.CreateObservableGauge("process_virtual_memory_bytes", () => Look().VirtualMemorySize64, description: "Addresses that this process has reserved.");
+        meter.CreateObservableGauge("process_working_set_bytes", () => Look().WorkingSet64, description: "Resident "
+            + "memory of this process.");
+        meter.CreateObservableGauge("process_private_memory_bytes", () => Look().PrivateMemorySize64, description: "Private "
+            + "memory of this process.");
+        meter.CreateObservableGauge("process_memory_limit_bytes", () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, description: "Memory "
+            + "available to this process: the machine's, or its cgroup limit.");
+        meter.CreateObservableGauge("process_virtual_memory_bytes", () => Look().VirtualMemorySize64, description: "Virtual "
+            + "memory of this process.");
         meter.CreateObservableGauge("process_num_threads", () => (long)Look().Threads.Count, description: "Threads of this process.");
         meter.CreateObservableGauge("process_open_handles", CountFiles, description: "Open files and sockets of this process; counted once a minute.");
-        meter.CreateObservableGauge("dotnet_total_memory_bytes", () => GC.GetTotalMemory(forceFullCollection: false), description: "Memory of .NET's heap, as far as it is in use.");
+        meter.CreateObservableGauge("dotnet_total_memory_bytes", () => GC.GetTotalMemory(forceFullCollection: false), description: "Memory "
+            + "in use on the .NET heap.");
         meter.CreateObservableCounter("dotnet_collection_count_total", Collections, unit: null, "Garbage collections, by generation.", [new("generation", null)]);
     }
 

@@ -116,7 +116,8 @@ internal sealed record RequestTarget
         rest = path[end..];
         return ApiVersion.TryParse(path.AsSpan(2, end - 2), out var version)
             ? version
-            : throw new ApiException(400, $"'{path[1..end]}' is no API version: write it like v{ApiVersionRange.OfSwarm.Max}");
+            : throw new ApiException(400,
+                $"invalid API version '{path[1..end]}': use one such as v{ApiVersionRange.OfSwarm.Max}");
     }
 
     private static ApiException Malformed() => new(400, "the request path is malformed");

@@ -21,7 +21,8 @@ internal static partial class UnixSocketFile
     /// <param name="group">Who may use it, if not the group "docker".</param>
     public static Socket Bind(string path, string? group = null)
     {
-        if (group is not null && FindGroup(group) is null) throw new ListenException($"cannot listen on unix://{path}: /etc/group has no group {group}. Make it: groupadd {group}");
+        if (group is not null && FindGroup(group) is null) throw new ListenException(
+            $"cannot listen on unix://{path}: /etc/group has no group {group}. To create it: groupadd {group}");
         if (OperatingSystem.IsWindows()) throw new PlatformNotSupportedException();
         var socket = InheritedSockets.At(path) ?? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
@@ -65,7 +66,8 @@ internal static partial class UnixSocketFile
     private static void RemoveStale(string path)
     {
         if (!File.Exists(path)) return; // true for sockets too
-        if (!IsSocket(path)) throw new ListenException($"cannot listen on unix://{path}: there is a file that is no socket, remove it or choose another path");
+        if (!IsSocket(path)) throw new ListenException(
+            $"cannot listen on unix://{path}: the file exists and is not a socket. Remove it, or choose another path");
         using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {

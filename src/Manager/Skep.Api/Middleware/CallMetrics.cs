@@ -13,7 +13,7 @@ internal sealed class CallMetrics(RequestDelegate next, TimeProvider time, ILogg
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
         "skep_api_request_duration_seconds",
-        description: "Time from a request of the API to the head of its answer.",
+        description: "Time from an API request to its response headers.",
         tags: [new("method", null), new("endpoint", null), new("code", null)],
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [.. Enumerable.Range(0, 12).Select(i => 0.001 * Math.Pow(2.5, i))] });
 

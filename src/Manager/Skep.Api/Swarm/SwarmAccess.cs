@@ -113,7 +113,8 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
         return true;
     }, context);
 
-    private static ApiException NoNamespace(string space) => new(403, $"there is no namespace {space}. An admin makes it: skep namespace create {space}");
+    private static ApiException NoNamespace(string space) => new(403,
+        $"there is no namespace {space}. An admin can create it: skep namespace create {space}");
 
     private async Task<TResponse> CallAsync<TResponse>(IMessage request, CancellationToken cancellation)
         where TResponse : IMessage<TResponse> => (TResponse)await SubmitAsync(new ControlCall(request), cancellation).ConfigureAwait(false);

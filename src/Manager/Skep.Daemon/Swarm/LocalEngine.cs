@@ -48,7 +48,9 @@ internal sealed class LocalEngine(IEngineClient engine)
             if (isSo(swarm))
                 return;
             if (time.GetElapsedTime(start) > ChangeLimit)
-                throw new IOException($"the engine was asked for {ChangeLimit.TotalSeconds} s, and {otherwise} (state {swarm.State}): {swarm.Error}");
+                throw new IOException(
+                    $"timed out after {ChangeLimit.TotalSeconds} s waiting for the engine: {otherwise} (state "
+                    + $"{swarm.State}): {swarm.Error}");
             await Task.Delay(Poll, time).ConfigureAwait(false);
         }
     }
@@ -69,7 +71,9 @@ internal sealed class LocalEngine(IEngineClient engine)
     public async Task ThrowIfInSwarmAsync(CancellationToken cancellation)
     {
         if (Exists && await AskAsync(cancellation).ConfigureAwait(false) is { IsInactive: false } engine)
-            throw new SwarmLifecycleException(LifecycleError.Unavailable, $"The engine beside skepd is already part of a swarm (state {engine.State}). Let it leave first: \"docker -H <engine socket> swarm leave\".");
+            throw new SwarmLifecycleException(LifecycleError.Unavailable,
+                $"The local engine is already part of a swarm (state {engine.State}). Leave it first: \"docker -H "
+                + "<engine socket> swarm leave\".");
     }
 
     /// <summary>The engine, if it is a worker of the swarm that these managers lead, and skepd can take its place beside it. Null if the engine is free to join.</summary>
@@ -102,19 +106,22 @@ internal sealed class LocalEngine(IEngineClient engine)
         }
         catch (ApiException e)
         {
-            throw new SwarmLifecycleException(LifecycleError.Failed, $"the engine beside skepd could not join: {e.Message}", e);
+            throw new SwarmLifecycleException(LifecycleError.Failed, $"the local engine could not join: {e.Message}", e);
         }
         var joined = await AskAsync(cancellation).ConfigureAwait(false);
         return joined.State == "active"
             ? joined
-            : throw new SwarmLifecycleException(LifecycleError.Failed, $"the engine beside skepd did not become a node (state {joined.State}): {joined.Error}");
+            : throw new SwarmLifecycleException(LifecycleError.Failed,
+                $"the local engine did not become a node (state {joined.State}): {joined.Error}");
     }
 
     /// <summary>Lets the engine join with the settings of a <c>docker swarm join</c> on skepd's socket.</summary>
     public Task<EngineSwarm> JoinAsWorkerAsync(SwarmJoin join, CancellationToken cancellation)
     {
         if (!Exists)
-            throw new SwarmLifecycleException(LifecycleError.Unavailable, "There is no engine beside this skepd (--engine none), so it has nothing that could join as a worker: join with the token that \"docker swarm join-token manager\" shows.");
+            throw new SwarmLifecycleException(LifecycleError.Unavailable,
+                "This skepd has no engine (--engine none), so it cannot join as a worker. Use the token from \"docker "
+                + "swarm join-token manager\".");
         return JoinAsync(new EngineJoin(join.JoinToken, join.RemoteAddrs, join.AdvertiseAddr, join.DataPathAddr, join.Availability.ToString().ToLowerInvariant()), cancellation);
     }
 

@@ -68,7 +68,7 @@ internal static class SwarmAddresses
         }
         catch (SocketException e)
         {
-            throw Invalid($"no way to {remote}: {e.Message}");
+            throw Invalid($"no route to {remote}: {e.Message}");
         }
     }
 

@@ -397,7 +397,9 @@ internal sealed class SwarmLifecycle : ISwarmLifecycle, IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new SwarmLifecycleException(LifecycleError.Unavailable, $"the other managers did not take this one in within {JoinTimeout.TotalSeconds} s: can they reach {_life.Notes!.Present.AdvertiseAddr}?");
+            throw new SwarmLifecycleException(LifecycleError.Unavailable,
+                $"the other managers did not accept this one within {JoinTimeout.TotalSeconds} s. Check that they can "
+                + $"reach {_life.Notes!.Present.AdvertiseAddr}");
         }
         if (worker is null)
             await JoinEngineAsync(join.Availability, cancellation).ConfigureAwait(false);

@@ -59,7 +59,8 @@ internal static class InputCodec
         ForwardedInput.InputOneofCase.AttachNetwork => new AttachNetwork(input.AttachNetwork.NodeId, input.AttachNetwork.Config, input.AttachNetwork.ContainerId),
         ForwardedInput.InputOneofCase.DetachNetwork => new DetachNetwork(input.DetachNetwork.NodeId, input.DetachNetwork.AttachmentId),
         ForwardedInput.InputOneofCase.AskErrands => new AskErrands(),
-        _ => throw new ControlException(ControlError.Unimplemented, "the leader does not know this request of a newer manager: upgrade the managers one after the other"),
+        _ => throw new ControlException(ControlError.Unimplemented,
+            "the leader does not support this request from a newer manager: upgrade the managers one at a time"),
     };
 
     public static ForwardedAnswer Encode(Exception fault) => fault switch
@@ -100,5 +101,6 @@ internal static class InputCodec
 
     private static IMessage Decode(ForwardedMessage message) => ControlMessages.TryGetValue(message.Type, out var type)
         ? type.Parser.ParseFrom(message.Content)
-        : throw new ControlException(ControlError.Unimplemented, $"{message.Type} is not known to this manager: upgrade the managers one after the other");
+        : throw new ControlException(ControlError.Unimplemented,
+            $"this manager does not support {message.Type}: upgrade the managers one at a time");
 }

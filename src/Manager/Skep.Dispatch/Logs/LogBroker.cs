@@ -184,7 +184,8 @@ public sealed class LogBroker : ILogReader, IDisposable
             if (_stopping)
                 throw Stopping();
             if (_subscriptions.Count >= _options.MaxLogReaders)
-                throw new ControlException(ControlError.Unavailable, $"{_options.MaxLogReaders} readers of service logs are the most at a time; end some of them first");
+                throw new ControlException(ControlError.Unavailable,
+                    $"too many readers of service logs (limit {_options.MaxLogReaders}); close some first");
             var subscription = new LogSubscription(NextId(), selector, options, share);
             _store.Read(state =>
             {
@@ -281,7 +282,7 @@ public sealed class LogBroker : ILogReader, IDisposable
         return true;
     }
 
-    private static ControlException Stopping() => new(ControlError.Unavailable, "the manager of the cluster stops");
+    private static ControlException Stopping() => new(ControlError.Unavailable, "the manager is shutting down");
 
     private string NextId()
     {

@@ -100,11 +100,14 @@ internal sealed class FaultReports
         var list = string.Join(", ", names.Take(MostNames)) + (names.Count > MostNames ? $" and {names.Count - MostNames} more" : "");
         var (word, text) = kind switch
         {
-            FaultKind.NodeDown => ("node-down", $"Nodes are down: {list}. Their tasks start elsewhere. See: docker node ls"),
-            FaultKind.ServiceShort => ("service-short", $"Services lack tasks for more than a minute: {list}. See: docker service ps, skep history"),
-            FaultKind.TaskFlaps => ("task-flaps", $"Tasks fail again and again: {list}. See: skep logs, skep history"),
+            FaultKind.NodeDown => ("node-down",
+                $"Nodes are down: {list}. Their tasks are rescheduled. See: docker node ls"),
+            FaultKind.ServiceShort => ("service-short",
+                $"Services have been missing tasks for more than a minute: {list}. See: skep why, skep history"),
+            FaultKind.TaskFlaps => ("task-flaps", $"Tasks fail repeatedly: {list}. See: skep logs, skep history"),
             FaultKind.UpdateStopped => ("update-stopped", $"Updates were paused or rolled back: {list}. See: skep history"),
-            _ => ("quorum-at-risk", $"Managers cannot be reached: {list}. If one more fails, the cluster cannot be changed any more. See: skep doctor"),
+            _ => ("quorum-at-risk",
+                $"Managers are unreachable: {list}. If one more fails, the cluster loses its quorum. See: skep doctor"),
         };
         return new FaultReport(text, word, [.. names.Take(MostNames)], names.Count, now, string.Create(CultureInfo.InvariantCulture, $"{word}-{now.ToUnixTimeMilliseconds()}"));
     }

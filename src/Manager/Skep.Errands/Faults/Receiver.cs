@@ -24,7 +24,7 @@ public sealed class Receiver : IReceiver, IDisposable
 
     /// <summary>Posts a report that says that it is a test. Returns why it was not delivered; null if it was.</summary>
     public Task<string?> TryAsync(DateTimeOffset now, CancellationToken cancellation) =>
-        PostAsync(new FaultReport($"This is a test of skepd on {Environment.MachineName}. Reports of faults will arrive here.", "test", [], 0, now, "test"), cancellation);
+        PostAsync(new FaultReport($"This is a test of skepd on {Environment.MachineName}. Alerts will arrive here.", "test", [], 0, now, "test"), cancellation);
 
     public async Task<string?> PostAsync(FaultReport report, CancellationToken cancellation)
     {

@@ -30,11 +30,12 @@ public sealed class ReportFaults(FaultOutlet outlet, TimeProvider time, ILogger 
         await SaveAsync(run, _reports);
         while (_reports.Waiting is [var report, ..])
         {
-            run.Tell(string.Create(CultureInfo.InvariantCulture, $"{outlet.Receiver.Host} has {_reports.Waiting.Count} to get"));
+            run.Tell(string.Create(CultureInfo.InvariantCulture,
+                $"{_reports.Waiting.Count} alerts queued for {outlet.Receiver.Host}"));
             if (await outlet.Receiver.PostAsync(report, run.Ending) is { } failure)
             {
                 if (now - report.At < Patience)
-                    throw new ErrandException($"{outlet.Receiver.Host} did not take a report: {failure}");
+                    throw new ErrandException($"{outlet.Receiver.Host} did not accept an alert: {failure}");
                 logger.WebhookFailed(outlet.Receiver.Host, failure, report.Text);
             }
             _reports.Done(report);

@@ -38,7 +38,8 @@ public sealed class FollowLoad(ILoadSource source, TimeProvider time) : IErrand
                     await run.SubmitAsync(input);
             }
         }
-        run.Tell(string.Join("; ", watched.Where(service => _watches[service.Id].Failures > 0).Take(3).Select(service => $"the load of {service.Spec.Annotations.Name} is not known: {_watches[service.Id].Fault}")));
+        run.Tell(string.Join("; ", watched.Where(service => _watches[service.Id].Failures > 0).Take(3).Select(service =>
+            $"no autoscaling metrics for {service.Spec.Annotations.Name}: {_watches[service.Id].Fault}")));
         return services.Count == 0 ? Timeout.InfiniteTimeSpan : Interval;
     }
 
@@ -73,12 +74,13 @@ public sealed class FollowLoad(ILoadSource source, TimeProvider time) : IErrand
             if (target.Address is not null)
                 return new(target, await source.AskAsync(target, run.Ending));
             if (target.Kind == LoadKind.Requests)
-                return (await figures.Requests.Value).TryGetValue(service.Spec.Annotations.Name, out var rate) ? new(target, rate) : throw new ErrandException("the edges do not tell its requests (skep edge up)");
+                return (await figures.Requests.Value).TryGetValue(service.Spec.Annotations.Name, out var rate) ? new(target, rate) : throw new ErrandException(
+                    "the reverse proxy reports no requests for it (skep edge up)");
             var used = await figures.Usage.Value;
             var tasks = run.Store.Read(state => state.Tasks.OfService(service.Id).Where(task => task is { IsWanted: true, State: Wire.TaskState.Running }).Select(task => task.Id).ToList());
             return tasks.Exists(used.ContainsKey) || service.Spec.Replicated.Replicas == 0
                 ? new(target, tasks.Select(used.GetValueOrDefault).Sum(target.In), tasks.TrueForAll(used.ContainsKey))
-                : throw new ErrandException("no agent tells what its tasks use (skep monitor up)");
+                : throw new ErrandException("no monitoring agent reports its usage (skep monitor up)");
         }
         catch (ErrandException e)
         {

@@ -122,7 +122,8 @@ public sealed class KeepMembership(IReplica replica, Func<CancellationToken, Tas
                 await replica.ChangeMembershipAsync(new ConfChange(ConfChangeKind.AddVoter, manager.RaftId), run.Ending);
                 return true;
             }
-            run.Tell(string.Create(CultureInfo.InvariantCulture, $"{manager.Addr} joins, and has {learner.Match * 100 / Math.Max(1, status.LastIndex)} % of the log"));
+            run.Tell(string.Create(CultureInfo.InvariantCulture,
+                $"{manager.Addr} is joining, and has {learner.Match * 100 / Math.Max(1, status.LastIndex)} % of the log"));
             if (time.GetElapsedTime(_heard[manager.RaftId]) > JoinPatience)
             {
                 logger.ManagerGaveUp(manager.Id, manager.Addr);

@@ -41,7 +41,8 @@ internal static class EndpointAllocator
         // Node-local networks have no addresses here, but stock Docker lists them too.
         if (ledger.AddressesOf(networkId) is not { } addresses)
             return virtualIp;
-        var address = addresses.TakeNext() ?? throw new AllocationException($"no free address in {addresses} for its virtual address");
+        var address = addresses.TakeNext() ?? throw new AllocationException(
+            $"no free address in {addresses} for its virtual IP");
         rollback.Add(() => addresses.Release(address));
         virtualIp.Addr = address;
         return virtualIp;

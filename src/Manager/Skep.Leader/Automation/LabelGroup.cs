@@ -18,7 +18,9 @@ internal readonly struct LabelGroup(Annotations? annotations, string prefix)
             if (!name.StartsWith(prefix, StringComparison.Ordinal) || (name.Length > prefix.Length && name[prefix.Length] != '.'))
                 continue;
             if (!keys.Contains(name[prefix.Length..].TrimStart('.')))
-                throw new FormatException($"the label {name} is not known: after \"{prefix}.\" comes one of {string.Join(", ", keys.ToArray().Where(key => key.Length > 0))}");
+                throw new FormatException(
+                    $"unknown label {name}: \"{prefix}.\" must be followed by one of "
+                    + $"{string.Join(", ", keys.ToArray().Where(key => key.Length > 0))}");
             any = true;
         }
         return any;
@@ -30,9 +32,11 @@ internal readonly struct LabelGroup(Annotations? annotations, string prefix)
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count <= most ? count : throw Wrong(key, $"a whole number up to {most}");
 
     public TimeSpan? Duration(string key) => this[key] is not { } text ? null
-        : GoDuration.TryParse(text, out var nanoseconds, hasDays: true) ? TimeSpan.FromTicks(nanoseconds / 100) : throw Wrong(key, "a time such as 90s or 5m");
+        : GoDuration.TryParse(text, out var nanoseconds, hasDays: true) ? TimeSpan.FromTicks(nanoseconds / 100) : throw Wrong(key,
+            "a duration such as 90s or 5m");
 
-    public FormatException Wrong(string key, string wanted) => new($"the label {NameOf(key)} {(this[key] is null ? "is missing" : "is not understood")}: give {wanted}");
+    public FormatException Wrong(string key, string wanted) => new(
+        $"the label {NameOf(key)} {(this[key] is null ? "is missing" : "is invalid")}: specify {wanted}");
 
     private string NameOf(string key) => key.Length == 0 ? prefix : $"{prefix}.{key}";
 }

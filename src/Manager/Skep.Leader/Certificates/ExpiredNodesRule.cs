@@ -39,7 +39,8 @@ public sealed class ExpiredNodesRule : IRule
             _next.Remove((end, nodeId));
             _ends.Remove(nodeId);
             var message = string.Create(CultureInfo.InvariantCulture,
-                $"its certificate expired at {end.UtcDateTime:yyyy-MM-dd HH:mm} UTC, and its engine cannot come back with it; 'docker swarm leave --force' there, then it can join again");
+                $"its certificate expired at {end.UtcDateTime:yyyy-MM-dd HH:mm} UTC, so its engine cannot reconnect; "
+                + $"run 'docker swarm leave --force' there, and join again");
             if (turn.State.Nodes[nodeId].Status.Message != message)
                 turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = nodeId, State = NodeState.Down, Message = message } });
         }

@@ -14,7 +14,7 @@ internal static class NodeControl
             throw Refusals.InvalidArgument();
         var present = turn.State.Nodes.GetValueOrDefault(request.NodeId) ?? throw Refusals.NotFound("node", request.NodeId);
         if (turn.State.Managers.ContainsKey(present.Id) && request.Spec.Availability != Wire.NodeSpec.Types.Availability.Drain)
-            throw Refusals.FailedPrecondition($"node {present.Id} has no engine that could run tasks: its availability stays drain");
+            throw Refusals.FailedPrecondition($"node {NameOf(turn.State, present.Id)} has no engine that could run tasks: its availability stays drain");
         Refusals.ThrowIfOutOfSequence(request.NodeVersion, present.Meta);
         RequireNamespace(turn.State, present.Spec, request.Spec);
         ChangeRole(turn, request);
@@ -63,16 +63,23 @@ internal static class NodeControl
         var manager = ManagerOn(turn.State, request.NodeId);
         var wanted = request.Spec.DesiredRole == Wire.NodeRole.Manager;
         if (manager is null && wanted)
-            throw Refusals.FailedPrecondition($"node {request.NodeId} can't be promoted: no skepd stands beside its engine; install skepd there and let it join: 'docker -H unix:///run/skep.sock swarm join'");
+            throw Refusals.FailedPrecondition(
+                $"node {NameOf(turn.State, request.NodeId)} can't be promoted: skepd does not run on its host; install it there and join "
+                + "with 'docker -H unix:///run/skep.sock swarm join'");
         if (manager is null || manager.IsMember == wanted)
             return;
         if (wanted && manager.NodeId.Length > 0 && !manager.HostProven)
-            throw Refusals.FailedPrecondition($"node {request.NodeId} can't be promoted: the skepd at {manager.Addr} has not shown that it stands beside its engine; its log says why");
+            throw Refusals.FailedPrecondition(
+                $"node {NameOf(turn.State, request.NodeId)} can't be promoted: the skepd at {manager.Addr} has not proved that it runs on "
+                + "the node's host; see its log");
         if (wanted)
             ManagerInputs.Promote(turn, manager);
         else
             ManagerInputs.Demote(turn, manager);
     }
+
+    private static string NameOf(ClusterState state, string nodeId) =>
+        state.Nodes[nodeId].Description?.Hostname is { Length: > 0 } hostname ? hostname : nodeId;
 
     private static State.Manager? ManagerOn(ClusterState state, string nodeId) =>
         state.Managers.Values.FirstOrDefault(manager => manager.HostNodeId == nodeId);

@@ -24,9 +24,13 @@ internal static class Admission
     public static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec)
     {
         if (state.NodeOwnerFor(spec.Annotations) is null && NetworkKinds.NeedsIngress(spec))
-            throw Refusals.InvalidArgument($"a service with the label {Wire.FullName.EverywhereLabel} is in no one routing mesh: publish its ports with mode=host");
+            throw Refusals.InvalidArgument(
+                $"a service with the label {Wire.FullName.EverywhereLabel} cannot use the routing mesh: publish its "
+                + "ports with mode=host");
         if (present is not null && state.NodeOwnerFor(present.Annotations) is null && state.NodeOwnerFor(spec.Annotations) is not null && state.Namespaces.Count > 0)
-            throw Refusals.InvalidArgument($"without the label {Wire.FullName.EverywhereLabel} its tasks would be on nodes of others: remove the service, and create it again");
+            throw Refusals.InvalidArgument(
+                $"without the label {Wire.FullName.EverywhereLabel}, its tasks would stay on nodes of other "
+                + "namespaces: remove the service, and create it again");
         if (!state.Namespaces.TryGetValue(spec.Annotations.Namespace, out var space))
             return;
         Admit(spec.Annotations);
@@ -58,7 +62,8 @@ internal static class Admission
         if (annotations.Namespace.Length == 0)
             return;
         if (annotations.Labels.Keys.FirstOrDefault(IsForCluster) is { } label)
-            throw new ControlException(ControlError.PermissionDenied, $"the label {label} gives work to the whole cluster, and cannot be used in a namespace");
+            throw new ControlException(ControlError.PermissionDenied,
+                $"the label {label} affects the whole cluster, and cannot be used in a namespace");
         InnerNames.Widen(annotations);
     }
 
@@ -74,10 +79,10 @@ internal static class Admission
     private static void RequireRoom(ClusterState state, Wire.ClusterNamespace space, Wire.ServiceSpec? present, Wire.ServiceSpec spec)
     {
         var (all, old, now) = (NamespaceUse.Of(state, space.Id), NamespaceUse.Of(state, space.Id, present is null ? [] : [present]), NamespaceUse.Of(state, space.Id, [spec]));
-        RequireLimit(space.Spec.NanoCpus, limits => limits.NanoCpus, "processors", "--limit-cpu, or deploy.resources.limits.cpus");
+        RequireLimit(space.Spec.NanoCpus, limits => limits.NanoCpus, "CPUs", "--limit-cpu, or deploy.resources.limits.cpus");
         RequireLimit(space.Spec.MemoryBytes, limits => limits.MemoryBytes, "memory", "--limit-memory, or deploy.resources.limits.memory");
         Require(space.Spec.Tasks, use => use.Tasks, 1, "tasks");
-        Require(space.Spec.NanoCpus, use => use.NanoCpus, 1e9, "processors");
+        Require(space.Spec.NanoCpus, use => use.NanoCpus, 1e9, "CPUs");
         Require(space.Spec.MemoryBytes, use => use.MemoryBytes, 1 << 20, "MiB of memory");
 
         // A task without a limit could use all of its node. Those from before the namespace had one may become fewer.
@@ -85,7 +90,8 @@ internal static class Admission
         {
             bool Lacks(Wire.ServiceSpec service) => service.Task?.Resources?.Limits is not { } limits || of(limits) <= 0;
             if (most > 0 && Lacks(spec) && !(present is not null && Lacks(present) && now.Tasks <= old.Tasks))
-                throw Refusals.InvalidArgument($"namespace {space.Id} has a limit for {what}, so each service needs one: {how}");
+                throw Refusals.InvalidArgument(
+                    $"namespace {space.Id} has a quota for {what}, so each service needs a limit: {how}");
         }
 
         void Require(long most, Func<NamespaceUse, double> of, double unit, string what)
@@ -94,7 +100,8 @@ internal static class Admission
             if (most > 0 && of(now) > of(old) && others + of(now) > most)
             {
                 throw Refusals.FailedPrecondition(string.Create(CultureInfo.InvariantCulture,
-                    $"namespace {space.Id} may have {most / unit:0.###} {what}: {spec.Annotations.Name} asks for {of(now) / unit:0.###}, and the other services have {others / unit:0.###}"));
+                    $"namespace {space.Id} has a quota of {most / unit:0.###} {what}: {spec.Annotations.Name} requests "
+                    + $"{of(now) / unit:0.###}, and the other services use {others / unit:0.###}"));
             }
         }
     }

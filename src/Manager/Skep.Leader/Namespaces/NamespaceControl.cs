@@ -20,7 +20,7 @@ internal static partial class NamespaceControl
         else if (present is not null)
             throw Refusals.AlreadyExists($"namespace {name} already exists");
         else if (turn.State.Namespaces.Count >= MostNamespaces)
-            throw Refusals.FailedPrecondition($"the cluster has {MostNamespaces} namespaces, which is the most");
+            throw Refusals.FailedPrecondition($"the cluster has reached its limit of {MostNamespaces} namespaces");
         // Its services have their addresses and ports in one routing mesh.
         if (present is not null && present.Spec.OwnNodes != spec.OwnNodes)
             RequireNone($"namespace {name} cannot change between its own nodes and the common ones", Running(turn.State, name).Concat(Nodes(turn.State, name)));
@@ -49,7 +49,8 @@ internal static partial class NamespaceControl
     private static void Validate(string name, Wire.NamespaceSpec spec)
     {
         if (!Name().IsMatch(name) || name == "common")
-            throw Refusals.InvalidArgument("a namespace's name has up to 24 small letters, digits and inner dashes, and is not 'common'");
+            throw Refusals.InvalidArgument(
+                "a namespace name must have up to 24 lowercase letters, digits and inner dashes, and cannot be 'common'");
         if (spec.NanoCpus < 0 || spec.MemoryBytes < 0 || spec.Tasks < 0)
             throw Refusals.InvalidArgument("a namespace's limits cannot be negative");
         if (spec.Allow.Except(Wire.Reach.All).Any() || spec.Allow.Count > Wire.Reach.All.Count)
@@ -63,7 +64,7 @@ internal static partial class NamespaceControl
     }
 
     private static IEnumerable<string> Running(ClusterState state, string space) => Named("service", state.Services.Values.Select(service => service.Spec.Annotations), space).Concat(
-        Named("ending tasks of", state.Tasks.ByService.Where(tasks => !state.Services.ContainsKey(tasks.First().ServiceId) && tasks.Any(task => !task.IsTerminal)).Select(tasks => tasks.First().Spec.ServiceAnnotations), space));
+        Named("stopping tasks of", state.Tasks.ByService.Where(tasks => !state.Services.ContainsKey(tasks.First().ServiceId) && tasks.Any(task => !task.IsTerminal)).Select(tasks => tasks.First().Spec.ServiceAnnotations), space));
 
     private static IEnumerable<string> Nodes(ClusterState state, string space) =>
         state.Nodes.Values.Where(node => node.Owner == space).Select(node => $"node {node.Description?.Hostname ?? node.Id}");

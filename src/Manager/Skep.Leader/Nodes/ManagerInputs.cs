@@ -116,7 +116,8 @@ internal static class ManagerInputs
             Forget(turn, other);
             // A host without an engine has nothing left that could ever report.
             if (other.HostNodeId == other.Id && turn.State.Nodes.ContainsKey(other.Id))
-                turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = other.Id, State = Wire.NodeStatus.Types.State.Down, Message = "its manager was left behind by a forced new cluster" } });
+                turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = other.Id, State = Wire.NodeStatus.Types.State.Down,
+                    Message = "its manager was removed by --force-new-cluster" } });
         }
         // This term may end before the cluster port opens, so the next one must know.
         Put(turn, new(self) { AwaitsNodesUntil = others.Count == 0 ? 0 : SwarmTime.ToLog(turn.Now + Heartbeats.TimeToReturn(turn.State, others.Count)) });
@@ -154,7 +155,8 @@ internal static class ManagerInputs
     private static void RequireRoom(ClusterState state)
     {
         if (state.Managers.Values.Count(manager => manager.IsMember) >= MaxMembers)
-            throw new ControlException(ControlError.FailedPrecondition, $"the cluster has {MaxMembers} managers, and more would only make it slower: add the host as a worker");
+            throw new ControlException(ControlError.FailedPrecondition,
+                $"the cluster has reached its limit of {MaxMembers} managers: add the host as a worker");
     }
 
     private static void RequireQuorumWithout(ClusterState state, State.Manager leaving)

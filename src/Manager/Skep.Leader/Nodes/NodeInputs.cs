@@ -9,7 +9,8 @@ internal static class NodeInputs
         if (LockedOut.Contains(turn.State, issued.NodeId))
             throw new ControlException(ControlError.NotFound, $"node {issued.NodeId} not found when attempting to renew certificate");
         if (turn.State.Nodes.Count >= NodeLimits.Nodes && !turn.State.Nodes.ContainsKey(issued.NodeId))
-            throw new ControlException(ControlError.FailedPrecondition, $"the cluster has {NodeLimits.Nodes} nodes, and more are not taken: remove those that are gone (docker node rm)");
+            throw new ControlException(ControlError.FailedPrecondition,
+                $"the cluster has reached its limit of {NodeLimits.Nodes} nodes: remove unused ones with docker node rm");
         var node = turn.State.Nodes.GetValueOrDefault(issued.NodeId)?.Clone() ?? new Wire.Node
         {
             Id = issued.NodeId,

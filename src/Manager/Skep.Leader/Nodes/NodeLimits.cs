@@ -34,7 +34,8 @@ public static class NodeLimits
     internal static void RequireDescription(Wire.NodeDescription? description)
     {
         if (description?.CalculateSize() is { } size && size > DescriptionBytes)
-            throw new ControlException(ControlError.InvalidArgument, $"the node's description has {size} bytes, and {DescriptionBytes} at most are taken");
+            throw new ControlException(ControlError.InvalidArgument,
+                $"the node's description has {size} bytes; the limit is {DescriptionBytes}");
     }
 
     /// <summary>Cuts the texts of a status to the length that may be stored.</summary>
@@ -53,7 +54,8 @@ public static class NodeLimits
         if (attach.Config.CalculateSize() + attach.ContainerId.Length > AttachmentBytes)
             throw new ControlException(ControlError.InvalidArgument, $"an attachment to a network may ask for {AttachmentBytes} bytes at most");
         if (state.Tasks.OnNode(nodeId).Count(task => task.IsAttachment) >= AttachmentsPerNode)
-            throw new ControlException(ControlError.FailedPrecondition, $"node {nodeId} has {AttachmentsPerNode} containers on attachable networks, and more are not taken");
+            throw new ControlException(ControlError.FailedPrecondition,
+                $"node {nodeId} has reached its limit of {AttachmentsPerNode} containers on attachable networks");
     }
 
     /// <summary>Removes the oldest unproven standbys, so that one more can join.</summary>

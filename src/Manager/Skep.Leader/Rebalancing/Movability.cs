@@ -21,18 +21,19 @@ public static class Movability
     {
         var spec = service.Spec;
         if (spec.Replicated is null)
-            return "it is no replicated service";
+            return "it is not a replicated service";
         if (spec.Annotations.Flag(AutomationLabels.Rebalance) == false)
-            return $"its label {AutomationLabels.Rebalance} says so";
+            return $"its label {AutomationLabels.Rebalance} turns rebalancing off";
         if (spec.Task.Restart?.Condition == RestartPolicy.Types.RestartCondition.None || Schedules.Schedule.RunsToItsEnd(spec))
-            return "its tasks are to run only once";
+            return "its tasks run only once";
         if (spec.Annotations.Flag($"{AutomationLabels.Rebalance}.{SharedMounts}") != true && spec.Task.Container?.Mounts.FirstOrDefault(IsData) is { } data)
-            return $"its data in {data.Target} is on its node";
+            return $"it has local data in {data.Target}";
         if (service.IsStoppedForData())
-            return "it is stopped for its data";
+            return "it is stopped for a volume operation";
         if (service.IsUpdating() || service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused)
-            return "its update has not ended";
-        return (ulong)state.Tasks.CountsOf(service.Id).Serving < spec.Replicated.Replicas ? "not all its tasks run" : null;
+            return "its update is in progress";
+        return (ulong)state.Tasks.CountsOf(service.Id).Serving < spec.Replicated.Replicas
+            ? "not all its tasks are running" : null;
     }
 
     internal static void Validate(ServiceSpec spec)

@@ -20,7 +20,7 @@ internal static class RebalanceInputs
     public static RebalanceServicesResponse Ask(Turn turn, RebalanceServicesRequest request)
     {
         if (turn.State.Cluster.IsPaused())
-            throw Refusals.FailedPrecondition("rebalancing is paused. Go on with: skep resume");
+            throw Refusals.FailedPrecondition("rebalancing is paused. To resume it: skep cluster resume");
         var taken = 0;
         for (; taken < request.ServiceIds.Count && turn.Room > 0; taken++)
         {

@@ -79,7 +79,8 @@ internal sealed class ServiceMoves(Turn turn, Service service)
             (Notes.RebalanceAsked, Notes.RebalanceFailure) = (false, $"its new task on {Movability.NameOf(turn.State, task.NodeId)} failed: {failure}");
             return End(task, "could not be moved", $"{failure}. The service is not rebalanced any further");
         }
-        var why = WhyCalledOff ?? (!IsAlive(old) ? "it has ended" : !IsAlive(task) || task is { State: TaskState.Pending, Status.Err.Length: > 0 } ? "the node takes it no more" : null);
+        var why = WhyCalledOff ?? (!IsAlive(old) ? "it has ended" : !IsAlive(task) || task is { State: TaskState.Pending, Status.Err.Length: > 0 }
+            ? "the node can no longer run it" : null);
         return why is not null && End(task, "was not moved", why);
 
         bool End(TaskRecord stopped, string what, string reason)

@@ -36,9 +36,9 @@ public sealed record LoadTarget(LoadKind Kind, double PerReplica, Uri? Address =
 
     public string Describe(double total) => FormattableString.Invariant(Kind switch
     {
-        LoadKind.Cpu => (FormattableString)$"its tasks used {total:0.##} CPUs, and each is to use {PerReplica:0.###}",
-        LoadKind.Memory => $"its tasks used {total / (1 << 20):0} MiB, and each is to use {PerReplica / (1 << 20):0}",
-        LoadKind.Requests => $"{total:0.#} requests came a second, and each replica is to take {PerReplica:0.##}",
-        _ => $"the {(Kind == LoadKind.Query ? "query gave" : "queue had")} {total:0.##}, and each replica is to take {PerReplica:0.##}",
+        LoadKind.Cpu => (FormattableString)$"its tasks used {total:0.##} CPUs, with a target of {PerReplica:0.###} each",
+        LoadKind.Memory => $"its tasks used {total / (1 << 20):0} MiB, with a target of {PerReplica / (1 << 20):0} each",
+        LoadKind.Requests => $"it had {total:0.#} requests per second, with a target of {PerReplica:0.##} per replica",
+        _ => $"the {(Kind == LoadKind.Query ? "query returned" : "queue had")} {total:0.##}, with a target of {PerReplica:0.##} per replica",
     });
 }

@@ -24,11 +24,13 @@ public sealed record ScalePolicy(int Least, int Most, TimeSpan DownAfter, IReadO
             throw new FormatException($"the labels {AutomationLabels.Scale} are for replicated services that keep running");
         var policy = new ScalePolicy(labels.Count("min", MostReplicas) ?? 1, labels.Count("max", MostReplicas) ?? 0, labels.Duration("down-after") ?? TimeSpan.FromMinutes(5), [.. TargetsOf(spec, labels)]);
         if (policy.Most < Math.Max(1, policy.Least))
-            throw labels.Wrong("max", $"the most replicas, at least {Math.Max(1, policy.Least)}");
+            throw labels.Wrong("max", $"the maximum replica count, at least {Math.Max(1, policy.Least)}");
         if (policy.Targets.Count == 0)
-            throw new FormatException($"nothing says what the replicas follow: give the label {AutomationLabels.Scale}.cpu, .memory, .requests, .query or .queue");
+            throw new FormatException(
+                $"autoscaling needs a metric: set the label {AutomationLabels.Scale}.cpu, .memory, .requests, .query "
+                + "or .queue");
         if (policy.Least == 0 && policy.Targets.All(target => target.Address is null))
-            throw labels.Wrong("min", "1 or more. Only a service that follows a query or a queue can go down to 0");
+            throw labels.Wrong("min", "1 or more. Only a service that scales by a query or a queue can go down to 0");
         return policy;
     }
 
@@ -36,11 +38,14 @@ public sealed record ScalePolicy(int Least, int Most, TimeSpan DownAfter, IReadO
     {
         Resources?[] sizes = [spec.Task.Resources?.Reservations, spec.Task.Resources?.Limits];
         if (labels["cpu"] is { } cpu)
-            yield return new(LoadKind.Cpu, Share(cpu, SizeOf(size => size.NanoCpus / 1e9) ?? 1) ?? (Positive(cpu) is <= 16 and var cores ? cores : throw labels.Wrong("cpu", "a share such as 70%, or up to 16 processors, such as 0.5")));
+            yield return new(LoadKind.Cpu, Share(cpu, SizeOf(size => size.NanoCpus / 1e9) ?? 1) ?? (Positive(cpu) is <= 16 and var cores ? cores : throw labels.Wrong("cpu",
+                "a percentage such as 70%, or up to 16 CPUs, such as 0.5")));
         if (labels["memory"] is { } memory)
-            yield return new(LoadKind.Memory, Share(memory, SizeOf(size => size.MemoryBytes)) ?? (DockerSize.TryParse(memory, out var bytes) && bytes >= 1 << 20 ? bytes : throw labels.Wrong("memory", "a size such as 300M, or a share such as 70% if the service reserves or limits memory")));
+            yield return new(LoadKind.Memory, Share(memory, SizeOf(size => size.MemoryBytes)) ?? (DockerSize.TryParse(memory, out var bytes) && bytes >= 1 << 20 ? bytes : throw labels.Wrong("memory",
+                "a size such as 300M, or a percentage such as 70% if the service reserves or limits memory")));
         if (labels["requests"] is { } requests)
-            yield return new(LoadKind.Requests, Positive(requests) ?? throw labels.Wrong("requests", "the requests a second for one replica, such as 100"));
+            yield return new(LoadKind.Requests, Positive(requests) ?? throw labels.Wrong("requests",
+                "the requests per second for one replica, such as 100"));
         if (labels["query"] is { } query)
             yield return Asked(LoadKind.Query, "prometheus", query);
         if (labels["queue"] is not null)
@@ -49,9 +54,13 @@ public sealed record ScalePolicy(int Least, int Most, TimeSpan DownAfter, IReadO
         double? SizeOf(Func<Resources, double> of) => sizes.OfType<Resources>().Select(size => (double?)of(size)).FirstOrDefault(size => size > 0);
 
         LoadTarget Asked(LoadKind kind, string key, string question) => spec.Annotations.IsConfined()
-            ? throw new FormatException($"managers ask no address for a service of a namespace: scale it by {AutomationLabels.Scale}.cpu, .memory or .requests")
-            : new(kind, Positive(labels["target"]) ?? throw labels.Wrong("target", "how much one replica is to take, such as 100"),
-                Uri.TryCreate(labels[key], UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw labels.Wrong(key, "an address that managers reach, such as http://10.0.0.5:9090"), question);
+            ? throw new FormatException(
+                $"a service in a namespace cannot autoscale by a URL: use {AutomationLabels.Scale}.cpu, .memory or "
+                + ".requests")
+            : new(kind, Positive(labels["target"]) ?? throw labels.Wrong("target",
+                "the target value per replica, such as 100"),
+                Uri.TryCreate(labels[key], UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw labels.Wrong(key,
+                    "a URL that the managers can reach, such as http://10.0.0.5:9090"), question);
     }
 
     private static double? Share(string text, double? whole) => text.EndsWith('%') ? Positive(text[..^1]) / 100 * whole : null;

@@ -32,6 +32,7 @@ public sealed class Scaler
         _needed.Add((now, needed, highest.Target.Describe(highest.Total)));
         var wanted = Math.Clamp(_needed[0].Replicas, policy.Least, policy.Most);
         _expected = wanted;
-        return wanted == replicas ? null : (wanted, _needed[0].Replicas == replicas ? $"it is to have {policy.Least} to {policy.Most}" : _needed[0].Why);
+        return wanted == replicas ? null : (wanted, _needed[0].Replicas == replicas
+            ? $"its range is {policy.Least} to {policy.Most} replicas" : _needed[0].Why);
     }
 }

@@ -18,8 +18,9 @@ public sealed class CronTimes
         if (fields.FirstOrDefault()?.Split('=') is ["TZ" or "CRON_TZ", var named])
             (zone, fields) = (named, fields[1..]);
         _zone = zone is null ? TimeZoneInfo.Utc : TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found) ? found
-            : throw new FormatException($"the time zone '{zone}' is not known: give one such as Europe/Berlin. Managers need the package tzdata for it, "
-                + "and tzdata-legacy for old names such as Asia/Calcutta");
+            : throw new FormatException(
+                $"unknown time zone '{zone}': use one such as Europe/Berlin. Managers need the package tzdata, and "
+                + "tzdata-legacy for old names such as Asia/Calcutta");
         Text = $"{string.Join(' ', fields)} ({zone ?? "UTC"})";
         if (fields is ["@every", var pause] && GoDuration.TryParse(pause, out var nanoseconds, hasDays: true))
             _everyTicks = Math.Max(1, nanoseconds / 1_000_000_000) * TimeSpan.TicksPerSecond;
@@ -29,11 +30,13 @@ public sealed class CronTimes
         else
             _expressions = [Parse(fields)];
         if (After(DateTimeOffset.UnixEpoch) is null)
-            throw new FormatException($"the schedule '{text}' names a day that never comes");
+            throw new FormatException($"the schedule '{text}' never matches a date");
 
         ZonedCron Parse(string[] parts) => parts.Length > 0 && CronExpression.TryParse(string.Join(' ', parts), parts.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard, out var expression)
             ? new ZonedCron(expression, IsInterval(parts), _zone)
-            : throw new FormatException($"the schedule '{text}' is not understood: give minute, hour, day, month and weekday, such as \"30 2 * * *\", or @hourly, @daily, \"@every 10m\"");
+            : throw new FormatException(
+                $"invalid schedule '{text}': use minute, hour, day, month and weekday, such as \"30 2 * * *\", or "
+                + "@hourly, @daily, \"@every 10m\"");
     }
 
     public string Text { get; }

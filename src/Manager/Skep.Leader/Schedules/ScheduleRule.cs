@@ -110,15 +110,18 @@ public sealed class ScheduleRule(RestartSupervisor restarts) : IRule
         for (var time = turn.Now - first < Grace ? first : times.After(turn.Now - Grace); time <= turn.Now; time = times.After(time.Value))
             timely = time;
         if (timely != first)
-            edit.Tell("missed runs", $"no manager led at {times.Show(first)} and until {times.Show(timely ?? turn.Now)}");
+            edit.Tell("missed runs",
+                $"there was no leader from {times.Show(first)} until {times.Show(timely ?? turn.Now)}");
         if (timely is null && !schedule.MakesUp)
             return false;
         var isRestart = service.JobStatus is null && !Schedule.RunsToItsEnd(service.Spec);
-        var obstacle = turn.State.Cluster.IsPaused() ? "schedules are paused"
-            : service.IsStoppedForData() ? "it is stopped for its data"
+        var obstacle = turn.State.Cluster.IsPaused() ? "cron jobs are paused"
+            : service.IsStoppedForData() ? "it is stopped for a volume operation"
             : _cronjobs.Count > 0 && !service.Spec.Annotations.HasOwnSchedule() ? "swarm-cronjob runs in this cluster and starts it"
-            : isRestart && (service.IsUpdating() || service.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused) ? "its update has not ended"
-            : schedule.SkipsRunning && !(isRestart && service.Spec.Annotations.HasOwnSchedule()) && turn.State.Tasks.OfService(service.Id).Any(task => task is { IsWanted: true, IsTerminal: false }) ? "the last run has not ended"
+            : isRestart && (service.IsUpdating() || service.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused)
+                ? "its update is in progress"
+            : schedule.SkipsRunning && !(isRestart && service.Spec.Annotations.HasOwnSchedule()) && turn.State.Tasks.OfService(service.Id).Any(task => task is { IsWanted: true, IsTerminal: false })
+                ? "the previous run has not finished"
             : null;
         var due = $"it was due at {times.Show(timely ?? first)}";
         edit.Tell(obstacle is not null ? "skipped a run" : timely is null ? "makes up for a run" : isRestart ? "is restarted" : "runs", obstacle is null ? due : $"{due}, but {obstacle}");

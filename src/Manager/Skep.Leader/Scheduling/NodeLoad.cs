@@ -88,7 +88,7 @@ internal sealed class NodeLoad(Wire.Node node)
         Wire.NodeStatus.Types.State.Ready when Node.Move != Wire.Node.Types.Move.Settled => "moves to another namespace",
         Wire.NodeStatus.Types.State.Ready => Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Pause ? "is paused" : "is drained",
         Wire.NodeStatus.Types.State.Down => "is down",
-        _ => "is not heard of at the moment",
+        _ => "is not responding",
     };
 
     public List<Wire.GenericResource> ChooseGeneric(RepeatedField<Wire.GenericResource> asked) =>

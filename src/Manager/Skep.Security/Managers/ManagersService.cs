@@ -34,7 +34,7 @@ public sealed class ManagersService(
         var certificate = await SignAsync(context, cluster, request.Csr, joined).ConfigureAwait(false);
         await SubmitAsync(new AddManager(joined), context).ConfigureAwait(false);
         SecurityMetrics.Issued("join");
-        logger.SkepdJoins(joined.Id, joined.Addr, isManager ? "manager" : "standby beside its engine");
+        logger.SkepdJoins(joined.Id, joined.Addr, isManager ? "manager" : "standby");
         var reply = new JoinReply { ManagerId = joined.Id, RaftId = joined.RaftId, Certificate = certificate, Roots = IssuingRoot.TrustedBy(cluster.RootCa) };
         (reply.UnlockKey, reply.ClusterVersion) = UnlockKeyFor(joined, cluster);
         reply.Peers.AddRange(manager.Store.Read(Peers));
@@ -98,7 +98,8 @@ public sealed class ManagersService(
         RequireAddress(context, request.Addr);
         var node = manager.Store.Read(state => state.Nodes.GetValueOrDefault(request.NodeId));
         if (caller.Standby && (node is null || !HostProof.IsValid(node, caller.Id, request.HostProof.Span)))
-            throw refusals.Refuse(context, StatusCode.PermissionDenied, $"skepd {caller.Id} has not shown that it stands beside the engine of node {request.NodeId}");
+            throw refusals.Refuse(context, StatusCode.PermissionDenied,
+                $"skepd {caller.Id} has not proved that it runs on the host of node {request.NodeId}");
         await SubmitAsync(new ManagerReport(caller.Id, request.NodeId, request.Addr, Run: "", Format: 0), context).ConfigureAwait(false);
         return new ReportReply();
     }

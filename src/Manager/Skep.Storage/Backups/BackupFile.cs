@@ -59,7 +59,8 @@ public sealed class BackupFile
     public SavedCluster Read(ReadOnlyMemory<byte> unlockKey)
     {
         if (Manifest.IsSealed && unlockKey.IsEmpty)
-            throw new InvalidBackupException($"{_path} is sealed with the unlock key that the cluster had (docker swarm unlock-key): give it");
+            throw new InvalidBackupException(
+                $"{_path} is encrypted with the cluster's unlock key (docker swarm unlock-key), which is required");
         using var file = OpenRead(_path);
         file.Position = BackupFormat.HeadBytes + _manifestBytes.Length;
         using var blocks = new BlockReader(file, _path, _manifestBytes, Manifest.Salt is { } salt ? BackupFormat.Cipher(unlockKey.Span, salt) : null);
@@ -107,7 +108,7 @@ public sealed class BackupFile
     {
         var head = new byte[BackupFormat.HeadBytes];
         if (file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) < head.Length || !head.AsSpan().StartsWith(BackupFormat.Magic))
-            throw new InvalidBackupException($"{path} is no backup of skep, or its beginning is damaged");
+            throw new InvalidBackupException($"{path} is not a Skep backup, or its header is damaged");
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData(head);
         var buffer = new byte[BackupFormat.BlockBytes];
@@ -159,7 +160,8 @@ public sealed class BackupFile
             }
             catch (CryptographicException)
             {
-                throw new InvalidBackupException($"{path} does not open with this unlock key: give the one that the cluster had when the backup was made");
+                throw new InvalidBackupException(
+                    $"wrong unlock key for {path}: use the one that the cluster had when the backup was made");
             }
         }
     }

@@ -13,10 +13,14 @@ internal sealed class PastLoads(DockerApi api, string service, Uri? prometheus, 
     public async Task<Dictionary<DateTimeOffset, double>> ReadAsync(LoadTarget target, CancellationToken cancellation)
     {
         if (target.Kind == LoadKind.Queue)
-            throw new CommandException("a queue tells only its present length. If a Prometheus has its past, add: queue= query=QUERY prometheus=ADDRESS");
+            throw new CommandException(
+                "a queue reports only its current length. If Prometheus has its history, add: queue= query=QUERY "
+                + "prometheus=ADDRESS");
         using var figures = new HttpFigures(TimeSpan.FromSeconds(60));
         var past = (prometheus ?? target.Address) is { } address ? await figures.PastAsync(address, target.QueryOf(service), MinuteOf(from), DateTimeOffset.UtcNow, cancellation) : await LoggedAsync(target, cancellation);
-        return past.Count > 0 ? past : throw new CommandException($"nothing is known of the past of {service} by {target.Kind.ToString().ToLowerInvariant()}. 'skep monitor up --prometheus' keeps it from now on; name that Prometheus with --prometheus");
+        return past.Count > 0 ? past : throw new CommandException(
+            $"no past {target.Kind.ToString().ToLowerInvariant()} metrics for {service}. To record them, run 'skep "
+            + "monitor up --prometheus', and pass that server with --prometheus");
     }
 
     private static DateTimeOffset MinuteOf(DateTimeOffset time) => time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMinute));

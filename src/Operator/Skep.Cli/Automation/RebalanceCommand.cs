@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Leader.Rebalancing;
 
@@ -11,7 +12,11 @@ internal static class RebalanceCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var services = new Argument<string[]>("SERVICE") { Description = "Move only tasks of these (default: of all)", Arity = ArgumentArity.ZeroOrMore };
+        var services = new Argument<string[]>("SERVICE")
+        {
+            Description = "Move only the tasks of these services (default: all)",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var plan = CommonOptions.DryRun("--plan");
         var auto = new Option<string?>("--auto") { Description = "Turn automatic rebalancing on or off" }.AcceptOnlyFromAmong("on", "off");
         var yes = CommonOptions.Yes();
@@ -33,9 +38,14 @@ internal static class RebalanceCommand
             if (arguments.GetValue(auto) is { } wanted)
             {
                 if (names.Length > 0 || arguments.GetValue(plan))
-                    throw new CommandException("--auto stands alone and is for the whole cluster. For one service: docker service update --label-add skep.rebalance=true SERVICE");
+                    throw new CommandException(
+                        "--auto applies to the whole cluster and takes no other arguments. For one service: docker "
+                        + "service update --label-add skep.rebalance=true SERVICE");
                 await SkepManagers.SetAsync(api, Wire.AutomationLabels.Rebalance, wanted == "on", cancellation);
-                output.WriteLine(wanted == "on" ? "The cluster rebalances itself." : "Only services with the label skep.rebalance=true are rebalanced unasked.");
+                output.WriteLine(wanted == "on" ? "Automatic rebalancing is on."
+                    : "Automatic rebalancing is off, except for services with the label skep.rebalance=true.");
+                if (arguments.GetValue(json))
+                    Console.WriteLine(new JsonObject { ["auto"] = wanted == "on" }.ToJsonString());
                 return;
             }
             var report = await api.ReadAsync($"/skep/rebalance/plan?services={Uri.EscapeDataString(string.Join(',', names))}", RebalanceJson.Default.RebalanceReport, cancellation);
@@ -56,14 +66,16 @@ internal static class RebalanceCommand
             TextTable.Write(["TASK", "FROM", "TO", "WHY"], report.Moves.Select(move => new[] { move.Task, move.From, move.To, move.Why }), output);
         foreach (var stay in report.Stays)
             output.WriteLine($"{stay.Service} stays: {stay.Why}");
-        output.WriteLine($"{(report.Moves.Count == 0 ? "Nothing" : report.Moves.Count)} to move, by what tasks reserve{(report.IsMeasured ? " and use" : " and by their number")}.");
+        output.WriteLine(
+            $"{(report.Moves.Count == 0 ? "Nothing" : report.Moves.Count)} to move, based on task "
+            + $"reservations{(report.IsMeasured ? " and usage" : " and counts")}.");
     }
 
     private static async Task<int> MoveAsync(DockerApi api, RebalanceReport report, TextWriter output, CancellationToken cancellation)
     {
         var (ids, clock, told) = (report.Moves.Select(move => move.ServiceId).ToHashSet(), Stopwatch.StartNew(), 0);
         await api.PostAsync("/skep/rebalance", JsonSerializer.SerializeToNode([.. ids], RebalanceJson.Default.StringArray)!, cancellation);
-        output.WriteLine("The managers go on if you leave. To stop them: skep cluster pause");
+        output.WriteLine("Rebalancing continues if you exit. To stop it: skep cluster pause");
         List<RebalanceProgress> all;
         do
         {
@@ -74,6 +86,7 @@ internal static class RebalanceCommand
         }
         while (!all.TrueForAll(service => service.IsDone));
         var failed = all.FindAll(service => service.Failure.Length > 0);
-        return failed.Count == 0 ? told : throw new CommandException(string.Join("; ", failed.Select(service => $"{service.Service} is moved no further, because {service.Failure}")));
+        return failed.Count == 0 ? told : throw new CommandException(string.Join("; ", failed.Select(service =>
+            $"stopped rebalancing {service.Service}, because {service.Failure}")));
     }
 }

@@ -62,7 +62,8 @@ internal static class ScaleCommand
     private static bool IsSetting(string label) => label.StartsWith(Prefix, StringComparison.Ordinal);
 
     private static Uri? AddressOf(string? text) => text is null ? null
-        : Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw new CommandException("--prometheus takes an address such as http://localhost:9090");
+        : Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw new CommandException(
+            "invalid URL for --prometheus: use one such as http://localhost:9090");
 
     private static TimeSpan SpanOf(string text) =>
         Durations.TryParse(text, out var span) && span.TotalDays <= 7
@@ -75,7 +76,9 @@ internal static class ScaleCommand
         foreach (var setting in settings)
         {
             if (setting.Split('=', 2) is not [var key, var value])
-                throw new CommandException($"'{setting}' is no KEY=VALUE, such as max=8. For a fixed number: docker service scale {spec.Name}=N");
+                throw new CommandException(
+                    $"invalid setting '{setting}': use KEY=VALUE, such as max=8. For a fixed replica count: docker "
+                    + $"service scale {spec.Name}=N");
             if (value.Length == 0)
                 spec.Labels.Remove(Prefix + key);
             else
@@ -118,6 +121,7 @@ internal static class ScaleCommand
             return;
         }
         TextTable.Write(["TIME", "REPLICAS", "WHY"], steps.Select(step => new[] { step.At.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture), $"{step.Replicas}", step.Why }));
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{sum / minutes.Count:0.#} replicas on average of {minutes.Count} min. Nothing was changed."));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"{sum / minutes.Count:0.#} replicas on average over {minutes.Count} min. Nothing was changed."));
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ContainerOptions(Option<string?> host)
             var container = await TaskContainer.FindAsync(ssh, api, choice, arguments.GetValue(host), arguments.GetValue(_node), cancellation);
             var running = choice.Tasks.Count(other => other.IsRunning);
             if (arguments.GetValue(_verbose) || (isInteractive && running > 1))
-                Tell($"skep: this is {container.Title}{(running > 1 ? $", one of {running} tasks that run" : "")}\n");
+                Tell($"skep: using {container.Title}{(running > 1 ? $", one of {running} running tasks" : "")}\n");
             return container;
         }
         catch

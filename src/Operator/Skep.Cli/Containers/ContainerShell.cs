@@ -88,6 +88,6 @@ internal sealed class ContainerShell : IShell
         if (head.ToString().Split(' ') is [_, "101" or "200", ..])
             return engine;
         await engine.DisposeAsync();
-        throw new CommandException($"the engine opens no shell: {head.ToString().Split('\r')[0]}");
+        throw new CommandException($"the engine cannot start a shell: {head.ToString().Split('\r')[0]}");
     }
 }

@@ -8,10 +8,16 @@ internal static class CopyCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var archive = new Option<bool>("--archive", "-a") { Description = "Keep the owners of the files" };
+        var archive = new Option<bool>("--archive", "-a") { Description = "Keep file owners" };
         var follow = new Option<bool>("--follow-link", "-L") { Description = "Follow symbolic links in SOURCE" };
-        var source = new Argument<string>("SOURCE") { Description = "A file or folder here, or SERVICE|TASK:PATH; - for a tar archive on standard input" };
-        var destination = new Argument<string>("DESTINATION") { Description = "The same; - for a tar archive on standard output" };
+        var source = new Argument<string>("SOURCE")
+        {
+            Description = "Local path, SERVICE:PATH or TASK:PATH; - reads a tar archive from stdin",
+        };
+        var destination = new Argument<string>("DESTINATION")
+        {
+            Description = "Local path, SERVICE:PATH or TASK:PATH; - writes a tar archive to stdout",
+        };
         var container = new ContainerOptions(host);
         var command = new Command("cp", """
             Copy files to or from a service's container, on any node.
@@ -25,7 +31,8 @@ internal static class CopyCommand
         {
             var (from, to) = (Split(arguments.GetValue(source)!), Split(arguments.GetValue(destination)!));
             if (from.Task is null == to.Task is null)
-                throw new CommandException("one of SOURCE and DESTINATION must be in a container, as in web:/etc/hosts, and the other one on this machine");
+                throw new CommandException(
+                    "exactly one of SOURCE and DESTINATION must be in a container, such as web:/etc/hosts");
             using var found = await container.FindAsync(arguments, from.Task ?? to.Task!, isInteractive: false, cancellation);
             string Place((string? Task, string Path) side) => side.Task is null ? side.Path : $"{found.Id}:{side.Path}";
             return await NodeDocker.RunAsync(found, ["cp", .. arguments.GetValue(archive) ? ["--archive"] : Array.Empty<string>(), .. arguments.GetValue(follow) ? ["--follow-link"] : Array.Empty<string>(), "--", Place(from), Place(to)], cancellation);

@@ -24,11 +24,19 @@ internal static class ExecCommand
               skep exec -i db psql app < new.sql     with a file from here
             """)
         {
-            new Option<bool>("--interactive", "-i") { Description = "Pass standard input on to the command" },
+            new Option<bool>("--interactive", "-i") { Description = "Keep stdin open" },
             tty,
             new Option<string?>("--user", "-u") { Description = "Run as this user", HelpName = "user[:group]" },
-            new Option<string?>("--workdir", "-w") { Description = "Run in this folder of the container", HelpName = "folder" },
-            new Option<string[]>("--env", "-e") { Description = "Set a variable; without a value, as it is here", HelpName = "name=value" },
+            new Option<string?>("--workdir", "-w")
+            {
+                Description = "Working directory inside the container",
+                HelpName = "dir",
+            },
+            new Option<string[]>("--env", "-e")
+            {
+                Description = "Set an environment variable; without a value, copy it from your shell",
+                HelpName = "name=value",
+            },
             task,
             new Argument<string[]>("COMMAND") { Description = "The command and its arguments", Arity = ArgumentArity.OneOrMore },
         };

@@ -18,11 +18,22 @@ internal static class LogsCommand
 
     public static Command Create(Option<string?> host)
     {
-        var task = new Argument<string>("SERVICE|TASK|PROJECT") { Description = "A service with all its tasks; one task, ended or not: web.2, or its id; or a project (stack) with all its services" };
+        var task = new Argument<string>("SERVICE|TASK|PROJECT")
+        {
+            Description = "Service, task (web.2, or its ID; it may have ended), or project",
+        };
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow log output" };
-        var tail = new Option<uint?>("--tail", "-n") { Description = "Only the last lines of each task", HelpName = "number" };
-        var since = new Option<string?>("--since") { Description = "Only what is newer: 10m, 1h30m, or a time such as 2026-01-31T12:00:00Z", HelpName = "time" };
-        var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show when each line was printed" };
+        var tail = new Option<uint?>("--tail", "-n")
+        {
+            Description = "Number of lines to show from the end of each task's log",
+            HelpName = "number",
+        };
+        var since = new Option<string?>("--since")
+        {
+            Description = "Show logs since a duration ago (10m, 1h30m) or a time (2026-01-31T12:00:00Z)",
+            HelpName = "time",
+        };
+        var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show timestamps" };
         return new Command("logs", """
             Show the logs of a service, task or project. Lines are sorted by time, and prefixed with task and node
             unless you name one task. A replaced task also shows the start of its ID: web.2.k3x9f.
@@ -66,7 +77,8 @@ internal static class LogsCommand
         {
             // Ctrl-C ends ssh too, perhaps before this program hears of it.
             await Task.Delay(InterruptLimit, cancellation);
-            throw new CommandException("the manager ended its answer early. Type the command again, with --since for what is new");
+            throw new CommandException(
+                "the manager closed the log stream early. Run the command again; --since skips what you have seen");
         }
     }
 
@@ -95,7 +107,9 @@ internal static class LogsCommand
         {
             if ((await api.ReadAsync<Types.Service>($"/services/{service.ServiceId}", cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true)
             {
-                await Console.Error.WriteLineAsync($"skep: {service.ServiceName} has a terminal, so its log is apart: skep logs {service.ServiceName}");
+                await Console.Error.WriteLineAsync(
+                    $"skep: {service.ServiceName} uses a TTY, so its logs are not included. To see them: skep logs "
+                    + $"{service.ServiceName}");
                 return;
             }
             var own = new TaskNames(api, service);
@@ -128,7 +142,8 @@ internal static class LogsCommand
             return text;
         var time = GoDuration.TryParse(text, out var before, hasDays: true) ? now.AddTicks(-before / 100)
             : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var given) ? given
-            : throw new CommandException($"'{text}' is no time: give a duration such as 10m or 1h30m, or a time such as 2026-01-31T12:00:00Z");
+            : throw new CommandException(
+                $"invalid time '{text}': use a duration such as 10m or 1h30m, or a time such as 2026-01-31T12:00:00Z");
         return time.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
     }
 }

@@ -60,7 +60,9 @@ internal static class NodeDocker
         }
         catch (Win32Exception)
         {
-            throw new CommandException("the docker command is missing on this machine: install docker-cli (docker-ce-cli in Docker's own packages)");
+            throw new CommandException(
+                "the docker command is not installed on this machine. Install docker-cli (docker-ce-cli in Docker's "
+                + "packages)");
         }
     }
 }

@@ -15,7 +15,12 @@ internal static class PortForwardCommand
     public static Command Create(Option<string?> host)
     {
         var task = ContainerOptions.Task();
-        var ports = new Argument<string[]>("LOCAL:CONTAINER") { Description = "The port on 127.0.0.1 and the one in the container; one number for both; 0 before the colon for any free port", Arity = ArgumentArity.OneOrMore };
+        var ports = new Argument<string[]>("LOCAL:CONTAINER")
+        {
+            Description =
+                "Local port on 127.0.0.1, and container port. One number means both; local port 0 picks a free one",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var container = new ContainerOptions(host);
         var command = new Command("port-forward", """
             Forward local ports to a service's container. The ports need not be published. Press Ctrl-C to stop.
@@ -39,7 +44,8 @@ internal static class PortForwardCommand
         var parts = text.Split(':');
         return parts.Length <= 2 && Port(parts[0]) is { } local && Port(parts[^1]) is { } container and > 0
             ? (local, container)
-            : throw new CommandException($"'{text}' names no ports. Give them as in 8080:80, or 80 if both are the same");
+            : throw new CommandException(
+                $"invalid ports '{text}': use LOCAL:CONTAINER such as 8080:80, or one port for both");
 
         static int? Port(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : null;
     }
@@ -53,15 +59,21 @@ internal static class PortForwardCommand
             foreach (var (local, port) in ports)
             {
                 var relay = new Relay(stop => container.OpenPortAsync(address, port, stop), _ =>
-                    Console.Error.WriteLine($"skep: a connection to port {port} of {container.Title} failed. Does a server listen there, on all addresses and not only on 127.0.0.1, and does the task still run?"));
+                    Console.Error.WriteLine(
+                        $"skep: cannot connect to port {port} of {container.Title}. Check that the task is running, "
+                        + "and that its server does not listen only on 127.0.0.1"));
                 relays.Add(relay);
                 try
                 {
-                    Console.WriteLine($"{relay.Listen(new IPEndPoint(IPAddress.Loopback, local))} leads to port {port} of {container.Title}");
+                    Console.WriteLine(
+                        $"Forwarding {relay.Listen(new IPEndPoint(IPAddress.Loopback, local))} to port {port} of "
+                        + $"{container.Title}");
                 }
                 catch (SocketException e)
                 {
-                    throw new CommandException($"127.0.0.1:{local} cannot be used ({e.Message}). Give another port before the colon, or 0 for any: 0:{port}");
+                    throw new CommandException(
+                        $"cannot listen on 127.0.0.1:{local} ({e.Message}). Choose another local port, or a free one "
+                        + $"with 0:{port}");
                 }
             }
             await Task.WhenAll(relays.Select(relay => relay.RunAsync(cancellation)));

@@ -17,9 +17,9 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
             return From(name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)));
         var tasks = parts.Length == 1 ? await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name)) : [];
         if (tasks.Count == 0)
-            throw new CommandException($"there is no service or task '{name}'. See: docker service ls, and docker service ps SERVICE");
+            throw new CommandException($"no such service or task: {name}. See: docker service ls");
         if (tasks.Count > 1)
-            throw new CommandException($"the ids of {tasks.Count} tasks begin with '{name}': give more of the one you mean");
+            throw new CommandException($"the ID prefix '{name}' matches {tasks.Count} tasks. Use a longer one");
         var owner = tasks[0].ServiceID;
         var ownerName = (await ServiceAsync(api, owner, cancellation))?.Spec.Name ?? owner;
         return new TaskChoice(name, owner, ownerName, IsService: false, [ServiceTask.From(tasks[0], ownerName)]);
@@ -57,7 +57,9 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
             return IsService ? $"{ServiceName} has no tasks. If it is scaled to 0: docker service scale {ServiceName}=1" : $"{ServiceName} has no task '{Name}'. See: docker service ps {ServiceName}";
         // The newest task of a failing service has often just been created. An older one says why the service fails.
         var error = Tasks.Select(task => task.Error).FirstOrDefault(error => error.Length > 0);
-        return $"{Name} does not run: its newest task is {Tasks[0].State}{(error is null ? "" : $", and the last error was '{error}'")}. More: docker service ps --no-trunc {ServiceName}, and skep logs {ServiceName}";
+        return $"{Name} is not running: its newest task is "
+            + $"{Tasks[0].State}{(error is null ? "" : $", and the last error was '{error}'")}. See: skep why "
+            + $"{ServiceName}";
     }
 
     /// <summary>The manager finds both names and ids by their beginnings.</summary>

@@ -47,11 +47,15 @@ internal sealed class TaskContainer : IDisposable
         }
         catch (SshException e) when (e.IsUnreachable)
         {
-            throw new CommandException($"{title} is out of reach, unless you know another way and name it with --ssh USER@HOST. {e.Message}");
+            throw new CommandException(
+                $"cannot reach {title} over ssh. If the node has another address or user, pass --ssh USER@HOST. "
+                + $"{e.Message}");
         }
         catch (CommandException e) when (e.Message.Contains("No such container", StringComparison.OrdinalIgnoreCase))
         {
-            throw new CommandException($"{host?.ToString() ?? "this host"} does not have the container of {title}. If it is another host, name the right one with --ssh USER@HOST; if the task has just ended, try again");
+            throw new CommandException(
+                $"the container of {title} is not on {host?.ToString() ?? "this host"}. If that is the wrong host, "
+                + "pass --ssh USER@HOST. If the task has just ended, try again");
         }
     }
 
@@ -98,7 +102,7 @@ internal sealed class TaskContainer : IDisposable
             if (network.Containers?.GetValueOrDefault(Id)?.IPv4Address is { Length: > 0 } address)
                 return IPAddress.Parse(address.Split('/')[0]);
         }
-        throw new CommandException($"{Title} has no address that its host reaches: all its networks are internal");
+        throw new CommandException($"cannot reach {Title} from its host: all its networks are internal");
     }
 
     public void Dispose() => _ssh.Dispose();

@@ -25,7 +25,8 @@ internal static class ComposeExtensions
             if (stream.Documents[0].RootNode["services"][name] is not YamlMappingNode { Children: var settings })
                 continue;
             if (settings.TryGetValue(Ports, out var addresses))
-                service.Addresses = Words(addresses) ?? throw new FormatException($"services.{name}.{Ports} is no list: write {Ports}: [\"app.example.com:8000/https\"]");
+                service.Addresses = Words(addresses) ?? throw new FormatException(
+                    $"services.{name}.{Ports} must be a list, such as {Ports}: [\"app.example.com:8000/https\"]");
             foreach (var key in s_labels.Where(key => settings.ContainsKey($"x-{key}")))
                 AddLabels(service.SkepLabels, $"skep.{key}", settings[$"x-{key}"], $"services.{name}.x-{key}");
         }
@@ -46,7 +47,8 @@ internal static class ComposeExtensions
                 labels[label] = $"{value}";
                 break;
             default:
-                labels[label] = new JsonArray([.. (Words(value) ?? throw new FormatException($"{place} is a list of more than words")).Select(word => (JsonNode)word)]).ToJsonString();
+                labels[label] = new JsonArray([.. (Words(value) ?? throw new FormatException(
+                    $"{place} must be a list of strings")).Select(word => (JsonNode)word)]).ToJsonString();
                 break;
         }
     }

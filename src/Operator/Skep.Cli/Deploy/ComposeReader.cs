@@ -11,7 +11,9 @@ namespace Skep.Cli.Deploy;
 /// <summary>Reads a project with docker compose, so that it means what it means there.</summary>
 internal static partial class ComposeReader
 {
-    private const string None = "skep deploy reads Compose files with docker compose, which is missing on this machine: install docker-compose-plugin (docker-compose in Debian and Ubuntu)";
+    private const string None =
+        "skep deploy needs Docker Compose on this machine. Install docker-compose-plugin (docker-compose in Debian "
+        + "and Ubuntu)";
 
     /// <param name="options">Those of docker compose that choose files, profiles and variables.</param>
     /// <exception cref="CommandException">There is no project, or docker compose refuses it. Its own words say why, and the line where they do not.</exception>

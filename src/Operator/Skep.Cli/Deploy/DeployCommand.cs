@@ -56,7 +56,7 @@ internal static class DeployCommand
             }
             var project = await ComposeReader.ReadAsync(options, cancellation);
             if (project.Services.Count == 0)
-                throw new CommandException("this project has no service without a profile: choose one with --profile");
+                throw new CommandException("all services of this project have a profile. Select one with --profile");
             var sources = new ProjectSources(arguments.GetValue(files) ?? []);
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var store = new StoreService(api, arguments.GetValue(host), output.WriteLine);
@@ -108,11 +108,13 @@ internal static class DeployCommand
             return;
         }
         if (plan.Managers.Count > 0)
-            output.WriteLine($"use     {string.Join(", ", plan.Managers.Select(manager => manager.Hostname))}  (drained by skep until now; the project needs tasks on managers)");
+            output.WriteLine(
+                $"use     {string.Join(", ", plan.Managers.Select(manager => manager.Hostname))}  (skep had drained "
+                + "them; the project needs tasks on managers)");
         foreach (var step in plan.Services.Where(step => step.IsChange))
             output.WriteLine($"{(step.Present is null ? "create" : "update")}  {step.Wanted.Spec.Name}{(step.Node is { } node ? $"  on {node}, which {(step.Present is null ? "will have" : "has")} its data" : "")}{(step.KeepsTasks ? "  (its tasks go on)" : "")}{(step.HasPause ? "  (the old task ends before the new one starts)" : "")}");
         foreach (var step in plan.Services.Where(step => step.IsUnfinished))
-            output.WriteLine($"wait    {step.Wanted.Spec.Name}  (it has its settings, and not all its tasks)");
+            output.WriteLine($"wait    {step.Wanted.Spec.Name}  (unchanged, but not all its tasks are running)");
         foreach (var service in plan.Removed)
             output.WriteLine($"remove  {service.Spec.Name}");
     }

@@ -60,7 +60,8 @@ internal sealed class ProjectSources
             return TextFile.Read(file);
         var text = Encoding.UTF8.GetString(bytes is [0xef, 0xbb, 0xbf, ..] ? bytes.AsSpan(3) : bytes).ReplaceLineEndings("\n");
         var broken = text.IndexOfAny(['\ufffd', '\0']);
-        return broken < 0 ? text : throw new CommandException($"{Path.GetFileName(file)}:{text.AsSpan(0, broken).Count('\n') + 1}: this is not in UTF-8. Save the file in this encoding, which every editor offers");
+        return broken < 0 ? text : throw new CommandException(
+            $"{Path.GetFileName(file)}:{text.AsSpan(0, broken).Count('\n') + 1}: invalid UTF-8. Save the file as UTF-8");
     }
 
     private string NameOf(string file) => Path.GetRelativePath(Folder, file) is var name && name.StartsWith("..", StringComparison.Ordinal) ? file : name;

@@ -29,7 +29,7 @@ internal static class CertificateCommand
     private static Command CreateAdd(Option<string?> host)
     {
         var file = new Argument<string>("FILE") { Description = "PEM file with the certificate and its chain" };
-        var key = new Argument<string?>("KEY") { Description = "Its key, if that is not in FILE", Arity = ArgumentArity.ZeroOrOne };
+        var key = new Argument<string?>("KEY") { Description = "PEM file with the private key, unless FILE contains it", Arity = ArgumentArity.ZeroOrOne };
         return new Command("add", """
             Add your own certificate. It is used for all its hostnames, and replaces one for the same hostnames.
             """) { file, key }.Does(async (arguments, cancellation) =>
@@ -56,7 +56,13 @@ internal static class CertificateCommand
             Description = "Hostname such as app.example.com, or a wildcard such as '*.example.com'",
             Arity = ArgumentArity.OneOrMore,
         };
-        var dns = new Option<string?>("--dns") { Description = "Writes the records: COMMAND present NAME VALUE, then COMMAND cleanup NAME VALUE (as for lego's exec)", HelpName = "command" };
+        var dns = new Option<string?>("--dns")
+        {
+            Description =
+                "Program that sets the TXT record. It is called as COMMAND present|cleanup NAME VALUE, like lego's exec "
+                + "provider",
+            HelpName = "command",
+        };
         var wait = CommonOptions.Seconds("--dns-wait", "How long to wait for a new DNS record to propagate", 30);
         var authority = new AuthorityOptions();
         return new Command("order", """
@@ -70,19 +76,22 @@ internal static class CertificateCommand
             if (arguments.GetValue(dns) is { } command)
             {
                 var seconds = Math.Max(0, arguments.GetValue(wait));
-                Console.WriteLine($"{string.Join(", ", wanted)}: the authority is asked{(seconds > 0 ? $"; this takes {seconds} s for each name" : "")}");
+                Console.WriteLine(
+                    "Requesting a certificate for "
+                    + $"{string.Join(", ", wanted)}{(seconds > 0 ? $" (about {seconds} s per hostname)" : "")}");
                 if (await certificates.OrderAsync(wanted, authority.Of(arguments), command, TimeSpan.FromSeconds(seconds), Console.WriteLine, cancellation) is { } made)
                     Tell(made.Certificate, made.IsTaken);
                 else
-                    Console.WriteLine("They have a certificate that need not be renewed yet.");
+                    Console.WriteLine("The current certificate is not due for renewal.");
                 return;
             }
             if (wanted.FirstOrDefault(name => name.StartsWith('*')) is { } many)
-                throw new CommandException($"a certificate for {many} comes only by DNS: add --dns COMMAND");
+                throw new CommandException($"the wildcard {many} needs a DNS-01 challenge. Add --dns COMMAND");
             foreach (var name in wanted)
             {
-                Console.WriteLine(await certificates.RetryAsync(name, cancellation) ? $"{name}: the authority is asked within seconds. See: skep edge routes"
-                    : $"{name}: nothing keeps the authority from being asked. See: skep edge routes");
+                Console.WriteLine(await certificates.RetryAsync(name, cancellation)
+                    ? $"{name}: a certificate will be requested within seconds. See: skep edge routes"
+                    : $"{name}: no failed request is waiting for a retry. See: skep edge routes");
             }
         });
     }
@@ -94,7 +103,8 @@ internal static class CertificateCommand
             """).Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            Console.WriteLine((await new OperatorCertificates(api).FindRootAsync(cancellation))?.Trim() ?? throw new CommandException("the cluster has no authority of its own yet: it is made for the first name inside, such as app.internal"));
+            Console.WriteLine((await new OperatorCertificates(api).FindRootAsync(cancellation))?.Trim() ?? throw new CommandException(
+                "the cluster has no internal CA yet. It is created for the first internal hostname, such as app.internal"));
         });
 
     private static string ReadPem(string path)
@@ -102,13 +112,17 @@ internal static class CertificateCommand
         using (var file = File.OpenRead(path))
         {
             if (file.ReadByte() == Binary)
-                throw new CommandException($"{path} is no text. Make one of it: openssl pkcs12 -in {path} -nodes -out certificate.pem (for .pfx and .p12), or openssl x509 -inform der -in {path} -out certificate.pem");
+                throw new CommandException(
+                    $"{path} is not a PEM file. To convert it: openssl pkcs12 -in {path} -nodes -out certificate.pem "
+                    + $"(for .pfx and .p12), or openssl x509 -inform der -in {path} -out certificate.pem");
         }
         return TextFile.Read(path);
     }
 
     private static void Tell(OwnCertificate certificate, bool isTaken)
     {
-        Console.WriteLine($"{string.Join(", ", certificate.About.Names)}: until {certificate.About.Until:yyyy-MM-dd}. {(isTaken ? "The edges have it." : "The edges get it as soon as their control runs: docker service ps skep-edge_control")}");
+        Console.WriteLine(
+            $"{string.Join(", ", certificate.About.Names)}: valid until {certificate.About.Until:yyyy-MM-dd}. "
+            + $"{(isTaken ? "The reverse proxy is using it." : "It will be used once the edge controller is running: docker service ps skep-edge_control")}");
     }
 }

@@ -35,8 +35,11 @@ internal static class EdgeCommand
     private static Command CreateUp(Option<string?> host)
     {
         var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
-        var socket = new Option<string>("--docker-socket") { Description = "Where managers have their Docker API", DefaultValueFactory = _ => EdgeStart.UsualSocket };
-        var constraints = new Option<string[]>("--constraint") { Description = "Only on such nodes, as in node.labels.edge==true (default: all)" };
+        var socket = new Option<string>("--docker-socket") { Description = "Path of the Docker socket on the managers", DefaultValueFactory = _ => EdgeStart.UsualSocket };
+        var constraints = new Option<string[]>("--constraint")
+        {
+            Description = "Run only on nodes that match, such as node.labels.edge==true (default: all)",
+        };
         var (authority, isLogged) = (new AuthorityOptions(), AccessLogOption());
         var command = new Command("up", """
             Start or upgrade the reverse proxy on every node. By running it, you accept the CA's terms of service.
@@ -95,10 +98,10 @@ internal static class EdgeCommand
 
     private static Command CreateServe()
     {
-        var control = new Option<string>("--control") { Description = "The address of the edge's control", Required = true };
+        var control = new Option<string>("--control") { Description = "URL of the edge controller", Required = true };
         var (http, https, key) = (Port("--http-port", 8080), Port("--https-port", 8443), Key());
         var (metrics, isLogged) = (Port("--metrics-port", RequestMetrics.Port), AccessLogOption());
-        var command = new Command("serve", "Take requests. This runs in the edge's containers.") { control, http, https, metrics, key, isLogged };
+        var command = new Command("serve", "Run the reverse proxy. Used inside its containers.") { control, http, https, metrics, key, isLogged };
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
@@ -115,8 +118,9 @@ internal static class EdgeCommand
     private static Command CreateControl()
     {
         var (authority, port, key) = (new AuthorityOptions(), Port("--port", EdgeControl.Port), Key());
-        var socket = new Option<string>("--docker-socket") { Description = "The manager's Docker API", DefaultValueFactory = _ => "/var/run/docker.sock" };
-        var command = new Command("control", "Tell edges of routes, and get certificates. This runs in a container on a manager.") { authority.Directory, authority.IsStaging, authority.Email, port, key, socket };
+        var socket = new Option<string>("--docker-socket") { Description = "Path of the manager's Docker socket", DefaultValueFactory = _ => "/var/run/docker.sock" };
+        var command = new Command("control",
+            "Distribute routes and obtain certificates. Used inside the edge controller's container.") { authority.Directory, authority.IsStaging, authority.Email, port, key, socket };
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
@@ -127,7 +131,11 @@ internal static class EdgeCommand
         return command;
     }
 
-    private static Option<bool> AccessLogOption() => new("--access-log") { Description = $"Write a line for each request, without its query: docker service logs {EdgeStack.Name}_edge" };
+    private static Option<bool> AccessLogOption() => new("--access-log")
+    {
+        Description =
+            $"Log each request, without its query string. Read the log with: docker service logs {EdgeStack.Name}_edge",
+    };
 
     private static Option<int> Port(string name, int usual) => new(name) { DefaultValueFactory = _ => usual };
 

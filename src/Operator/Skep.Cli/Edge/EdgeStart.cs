@@ -19,7 +19,7 @@ internal sealed class EdgeStart
     {
         foreach (var option in (Option[])[_authority.Directory, _authority.IsStaging, _authority.Email])
         {
-            option.Description += ". Only for the cluster's first address";
+            option.Description += ". Used only if this deployment starts the reverse proxy";
             deploy.Add(option);
         }
     }
@@ -32,7 +32,9 @@ internal sealed class EdgeStart
     {
         var authority = _authority.Of(arguments).Directory;
         if (plan.StartsEdges)
-            output.WriteLine($"start   {EdgeStack.Name}  on the ports 80 and 443 of every node, with certificates of {(authority == Authority.Inside ? "the cluster's own authority" : $"{authority.Host}, whose terms you accept")}");
+            output.WriteLine(
+                $"start   {EdgeStack.Name}  reverse proxy on ports 80 and 443 of every node, with certificates from "
+                + $"{(authority == Authority.Inside ? "the cluster's internal CA" : $"{authority.Host}, whose terms of service you accept")}");
     }
 
     public async Task RunAsync(DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)

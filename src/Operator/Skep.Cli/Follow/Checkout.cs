@@ -21,7 +21,7 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
     {
         var name = settings.Branch.Length == 0 ? "HEAD" : $"refs/heads/{settings.Branch}";
         return (await GitAsync(["ls-remote", "--", settings.Url, name], cancellation)).Split('\n').Select(line => line.Split('\t')).FirstOrDefault(line => line[^1] == name)?[0]
-            ?? throw new CommandException($"the repository has no {(settings.Branch.Length == 0 ? "default branch: name one, as in #main" : $"branch {settings.Branch}")}");
+            ?? throw new CommandException($"the repository has no {(settings.Branch.Length == 0 ? "default branch. Specify one, such as #main" : $"branch {settings.Branch}")}");
     }
 
     public async Task FetchAsync(string commit, CancellationToken cancellation)
@@ -39,7 +39,10 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
         if (files.Count == 0)
             files.AddRange(((string[])["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]).Select(name => Path.Combine(Folder, name)).Where(File.Exists));
         if (files.Count == 0 || !files.TrueForAll(File.Exists))
-            throw new CommandException($"the commit has no {(files.Find(file => !File.Exists(file)) is { } missing ? Path.GetRelativePath(Folder, missing) : "compose.yaml at its top")}: name the Compose file with -f");
+            throw new CommandException(
+                "the commit has no "
+                + $"{(files.Find(file => !File.Exists(file)) is { } missing ? Path.GetRelativePath(Folder, missing) : "compose.yaml in its root directory")}. "
+                + "Specify the Compose file with -f");
         await DecryptAsync(new ProjectSources(files), cancellation);
         var start = new ProcessStartInfo(Environment.ProcessPath!, ["deploy", .. settings.Arguments, .. more]) { WorkingDirectory = Folder, Environment = { ["SKEP_COMMIT"] = commit, ["PWD"] = Folder } };
         return await ShellCommand.RunAsync(start, "skep deploy", TimeSpan.FromHours(2), cancellation);
@@ -85,7 +88,9 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
         }
         catch (CommandException e) when (e.Message.Contains("could not read Username", StringComparison.Ordinal))
         {
-            throw new CommandException(settings.Token is null ? "the repository is private, or has another address: give a token with --token-file" : "the repository does not take the token of --token-file");
+            throw new CommandException(settings.Token is null
+                ? "the repository is private, or its URL is wrong. Pass an access token with --token-file"
+                    : "the repository rejected the token from --token-file");
         }
     }
 }

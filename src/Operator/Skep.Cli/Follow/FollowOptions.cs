@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Cli.Automation;
 using Skep.Client;
-using Skep.Docker;
 using static Skep.Wire.FollowedRepository;
 
 namespace Skep.Cli.Follow;
@@ -42,22 +41,25 @@ internal sealed class FollowOptions
         if (arguments.GetValue(_unfollow) is { } gone)
         {
             if (all.All(other => other.Name != gone))
-                throw new CommandException($"nothing is followed as '{gone}'. skep status lists what is");
+                throw new CommandException($"no GitOps project is named '{gone}'. See: skep status");
             if (!wishes.IsPlan)
                 await api.DeleteAsync($"/secrets/{Prefix}{gone}", cancellation);
-            output.WriteLine($"{gone} {(wishes.IsPlan ? "would be" : "is")} followed no longer. Its services stay.");
+            output.WriteLine(
+                $"{gone} {(wishes.IsPlan ? "would be" : "is")} no longer deployed from Git. Its services keep running.");
             return;
         }
         var (settings, seconds) = (SettingsOf(arguments, wishes), SecondsOf(arguments.GetValue(_every) ?? "15s"));
         var (name, address) = (wishes.Name ?? settings.Folder, $"{settings.Url}#{settings.Branch}".TrimEnd('#'));
         var present = all.FirstOrDefault(other => other.Name == name);
         if (present is not null && present[AddressLabel].Split('#')[0] != settings.Url)
-            throw new CommandException($"{name} follows {present[AddressLabel]}. Choose another name with -p, or first: skep deploy --unfollow {name}");
+            throw new CommandException(
+                $"{name} is already deployed from {present[AddressLabel]}. Choose another name with -p, or first run: "
+                + $"skep deploy --unfollow {name}");
         if (wishes.IsPlan || !wishes.IsAgreed)
             (wishes.IsPlan ? Console.Out : output).Write(await PlanAsync(settings, wishes, cancellation));
         if (wishes.IsPlan)
             return;
-        output.WriteLine($"Whoever can push to {address} can then run anything on this cluster.");
+        output.WriteLine($"Anyone who can push to {address} will be able to run anything on this cluster.");
         if (!wishes.IsAgreed)
             Agreement.Ask();
         var hook = RandomNumberGenerator.GetHexString(32, lowercase: true);
@@ -69,7 +71,7 @@ internal sealed class FollowOptions
         };
         await (present is null ? api.SendAsync("/secrets/create", secret, cancellation) : api.UpdateAsync<Types.SecretSpec>($"/secrets/{secret.Name}", spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
         if (present is null)
-            output.WriteLine($"Its webhook, on managers that run with --hook-addr: POST /follow/{hook}");
+            output.WriteLine($"Webhook, on managers that run with --hook-addr: POST /follow/{hook}");
         var result = await WaitAsync(api, name, output, cancellation);
         if (wishes.IsJson)
             Console.WriteLine(ToJson(result).ToJsonString());
@@ -93,9 +95,12 @@ internal sealed class FollowOptions
         for (var (told, seconds) = ("", 0); ; seconds++)
         {
             await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
-            var followed = (await ListAsync(api, cancellation)).FirstOrDefault(other => other.Name == name) ?? throw new CommandException($"{name} is followed no longer");
+            var followed = (await ListAsync(api, cancellation)).FirstOrDefault(other => other.Name == name) ?? throw new CommandException(
+                $"{name} is no longer deployed from Git");
             if (followed[FaultLabel].Length > 0 || followed[StateLabel] == Failed)
-                throw new CommandException($"{followed.Describe()}. The managers keep following it, until: skep deploy --unfollow {name}");
+                throw new CommandException(
+                    $"{followed.Describe()}. The managers keep polling the repository. To stop that: skep deploy "
+                    + $"--unfollow {name}");
             if (followed.Describe() != told)
                 output.WriteLine(told = followed.Describe());
             if (followed[StateLabel] == Deployed)
@@ -103,21 +108,26 @@ internal sealed class FollowOptions
             if (SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)))
                 throw new CommandException(PauseCommands.Paused);
             if (followed[StateLabel].Length == 0 && seconds > 120)
-                throw new CommandException("the leader has not looked yet: it is busy with other deployments, or older than this skep. See: skep status");
+                throw new CommandException(
+                    "the leader has not checked the repository yet: it is busy with other deployments, or older than "
+                    + "this skep. See: skep status");
         }
     }
 
     private FollowSettings SettingsOf(ParseResult arguments, DeployWishes wishes)
     {
-        var parts = arguments.GetValue(_follow) is [not '#', ..] given ? given.Split('#', 2) : throw new CommandException("name the repository, as in: --follow https://example.com/app.git#main");
+        var parts = arguments.GetValue(_follow) is [not '#', ..] given ? given.Split('#', 2) : throw new CommandException(
+            "specify the repository, such as: --follow https://example.com/app.git#main");
         var isHttp = Uri.TryCreate(parts[0], UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
         if (isHttp && url!.UserInfo.Length > 0)
-            throw new CommandException("everybody sees the repository's address: leave the login out of it, and give TOKEN or USER:TOKEN with --token-file");
+            throw new CommandException(
+                "the repository's URL is visible to all users. Remove the credentials from it, and pass TOKEN or "
+                + "USER:TOKEN with --token-file");
         var (token, key) = (Read(_token), Read(_sopsKey));
         if (token is not null && (token.Length == 0 || token.Any(letter => letter is <= ' ' or > '~')))
-            throw new CommandException("the file of --token-file must have one line: TOKEN or USER:TOKEN");
+            throw new CommandException("the --token-file must contain one line: TOKEN or USER:TOKEN");
         if (arguments.GetValue(_forge) is not null && (token is null || !isHttp))
-            throw new CommandException("--forge needs an https address of the repository, and --token-file");
+            throw new CommandException("--forge needs an https repository URL and --token-file");
         return new(Directory.Exists(parts[0]) ? Path.GetFullPath(parts[0]) : parts[0], parts.ElementAtOrDefault(1) ?? "", wishes.Arguments, token, key, arguments.GetValue(_forge));
 
         string? Read(Option<string?> option) => arguments.GetValue(option) is { } file ? TextFile.Read(file).Trim() : null;

@@ -22,11 +22,12 @@ internal static class ForgeStatus
         {
             using var body = new StringContent(status.ToJsonString(), Encoding.UTF8, "application/json");
             using var answer = await http.PostAsync(AddressOf(forge, new Uri(settings.Url), commit), body, cancellation);
-            return answer.IsSuccessStatusCode ? null : $"the forge answers {(int)answer.StatusCode} to the status";
+            return answer.IsSuccessStatusCode ? null
+                : $"the Git host rejected the commit status (HTTP {(int)answer.StatusCode})";
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            return "the forge did not take the status";
+            return "the commit status could not be sent to the Git host";
         }
     }
 

@@ -11,10 +11,16 @@ internal static class LeaderCommand
 {
     public static Command Create()
     {
-        var commit = new Argument<string?>("COMMIT") { Description = "Deploy this one, and print its state and the reason. Left out: print the head of the branch", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("follow", "One look at a repository. The leader runs this; people use skep deploy --follow.") { Arguments = { commit }, Hidden = true }.Does(async (arguments, cancellation) =>
+        var commit = new Argument<string?>("COMMIT")
         {
-            var settings = Read(Console.IsInputRedirected ? await Console.In.ReadToEndAsync(cancellation) : "") ?? throw new CommandException("the settings are not understood. To follow a repository: skep deploy --follow URL");
+            Description = "Commit to deploy. Without it, print the head of the branch",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        return new Command("follow",
+            "Check or deploy a Git repository. The leader runs this; use skep deploy --follow instead.") { Arguments = { commit }, Hidden = true }.Does(async (arguments, cancellation) =>
+        {
+            var settings = Read(Console.IsInputRedirected ? await Console.In.ReadToEndAsync(cancellation) : "") ?? throw new CommandException(
+                "invalid settings on stdin. To set up GitOps: skep deploy --follow URL");
             using var checkout = new Checkout(settings);
             if (arguments.GetValue(commit) is not { } wanted)
             {

@@ -25,13 +25,29 @@ internal static class AccessCommand
 
     private static Command Grant()
     {
-        var name = new Argument<string>("NAME") { Description = "Who gets access" };
-        var days = new Option<int>("--days") { Description = "How long the certificate is valid", DefaultValueFactory = _ => 365 };
-        var host = new Option<string?>("--address") { Description = "The name or address by which NAME reaches the managers (default: that of the first manager)", HelpName = "host" };
-        var pem = new Option<string?>("--pem") { Description = "Write ca.pem, cert.pem and key.pem into this folder instead, for DOCKER_CERT_PATH", HelpName = "folder" };
-        var role = new Option<string?>("--role") { Description = $"One of {Permit.RoleNames} (default: developer in a namespace, else what NAME was before, else admin)" };
-        var space = new Option<string?>("--namespace") { Description = "The only namespace that NAME sees" };
-        var byToken = new Option<bool>("--token") { Description = "A token instead of a certificate: for the team's page, and for scripts" };
+        var name = new Argument<string>("NAME") { Description = "User name" };
+        var days = CommonOptions.Days("--days", "Days until the certificate expires", 365);
+        var host = new Option<string?>("--address")
+        {
+            Description =
+                "Hostname or IP address at which the user reaches the managers (default: that of the first manager)",
+            HelpName = "host",
+        };
+        var pem = new Option<string?>("--pem")
+        {
+            Description = "Write ca.pem, cert.pem and key.pem to this directory instead, for DOCKER_CERT_PATH",
+            HelpName = "dir",
+        };
+        var role = new Option<string?>("--role")
+        {
+            Description =
+                $"One of {Permit.RoleNames} (default: developer in a namespace; otherwise the user's current role, or admin)",
+        };
+        var space = new Option<string?>("--namespace") { Description = "Limit the user to this namespace" };
+        var byToken = new Option<bool>("--token")
+        {
+            Description = "Issue a token instead of a certificate, for the team dashboard and for scripts",
+        };
         var command = new Command("grant", """
             Grant a user access, or renew their certificate.
 
@@ -44,15 +60,17 @@ internal static class AccessCommand
         return Runnable(command, (arguments, options, text, cancellation) =>
         {
             if (arguments.GetValue(days) is not (> 0 and <= 3650))
-                throw new CommandException("--days is between 1 and 3650");
+                throw new CommandException("--days must be between 1 and 3650");
             if (arguments.GetValue(byToken) && arguments.GetValue(pem) is not null)
-                throw new CommandException("--pem is for a certificate, and --token gives none: choose one");
+                throw new CommandException("--pem and --token cannot be used together");
             var file = options.ExistingFile(arguments);
             var spec = ClusterFile.Parse(text, file, Environment.GetEnvironmentVariable);
             var (person, token) = (arguments.GetValue(name)!, arguments.GetValue(byToken) ? RandomNumberGenerator.GetHexString(48, lowercase: true) : null);
             var permit = PermitOf(arguments.GetValue(role), arguments.GetValue(space), PeopleOf(spec).FirstOrDefault(known => known.Name == person).Permit);
             if (spec.HasStockManagers && (permit != Permit.All || token is not null))
-                throw new CommandException("stock managers know no roles, namespaces or tokens. 'skep cluster adopt' exchanges them for Skep's");
+                throw new CommandException(
+                    "stock managers do not support roles, namespaces or tokens. To migrate to Skep's managers: skep "
+                    + "cluster adopt");
             if (arguments.GetValue(options.DryRun))
             {
                 var enablesTls = spec.Tls == TlsPlaces.None ? $", and the managers would serve TLS on port {HostAccess.Port}" : "";
@@ -82,7 +100,8 @@ internal static class AccessCommand
                 }
                 var context = $"{person}.dockercontext";
                 await WriteSecretAsync(context, ContextFile.Create(spec.Name, addresses, folder.Authority, certificate, key), cancellation);
-                return $"{standing}{context} holds a private key: give it to {person} by a safe way. There: docker context import {spec.Name} {context} && docker context use {spec.Name}";
+                return $"{standing}{context} contains a private key: send it to {person} securely. To use it: docker "
+                    + $"context import {spec.Name} {context} && docker context use {spec.Name}";
             }
             );
         });
@@ -90,7 +109,7 @@ internal static class AccessCommand
 
     private static Command Revoke()
     {
-        var name = new Argument<string>("NAME") { Description = "Who loses access" };
+        var name = new Argument<string>("NAME") { Description = "User name" };
         var command = new Command("revoke", """
             Revoke a user's access. Managers close open connections at once. Engines that serve TLS are restarted one
             at a time.
@@ -109,14 +128,14 @@ internal static class AccessCommand
                     : throw new CommandException($"'{person}' has no access. See: skep access ls");
             }
             folder.Revoke(person);
-            return (text, _ => Task.FromResult($"{arguments.GetValue(name)} has no access any more."));
+            return (text, _ => Task.FromResult($"Revoked the access of {arguments.GetValue(name)}."));
         });
     }
 
     private static Command List()
     {
         var options = new HostOptions();
-        return new Command("ls", "Show who has access, and until when. Example: skep access ls --json") { options.File, options.Json }.Does(async (arguments, cancellation) =>
+        return new Command("ls", "List users, their roles and expiry dates. Example: skep access ls --json") { options.File, options.Json }.Does(async (arguments, cancellation) =>
         {
             var file = options.ExistingFile(arguments);
             var spec = ClusterFile.Open(file);
@@ -124,11 +143,11 @@ internal static class AccessCommand
             if (arguments.GetValue(options.Json))
                 Console.WriteLine(new JsonArray([.. people.Select(person => (JsonNode)new JsonObject { ["name"] = person.Name, ["role"] = Permit.NameOf(person.Permit.Role), ["namespace"] = person.Permit.Namespace, ["ends"] = person.Ends.ToUniversalTime().ToString("O", CultureInfo.InvariantCulture) })]).ToJsonString());
             else if (people.Count == 0)
-                Console.WriteLine("Nobody has access with TLS. Give it with: skep access grant NAME");
+                Console.WriteLine("No users have TLS access. To add one: skep access grant NAME");
             else
             {
                 foreach (var (name, ends, permit) in people)
-                    Console.WriteLine($"{name.PadRight(people.Max(person => person.Name.Length))}  until {ends.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}{(permit == Permit.All ? "" : $"  as {permit}")}{(ends < DateTimeOffset.UtcNow ? ", which is over: skep access grant " + name : "")}");
+                    Console.WriteLine($"{name.PadRight(people.Max(person => person.Name.Length))}  until {ends.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}{(permit == Permit.All ? "" : $"  as {permit}")}{(ends < DateTimeOffset.UtcNow ? ", expired. To renew: skep access grant " + name : "")}");
             }
         });
     }
@@ -171,7 +190,8 @@ internal static class AccessCommand
         try
         {
             var permit = role is null && space is null ? former ?? Permit.All : Permit.Of(role, space);
-            return permit is { Role: Role.Admin, Namespace.Length: > 0 } ? throw new FormatException("an admin has the whole cluster. The highest role within a namespace is operator") : permit;
+            return permit is { Role: Role.Admin, Namespace.Length: > 0 } ? throw new FormatException(
+                "an admin cannot be limited to a namespace. The highest role in a namespace is operator") : permit;
         }
         catch (FormatException e)
         {
@@ -186,7 +206,9 @@ internal static class AccessCommand
         var settings = new JsonObject { ["HttpHeaders"] = new JsonObject { ["Authorization"] = $"Bearer {token}" } };
         foreach (var (part, content) in ((string, string)[])[("ca.pem", authority), ("config.json", settings.ToJsonString() + "\n"), ("token", token + "\n")])
             await WriteSecretAsync(Path.Combine(folder, part), System.Text.Encoding.UTF8.GetBytes(content), cancellation);
-        return $"{Path.Combine(folder, "token")} opens the team's page. For docker: DOCKER_CONFIG={folder} DOCKER_HOST=tcp://{manager}:{HostAccess.Port} DOCKER_TLS_VERIFY=1 docker service ls";
+        return $"The token for the team dashboard is in {Path.Combine(folder, "token")}. For docker: "
+            + $"DOCKER_CONFIG={folder} DOCKER_HOST=tcp://{manager}:{HostAccess.Port} DOCKER_TLS_VERIFY=1 docker "
+            + "service ls";
     }
 
     private static async Task WriteSecretAsync(string file, byte[] content, CancellationToken cancellation)

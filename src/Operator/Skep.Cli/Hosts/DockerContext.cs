@@ -15,20 +15,25 @@ internal static class DockerContext
         try
         {
             var isUsed = DockerEndpoint.Named(name) is not null && (await DockerAsync(["context", "inspect", "--format", "{{.Name}}"], cancellation)).Said == name;
-            if (DockerEndpoint.Named(name) is null && await DockerAsync(["context", "create", name, "--description", "a cluster made by skep", "--docker", $"host={addresses[0]}"], cancellation) is (false, var said))
-                return $"The docker context '{name}' could not be made: {said}";
+            if (DockerEndpoint.Named(name) is null && await DockerAsync(["context", "create", name, "--description",
+                "Cluster created by skep", "--docker", $"host={addresses[0]}"], cancellation) is (false, var said))
+                return $"Cannot create the Docker context '{name}': {said}";
             DockerEndpoint.Named(name)?.Lead(addresses);
             if (isUsed)
                 return null;
             if (await DockerAsync(["context", "use", name], cancellation) is (false, var refusal))
-                return $"The docker context '{name}' cannot be used: {refusal}";
+                return $"Cannot use the Docker context '{name}': {refusal}";
         }
         catch (Win32Exception)
         {
-            return $"There is no docker command on this machine. With one, this leads to the cluster: docker -H {addresses[0]} node ls";
+            return "The docker command is not installed on this machine. Once it is, connect with: docker -H "
+                + $"{addresses[0]} node ls";
         }
-        var configure = identity is null ? "" : $"\ndocker finds the key when ~/.ssh/config has these lines: Host {string.Join(' ', managers.Select(manager => manager.Host))}, IdentityFile {Path.GetFullPath(identity)}";
-        return $"docker commands go to this cluster now, as in 'docker node ls'. The way back: docker context use default{configure}";
+        var configure = identity is null ? ""
+            : "\nFor docker to find the key, add to ~/.ssh/config: Host "
+            + $"{string.Join(' ', managers.Select(manager => manager.Host))}, IdentityFile {Path.GetFullPath(identity)}";
+        return "docker now connects to this cluster; try 'docker node ls'. To switch back: docker context use "
+            + $"default{configure}";
     }
 
     /// <summary>Points the context to another manager if it leads to one of those that are about to stop.</summary>

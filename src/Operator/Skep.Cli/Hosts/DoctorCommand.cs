@@ -96,11 +96,12 @@ internal static class DoctorCommand
         }
         var names = Checks.All.Where(check => check.NeedsHosts ? seen.Hosts.Count > 0 : seen.Cluster is not null).Select(check => check.Name).ToList();
         if (findings.Count == 0)
-            AnsiConsole.MarkupLine("[green]Nothing is wrong.[/]");
+            AnsiConsole.MarkupLine("[green]No problems found.[/]");
         if (names.Count > 0)
-            AnsiConsole.MarkupLineInterpolated($"Looked at {(seen.Hosts.Count > 0 ? $"{seen.Hosts.Count} host{(seen.Hosts.Count == 1 ? "" : "s")}: " : "")}{string.Join(", ", names)}.");
+            AnsiConsole.MarkupLineInterpolated(
+                $"Checked {(seen.Hosts.Count > 0 ? $"{seen.Hosts.Count} host{(seen.Hosts.Count == 1 ? "" : "s")}: " : "")}{string.Join(", ", names)}.");
         foreach (var unseen in seen.Unseen)
-            AnsiConsole.MarkupLineInterpolated($"Not looked at: {unseen}.");
+            AnsiConsole.MarkupLineInterpolated($"Not checked: {unseen}.");
     }
 
     private static JsonObject ToJson(Examination seen, List<Finding> findings, List<string> repairs) => new()

@@ -19,7 +19,7 @@ internal sealed class HostOptions
     public Option<string?> Packages { get; } = new("--packages")
     {
         Description = "Unpacked release archive, or the output of ./package. The Docker context remembers it (default: the packages that came with skep)",
-        HelpName = "folder",
+        HelpName = "dir",
     };
 
     public Option<bool> Json { get; } = CommonOptions.Json();
@@ -40,8 +40,9 @@ internal sealed class HostOptions
         if (!_hasNamedFile)
         {
             Console.Error.WriteLine(exists
-                ? $"Using {remembered}, the file of the current docker context."
-                : $"note: {remembered}, the file of the current docker context, is gone. If it has moved: skep apply -f FILE");
+                ? $"Using {remembered}, the cluster file of the current Docker context."
+                : $"note: {remembered}, the cluster file of the current Docker context, no longer exists. If it has "
+                    + "moved: skep apply -f FILE");
         }
         _hasNamedFile = true;
         return exists ? remembered : file;

@@ -100,13 +100,15 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         using var maker = new ClusterMaker(wanted, ssh, Packages(), Tell, scope is null ? machines : null) { Agree = AgreeTo, Settled = Keep };
         var nodes = await maker.MakeAsync(scope?.Invoke(wanted).Select(host => host.Target).ToHashSet(), cancellation);
         foreach (var name in scope is null && machines is not null ? await machines.DestroySurplusAsync(nodes, cancellation) : [])
-            Tell(null, $"{name}: the machine is destroyed");
+            Tell(null, $"{name}: machine destroyed");
         Reachable = await maker.ShowManagersAsync(nodes, cancellation);
         if (scope is null && Reachable.Count > 0 && await SetRebalancingAsync(spec with { ClusterId = maker.ClusterId, Hosts = [new(Reachable[0], HostRole.Manager)] }, ssh, isDryRun: false, cancellation) is { } rebalancing)
             Tell(null, rebalancing);
         var managers = nodes.Count(node => node.Role == HostRole.Manager);
-        var times = string.Join(", ", maker.Times.GroupBy(time => NameOf(time.Key), time => time.Value.TotalSeconds).Where(time => time.Sum() >= 0.1).Select(time => string.Create(CultureInfo.InvariantCulture, $"{time.Key} {time.Sum():0.0} s")));
-        _output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Environment.NewLine}{managers} manager{(managers == 1 ? "" : "s")} and {nodes.Count - managers} worker{(nodes.Count - managers == 1 ? "" : "s")} after {_clock.Elapsed.TotalSeconds:0.0} s{(times.Length > 0 ? $": {times}" : "")}"));
+        var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
+        _output.WriteLine();
+        _output.WriteLine($"The cluster has {Amounts.Say((managers, "manager"))} and {Amounts.Say((nodes.Count - managers, "worker"))}. "
+            + Outcome(maker, failures.Count));
         // On a manager, docker reaches the cluster already. A context that went there by ssh would call itself without end.
         var setsContext = Reachable.Count > 0 && !KeepsContext && !Reachable.Any(maker.IsThisAccount);
         if (setsContext && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
@@ -114,10 +116,23 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         // A cluster of skep's machine commands needs the other files of its folder too.
         if (setsContext)
             DockerEndpoint.Named(spec.Name)?.Remember(Machines.ClusterHome.Here.Owns(file) ? null : file, arguments.GetValue(options.Packages));
-        var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
         if (arguments.GetValue(options.Json))
             Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))) }.ToJsonString());
         ThrowForFailures(maker, failures, Retry(maker.Failures.Keys) + options.Given(arguments));
+    }
+
+    private string Outcome(ClusterMaker maker, int failures)
+    {
+        if (failures > 0)
+            return $"{Amounts.Say((failures, "host"))} failed.";
+        if (maker.Times.Count == 0)
+            return "No host needed a change.";
+        var phases = maker.Times
+            .GroupBy(time => NameOf(time.Key), time => time.Value.TotalSeconds)
+            .Where(times => times.Sum() >= 0.1)
+            .Select(times => string.Create(CultureInfo.InvariantCulture, $"{times.Key} {times.Sum():0.0} s"));
+        var details = string.Join(", ", phases) is { Length: > 0 } list ? $" ({list})" : "";
+        return string.Create(CultureInfo.InvariantCulture, $"Done in {_clock.Elapsed.TotalSeconds:0.0} s{details}.");
     }
 
     /// <returns>The change in words; null if there is none.</returns>
@@ -130,7 +145,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
             return null;
         if (!isDryRun)
             await SkepManagers.SetAsync(link.Api, Wire.AutomationLabels.Rebalance, wanted, cancellation);
-        return $"switch rebalancing {(wanted ? "on" : "off")}";
+        return $"turn automatic rebalancing {(wanted ? "on" : "off")}";
     }
 
     private void Keep(string clusterId, IReadOnlySet<SshTarget> answered)
@@ -147,7 +162,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     {
         if (IsAgreed)
             return;
-        _output.WriteLine("These changes take something away:");
+        _output.WriteLine("These changes are destructive:");
         foreach (var loss in losses)
             _output.WriteLine($"  {loss.Host.Target.ToString().PadRight(Width)}  {loss.Text}");
         options.Confirm(arguments);
@@ -161,9 +176,11 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         var surplus = machines.Surplus.Select(machine => machine.Name).ToList();
         var lines = await machines.PricesAsync(cancellation);
         if (lines.Count > 0)
-            _output.WriteLine("This makes:\n  " + string.Join("\n  ", lines));
+            _output.WriteLine("This creates:\n  " + string.Join("\n  ", lines));
         if (surplus.Count > 0)
-            _output.WriteLine($"This destroys {Amounts.Say((surplus.Count, "machine"))} and all data there: {string.Join(", ", surplus.Take(20))}{(surplus.Count > 20 ? ", …" : "")}");
+            _output.WriteLine(
+                $"This destroys {Amounts.Say((surplus.Count, "machine"))} and all data on them: "
+                + $"{string.Join(", ", surplus.Take(20))}{(surplus.Count > 20 ? ", …" : "")}");
         if (lines.Count + surplus.Count > 0)
             options.Confirm(arguments);
     }
@@ -222,7 +239,9 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         _output.WriteLine();
         foreach (var (host, reason) in failures)
             _output.WriteLine($"{host}: {reason}");
-        throw new CommandException($"{failures.Count} of {spec.Size} hosts failed, for the reasons above. {(maker.IsStopped ? "So no further host was drained or restarted. " : "")}To try again: {retry}");
+        throw new CommandException(
+            $"{failures.Count} of {spec.Size} hosts failed; see the errors above. "
+            + $"{(maker.IsStopped ? "No further host was drained or restarted. " : "")}To retry: {retry}");
     }
 
     private static string NameOf(Phase phase) => phase switch

@@ -35,7 +35,7 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
             var waiting = all.FindAll(task => waited.Contains(task.ID) && !_hopeless.Contains((group.Name, task.ID)));
             var empty = _emptySince.Keys.Where(group.Has).ToList();
             if (empty.FindLast(machine => group.IsExtra(machine) && now - _emptySince[machine] >= group.Idle + (demand.NodeOf(machine) is null ? Boot : default)) is { } idle)
-                return new(group, [], idle, demand.NodeOf(idle) is null ? "it has not become a node" : "it stood empty");
+                return new(group, [], idle, demand.NodeOf(idle) is null ? "it did not join the cluster" : "it was idle");
             if (empty.Exists(machine => demand.NodeOf(machine) is { Status.State: "ready", Spec.Availability: "active" }))
                 _hopeless.UnionWith(waiting.Select(task => (group.Name, task.ID)));
             else if (waiting.Count > 0 && !empty.Exists(machine => group.IsExtra(machine) && demand.NodeOf(machine) is null) && (refusal = Grow(group, demand.MachinesFor(group, waiting), waiting.Count, machines, spare)).Make.Count > 0)
@@ -51,8 +51,10 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
     {
         var free = (group with { Count = group.Most }).Names.Where(group.IsExtra).Except(machines).Take(needed).ToList();
         var make = free.TakeWhile((_, before) => !((before + 1) * costs.GetValueOrDefault(group.Name) > spare)).ToList();
-        var why = $"{waiting} {(waiting == 1 ? "task" : "tasks")} waited for room";
-        return new(group, make, null, make.Count > 0 ? why : free.Count == 0 ? $"{why}, but {group.Name} has its max of {group.Most} machines"
-            : string.Create(CultureInfo.InvariantCulture, $"{why}, but one more machine would exceed max-cost, which is {spec.MostCost} an hour"));
+        var why = $"{waiting} {(waiting == 1 ? "task" : "tasks")} could not be scheduled";
+        return new(group, make, null, make.Count > 0 ? why : free.Count == 0
+            ? $"{why}, but {group.Name} has reached its max of {group.Most} machines"
+            : string.Create(CultureInfo.InvariantCulture,
+                $"{why}, but one more machine would exceed max-cost ({spec.MostCost} per hour)"));
     }
 }

@@ -22,13 +22,15 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
     public async Task RunAsync(CancellationToken cancellation)
     {
         if (!spec.Groups.Any(group => group.Grows))
-            throw new CommandException($"no group of workers in {file} may grow: give one a max above its count");
+            throw new CommandException($"no worker group in {file} can autoscale. Set a group's max above its count");
         if (spec.ClusterId is null || spec.MachineTag is null)
-            throw new CommandException("make the cluster first: skep apply");
+            throw new CommandException("the cluster does not exist yet. To create it: skep apply");
         using var machines = await GroupMachines.FindAsync(spec, file, cancellation);
         var scaler = new NodeScaler(spec, spec.MostCost is null ? [] : await machines.CostsAsync(cancellation));
         foreach (var group in spec.Groups.Where(group => group.Grows))
-            Console.WriteLine($"{group.Name}: {group.Count} to {group.Most} machines. Those beyond {group.Count} are destroyed with all that is on them when they stand empty.");
+            Console.WriteLine(
+                $"{group.Name}: {group.Count} to {group.Most} machines. Idle machines beyond {group.Count} are "
+                + "destroyed with all their data.");
         options.Confirm(arguments);
         using var ssh = options.Ssh.Connect(arguments, machines.Identity, acceptsNewHosts: true);
         while (true)
@@ -44,7 +46,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
             }
             catch (CommandException e)
             {
-                Tell($"{e.Message}. It is tried again");
+                Tell($"{e.Message}. Retrying");
             }
             await Task.Delay(Interval, cancellation);
         }
@@ -66,7 +68,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         foreach (var (name, (at, why)) in _ordered.ToList())
         {
             if (demand.NodeOf(name) is { } node)
-                await NoteAsync(link, node, $"its machine was made, because {why}", cancellation);
+                await NoteAsync(link, node, $"its machine was created, because {why}", cancellation);
             if (demand.NodeOf(name) is not null || (_clock.Elapsed - at > Unlisted && !machines.Names.Contains(name)))
                 _ordered.Remove(name);
         }
@@ -74,7 +76,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         if (decision is { Destroy: { } idle })
             return await DestroyAsync(link, machines, idle, demand.NodeOf(idle), decision.Why, cancellation);
         if (decision is not null)
-            Tell(decision.Make.Count > 0 ? $"making {string.Join(", ", decision.Make)}: {decision.Why}" : decision.Why);
+            Tell(decision.Make.Count > 0 ? $"creating {string.Join(", ", decision.Make)}: {decision.Why}" : decision.Why);
         if (decision is { Make.Count: > 0 })
         {
             foreach (var name in decision.Make)

@@ -11,8 +11,13 @@ internal static class UpCommand
 
     public static Command Create()
     {
-        var hosts = new Argument<string[]>("HOST") { Description = "USER@HOST:PORT as for ssh, or many: root@node[1:40]", Arity = ArgumentArity.OneOrMore };
-        var managers = new Option<int?>("--managers") { Description = $"How many of the hosts become managers, the first ones (default: {UsualManagers}, or 1 of fewer hosts)", HelpName = "count" };
+        var hosts = new Argument<string[]>("HOST") { Description = "USER@HOST[:PORT], or a range such as root@node[1:40]", Arity = ArgumentArity.OneOrMore };
+        var managers = new Option<int?>("--managers")
+        {
+            Description =
+                $"Number of managers, taken from the first hosts (default: {UsualManagers}, or 1 with fewer hosts)",
+            HelpName = "count",
+        };
         var name = new Option<string>("--name")
         {
             Description = "Name of a new cluster and its Docker context",
@@ -68,14 +73,17 @@ internal static class UpCommand
         var known = present?.Hosts.Select(host => host.Target).ToHashSet() ?? [];
         var added = targets.Where(target => !known.Contains(target)).ToList();
         if (wanted is { } count && (count < 1 || count > known.Count + added.Count))
-            throw new CommandException($"--managers {count} is not between 1 and the number of hosts, {known.Count + added.Count}");
+            throw new CommandException(
+                $"invalid --managers {count}: it must be between 1 and the number of hosts ({known.Count + added.Count})");
         var managers = present?.Managers.Count() ?? 0;
         // A cluster to which hosts are added keeps its managers. Who names all hosts again wants what these hosts would have become together.
         var isWhole = known.IsSubsetOf(targets);
         var usual = known.Count + added.Count >= UsualManagers ? UsualManagers : 1;
         var missing = (wanted ?? (isWhole ? Math.Max(usual, managers) : managers)) - managers;
         if (wanted is not null && (missing < 0 || missing > added.Count))
-            throw new CommandException($"cluster.yaml has {managers} manager{(managers == 1 ? "" : "s")}, and the new hosts do not make it {wanted}. Change the roles there, then type: skep apply");
+            throw new CommandException(
+                $"cluster.yaml has {managers} manager{(managers == 1 ? "" : "s")}, and the new hosts cannot bring that "
+                + $"to {wanted}. Edit the roles there, then run: skep apply");
         return [.. added.Select((target, index) => new HostSpec(target, index < missing ? HostRole.Manager : HostRole.Worker))];
     }
 }

@@ -18,7 +18,13 @@ internal static class UpgradeCommand
 
     private static Command Managers()
     {
-        var between = new Option<string?>("--between") { Description = "A command to run here while a manager is demoted and stopped, such as one that resizes its machine. It finds the host in $SKEP_HOST", HelpName = "command" };
+        var between = new Option<string?>("--between")
+        {
+            Description =
+                "Local command to run while each manager is demoted and stopped, for example to resize its machine. "
+                + "$SKEP_HOST names the host",
+            HelpName = "command",
+        };
         var command = new Command("managers", """
             Upgrade skepd on one manager at a time, the leader last. Each step waits until the other managers are
             healthy. Containers keep running.
@@ -28,14 +34,15 @@ internal static class UpgradeCommand
             """) { between };
         return Runnable(command, async (arguments, options, cancellation) =>
         {
-            var version = PackageFolder.Find(arguments.GetValue(options.Packages))?.Version ?? throw new CommandException("there are no packages of skepd on this machine. Name their folder with --packages");
+            var version = PackageFolder.Find(arguments.GetValue(options.Packages))?.Version ?? throw new CommandException(
+                "no skepd packages found on this machine. Specify their directory with --packages");
             return ("skep", version, spec => spec with { SkepVersion = version, Between = arguments.GetValue(between) });
         });
     }
 
     private static Command Engines()
     {
-        var to = new Option<string>("--to") { Description = "The version, or its beginning", Required = true, HelpName = "version" };
+        var to = new Option<string>("--to") { Description = "Version or version prefix, such as 26.1", Required = true, HelpName = "version" };
         var command = new Command("engines", """
             Upgrade Docker Engine on all hosts. Each node is drained, upgraded and reactivated. At most one manager
             and a tenth of the workers are unavailable at once.

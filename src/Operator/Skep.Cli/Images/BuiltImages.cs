@@ -58,7 +58,9 @@ internal sealed class BuiltImages : IDisposable
     public void Show(TextWriter output)
     {
         foreach (var (name, tag, archive) in _missing)
-            output.WriteLine($"push    {name}:{tag}  ({PushProgress.Megabytes(archive.Parts.Sum(part => part.Size))}, of which travels what the cluster lacks)");
+            output.WriteLine(
+                $"push    {name}:{tag}  ({PushProgress.Megabytes(archive.Parts.Sum(part => part.Size))}; only missing "
+                + "layers are uploaded)");
     }
 
     /// <summary>Sends what the store lacks.</summary>
@@ -71,7 +73,9 @@ internal sealed class BuiltImages : IDisposable
         foreach (var (name, tag, archive) in _missing)
         {
             var done = await _store.PushAsync(archive, name, tag, isDeployed: true, new PushProgress(name, output), cancellation);
-            output.WriteLine($"{name}:{tag} is in the cluster, {PushProgress.Megabytes(done.Sent)} of {PushProgress.Megabytes(done.Size)} travelled");
+            output.WriteLine(
+                $"pushed {name}:{tag}, uploaded {PushProgress.Megabytes(done.Sent)} of "
+                + $"{PushProgress.Megabytes(done.Size)}");
         }
     }
 
@@ -85,7 +89,7 @@ internal sealed class BuiltImages : IDisposable
         }
         catch (CommandException e)
         {
-            output.WriteLine($"note: old images stay until the next deployment: {e.Message}");
+            output.WriteLine($"note: old images were not removed; the next deployment retries: {e.Message}");
         }
     }
 

@@ -45,7 +45,7 @@ internal static class ImageCommand
             if (arguments.GetValue(json))
                 Console.WriteLine(new JsonArray([.. images.Select(image => ToJson(image, users))]).ToJsonString());
             else if (images.Count == 0)
-                Console.WriteLine("The cluster keeps no images. skep deploy and skep image push bring some.");
+                Console.WriteLine("The built-in registry has no images. Add some with skep deploy or skep image push.");
             else
                 TextTable.Write(["IMAGE", "SIZE", "PUSHED", "USED BY"], images.Select(image => new[] { image.Title, PushProgress.Megabytes(image.Size), image.Changed.LocalDateTime.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture), string.Join(", ", users.Of(image)) }));
         }));
@@ -54,7 +54,7 @@ internal static class ImageCommand
 
     private static Command CreatePush(Option<string?> host)
     {
-        var image = new Argument<string>("IMAGE") { Description = "An image of your own engine, as 'docker image ls' names it" };
+        var image = new Argument<string>("IMAGE") { Description = "Local image, as shown by 'docker image ls'" };
         var json = CommonOptions.Json();
         var command = new Command("push", """
             Push a local image to the built-in registry. Only missing layers are uploaded.
@@ -65,7 +65,9 @@ internal static class ImageCommand
             var given = arguments.GetValue(image)!;
             var (name, tag) = given.LastIndexOf(':') is var colon && colon > given.LastIndexOf('/') ? (given[..colon], given[(colon + 1)..]) : (given, "latest");
             if (!ImageRecord.IsName(name) || !ImageRecord.IsTag(tag))
-                throw new CommandException($"'{given}' cannot be the name of an image in the cluster: give it one without a registry, with 'docker tag'");
+                throw new CommandException(
+                    $"invalid image name '{given}' for the built-in registry. Use 'docker tag' to give it a name "
+                    + "without a registry");
             using var archive = await LocalDocker.SaveAsync(given, cancellation);
             using var store = await new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine).NeedAsync(cancellation);
             var done = await store.PushAsync(archive, name, tag, isDeployed: false, new PushProgress(name, Console.Error), cancellation);
@@ -79,8 +81,11 @@ internal static class ImageCommand
 
     private static Command CreateRemove(Option<string?> host)
     {
-        var names = new Argument<string[]>("IMAGE") { Description = "As 'skep image ls' names it", Arity = ArgumentArity.ZeroOrMore };
-        var unused = new Option<bool>("--unused") { Description = "All that no service needs, not even for a rollback" };
+        var names = new Argument<string[]>("IMAGE") { Description = "Image, as shown by 'skep image ls'", Arity = ArgumentArity.ZeroOrMore };
+        var unused = new Option<bool>("--unused")
+        {
+            Description = "Remove all images that no service needs, even for a rollback",
+        };
         var confirmation = new Confirmation();
         var json = CommonOptions.Json();
         var command = new Command("rm", """
@@ -90,12 +95,14 @@ internal static class ImageCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var service = new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine);
-            using var store = await service.FindAsync(cancellation) ?? throw new CommandException("the cluster keeps no images");
+            using var store = await service.FindAsync(cancellation) ?? throw new CommandException(
+                "the built-in registry is not running, so there are no images to remove");
             var (images, users) = (await store.ListAsync(cancellation), await service.UsersAsync(cancellation));
-            var chosen = arguments.GetValue(names)!.Select(name => images.FirstOrDefault(image => image.Title == name) ?? throw new CommandException($"the cluster keeps no image {name}. See: skep image ls"))
+            var chosen = arguments.GetValue(names)!.Select(name => images.FirstOrDefault(image => image.Title == name) ?? throw new CommandException(
+                $"no such image in the built-in registry: {name}. See: skep image ls"))
                 .Concat(arguments.GetValue(unused) ? images.Where(image => users.Of(image).Count == 0) : []).Distinct().ToList();
             foreach (var image in chosen)
-                Console.Error.WriteLine($"remove  {image.Title}{(users.Of(image).Count > 0 ? $"  ({string.Join(", ", users.Of(image))} needs it on every further node)" : "")}");
+                Console.Error.WriteLine($"remove  {image.Title}{(users.Of(image).Count > 0 ? $"  (used by {string.Join(", ", users.Of(image))}; other nodes could no longer pull it)" : "")}");
             if (confirmation.Proceed(arguments, asks: chosen.Count > 0))
             {
                 foreach (var image in chosen)
@@ -125,11 +132,11 @@ internal static class ImageCommand
 
     private static Command CreateServe()
     {
-        var key = new Option<string>("--key") { Description = "The file with the store's key", Required = true };
-        var folder = new Option<string>("--folder") { Description = "Where the images are kept", Required = true };
-        var peers = new Option<string>("--peers") { Description = "The DNS name of all stores", DefaultValueFactory = _ => $"tasks.{StoreService.FullName}" };
+        var key = new Option<string>("--key") { Description = "File with the registry's key", Required = true };
+        var folder = new Option<string>("--folder") { Description = "Directory for the images", Required = true };
+        var peers = new Option<string>("--peers") { Description = "DNS name of all registry replicas", DefaultValueFactory = _ => $"tasks.{StoreService.FullName}" };
         var port = Port();
-        var command = new Command("serve", "Keep images and hand them out. This runs in the store's containers.") { key, folder, peers, port };
+        var command = new Command("serve", "Run the built-in registry. Used inside its containers.") { key, folder, peers, port };
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
@@ -143,7 +150,8 @@ internal static class ImageCommand
     private static Command CreateConnect()
     {
         var port = Port();
-        var command = new Command("connect", "Pass standard input and output on to the store. This runs on a manager's node while skep talks with the store.") { port };
+        var command = new Command("connect",
+            "Connect stdin and stdout to the built-in registry. skep runs this on a manager's node.") { port };
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
@@ -175,7 +183,7 @@ internal static class ImageCommand
         }
     }
 
-    private static Option<int> Port() => new("--port") { Description = "The store's port", DefaultValueFactory = _ => StoreService.Port };
+    private static Option<int> Port() => new("--port") { Description = "Port of the registry", DefaultValueFactory = _ => StoreService.Port };
 
     private static JsonObject ToJson(ImageRecord image, ImageUsers users) => new()
     {

@@ -21,7 +21,7 @@ internal static class LocalDocker
         await process.StandardOutput.BaseStream.CopyToAsync(errors, cancellation);
         await process.WaitForExitAsync(cancellation);
         if (process.ExitCode != 0)
-            throw new CommandException("docker compose could not build this project. Its last words say why");
+            throw new CommandException("docker compose build failed; see its output above");
     }
 
     /// <summary>The id of an image, which changes with its content, and the platform that it is for, such as linux/amd64.</summary>
@@ -29,7 +29,8 @@ internal static class LocalDocker
     {
         using var output = new MemoryStream();
         var (code, errors) = await RunAsync("docker", ["image", "inspect", "--format", "{{.Id}} {{.Os}}/{{.Architecture}}", image], output, cancellation);
-        return code == 0 && Encoding.UTF8.GetString(output.ToArray()).Trim().Split(' ') is [var id, var platform] ? (id, platform) : throw new CommandException($"your engine does not have {image}: {errors}");
+        return code == 0 && Encoding.UTF8.GetString(output.ToArray()).Trim().Split(' ') is [var id, var platform] ? (id, platform) : throw new CommandException(
+            $"the local engine has no image {image}: {errors}");
     }
 
     /// <summary>Takes an image out of the engine, into a temporary file.</summary>
@@ -42,7 +43,7 @@ internal static class LocalDocker
             {
                 var (code, errors) = await RunAsync("docker", ["image", "save", image], output, cancellation);
                 if (code != 0)
-                    throw new CommandException($"your engine does not give {image}: {errors}");
+                    throw new CommandException($"cannot export {image} from the local engine: {errors}");
             }
             return await ImageArchive.OpenAsync(file, cancellation);
         }
@@ -81,7 +82,9 @@ internal static class LocalDocker
         }
         catch (Win32Exception)
         {
-            throw new CommandException($"{program} is missing on this machine, which builds images and hands them out: install docker-cli and docker-compose-plugin (docker-compose in Debian and Ubuntu)");
+            throw new CommandException(
+                $"{program} is not installed on this machine, and is needed to build and push images. Install "
+                + "docker-cli and docker-compose-plugin (docker-compose in Debian and Ubuntu)");
         }
     }
 }

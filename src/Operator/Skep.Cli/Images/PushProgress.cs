@@ -15,7 +15,7 @@ internal sealed class PushProgress(string name, TextWriter output) : IProgress<l
         if (Stopwatch.GetElapsedTime(_told) < Pause)
             return;
         _told = Stopwatch.GetTimestamp();
-        output.WriteLine($"{name}: {Megabytes(value)} sent");
+        output.WriteLine($"{name}: {Megabytes(value)} uploaded");
     }
 
     public static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.0} MB");

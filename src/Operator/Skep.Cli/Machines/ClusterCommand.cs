@@ -21,7 +21,7 @@ internal static class ClusterCommand
 
     private static Command Use()
     {
-        var name = new Argument<string?>("NAME") { Description = "The cluster", Arity = ArgumentArity.ZeroOrOne };
+        var name = new Argument<string?>("NAME") { Description = "Cluster name", Arity = ArgumentArity.ZeroOrOne };
         return new Command("use", """
             Select the template, and so the cluster, for machine commands. Without NAME, print the selected one.
 
@@ -36,7 +36,7 @@ internal static class ClusterCommand
 
     public static Command Active()
     {
-        var node = new Argument<string?>("NODE") { Description = "A machine of the cluster", Arity = ArgumentArity.ZeroOrOne };
+        var node = new Argument<string?>("NODE") { Description = "Machine name", Arity = ArgumentArity.ZeroOrOne };
         return new Command("active", "Show or select the node for 'machine docker' and 'machine env'. Example: skep machine active mg0") { node }.Does(async (arguments, cancellation) =>
         {
             var cluster = ClusterHome.Here.Chosen;
@@ -46,16 +46,19 @@ internal static class ClusterCommand
                 await fleet.FindAsync([chosen], cancellation);
                 ClusterHome.Here.UseNode(cluster, chosen);
             }
-            Console.WriteLine($"{cluster}/{ClusterHome.Here.ActiveNode(cluster) ?? throw new CommandException("no node is chosen: skep machine active NODE")}");
+            Console.WriteLine($"{cluster}/{ClusterHome.Here.ActiveNode(cluster) ?? throw new CommandException("no active node. To select one: skep machine active NODE")}");
         });
     }
 
     private static Command New()
     {
-        var name = new Argument<string>("NAME") { Description = "The name of the cluster" };
+        var name = new Argument<string>("NAME") { Description = "Cluster name" };
         var driver = new Option<string>("--driver") { Description = $"Provider driver: {string.Join(", ", MachineDrivers.Names)}", Required = true };
-        var define = new Option<string[]>("--define") { Description = "A setting of the driver (docs/guides/machines.md has them all)", HelpName = "key=value" };
-        var save = new Option<bool>("--save-secrets") { Description = "Write tokens into the template too. Without it they are taken from the environment each time" };
+        var define = new Option<string[]>("--define") { Description = "Driver setting; see docs/guides/machines.md", HelpName = "key=value" };
+        var save = new Option<bool>("--save-secrets")
+        {
+            Description = "Store tokens in the template (default: read them from the environment each time)",
+        };
         return new Command("create", """
             Create a template, and select it.
 
@@ -67,7 +70,9 @@ internal static class ClusterCommand
             // The name is checked as that of a docker context, which it becomes.
             ClusterFile.Parse($"name: \"{cluster}\"", "--name", _ => null);
             if (File.Exists(ClusterHome.Here.ConfigOf(cluster)))
-                throw new CommandException($"there is a cluster '{cluster}' already. Change it with: skep machine template use {cluster} && skep machine template update KEY=VALUE");
+                throw new CommandException(
+                    $"template '{cluster}' already exists. To change it: skep machine template use {cluster} && skep "
+                    + "machine template update KEY=VALUE");
             Save(cluster, arguments.GetValue(driver)!, MachineTemplate.Empty, arguments.GetValue(define) ?? [], arguments.GetValue(save));
             ClusterHome.Here.Use(cluster);
             Console.WriteLine(cluster);
@@ -76,8 +81,8 @@ internal static class ClusterCommand
 
     private static Command Update()
     {
-        var values = new Argument<string[]>("KEY=VALUE") { Description = "Settings of the driver", Arity = ArgumentArity.OneOrMore };
-        var save = new Option<bool>("--save-secrets") { Description = "Write tokens into the template too" };
+        var values = new Argument<string[]>("KEY=VALUE") { Description = "Driver settings", Arity = ArgumentArity.OneOrMore };
+        var save = new Option<bool>("--save-secrets") { Description = "Store tokens in the template" };
         return new Command("update", "Update the selected template. Example: skep machine template update region=ams3 size=s-4vcpu-8gb") { values, save }.Does(arguments =>
         {
             var cluster = ClusterHome.Here.Chosen;
@@ -133,7 +138,7 @@ internal static class ClusterCommand
         foreach (var definition in definitions)
         {
             if (definition.Split('=', 2) is not [var key, var value])
-                throw new CommandException($"'{definition}' is not of the form KEY=VALUE");
+                throw new CommandException($"invalid setting '{definition}': use KEY=VALUE");
             if (secrets.Contains(key.Replace('-', '_')) && !withSecrets)
                 Console.Error.WriteLine($"skep: {key} is not written to the template. Set it in your shell as {driver.ToUpperInvariant()}_{key.Replace('-', '_').ToUpperInvariant()}, or add --save-secrets");
             else

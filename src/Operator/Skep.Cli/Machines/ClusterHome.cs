@@ -29,13 +29,14 @@ internal sealed class ClusterHome(string folder)
 
     /// <exception cref="CommandException">No cluster is chosen.</exception>
     public string Chosen => Active ?? throw new CommandException(Names.Count == 0
-        ? "there is no cluster here yet: skep machine template create NAME --driver digitalocean"
-        : $"no cluster is chosen: skep machine template use NAME, where NAME is one of {string.Join(", ", Names)}");
+        ? "no machine template in this directory. To create one: skep machine template create NAME --driver digitalocean"
+        : $"no machine template is selected. Run 'skep machine template use NAME' with one of: {string.Join(", ", Names)}");
 
     public void Use(string cluster)
     {
         if (!Names.Contains(cluster))
-            throw new CommandException($"there is no cluster '{cluster}' here. There are: {string.Join(", ", Names.DefaultIfEmpty("none"))}");
+            throw new CommandException(
+                $"no such machine template: {cluster}. Available: {string.Join(", ", Names.DefaultIfEmpty("none"))}");
         Write(Path.Combine(Root, "active"), "cluster", cluster);
     }
 

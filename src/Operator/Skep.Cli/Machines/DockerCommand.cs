@@ -21,7 +21,7 @@ internal static class DockerCommand
 
     public static Command Env()
     {
-        var unset = new Option<bool>("--unset", "-u") { Description = "Print what undoes it" };
+        var unset = new Option<bool>("--unset", "-u") { Description = "Print commands that unset the variables" };
         return new Command("env", "Print shell commands that point docker at the active node. Example: eval \"$(skep machine env)\"") { unset }.Does(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open();
@@ -54,7 +54,9 @@ internal static class DockerCommand
             }
             catch (Win32Exception)
             {
-                throw new CommandException("the docker command is missing on this machine: install docker-cli (docker-ce-cli in Docker's own packages)");
+                throw new CommandException(
+                    "the docker command is not installed on this machine. Install docker-cli (docker-ce-cli in "
+                    + "Docker's packages)");
             }
         }
         return code;
@@ -62,7 +64,10 @@ internal static class DockerCommand
 
     /// <exception cref="CommandException">It is switched off.</exception>
     private static SshTarget Reach(Fleet fleet, Machine machine) => machine.State != MachineState.Off ? fleet.TargetOf(machine)
-        : throw new CommandException($"{machine.Name} is switched off. Start it with 'skep machine start {machine.Name}', or choose another node: skep machine active NODE");
+        : throw new CommandException(
+            $"{machine.Name} is powered off. Start it with 'skep machine start {machine.Name}', or select another "
+            + "node: skep machine active NODE");
 
-    private static string Chosen(Fleet fleet) => ClusterHome.Here.ActiveNode(fleet.Cluster) ?? throw new CommandException("no node is chosen: skep machine active NODE");
+    private static string Chosen(Fleet fleet) => ClusterHome.Here.ActiveNode(fleet.Cluster) ?? throw new CommandException(
+        "no active node. To select one: skep machine active NODE");
 }

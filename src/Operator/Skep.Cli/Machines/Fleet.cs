@@ -102,7 +102,7 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
             }
             catch (CommandException e)
             {
-                await Console.Error.WriteLineAsync($"{host}: {e.Message}. Type there: docker swarm leave --force");
+                await Console.Error.WriteLineAsync($"{host}: {e.Message}. On that host, run: docker swarm leave --force");
             }
         }
     }

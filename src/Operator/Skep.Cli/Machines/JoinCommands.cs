@@ -21,7 +21,7 @@ internal static class JoinCommands
             """, [name, stock], async (arguments, fleet, spec) =>
         {
             if (spec.Managers.Any())
-                throw new CommandException($"there is a cluster already. Add managers with: skep machine join --manager NODE");
+                throw new CommandException("the cluster already exists. To add managers: skep machine join --manager NODE");
             if (fleet.IsDryRun)
                 return ([arguments.GetValue(name)!], HostRole.Manager);
             if (arguments.GetValue(stock))
@@ -34,7 +34,7 @@ internal static class JoinCommands
     public static Command Join()
     {
         var names = MachineCommands.Machines();
-        var manager = new Option<bool>("--manager") { Description = "They become managers. Without it they become workers" };
+        var manager = new Option<bool>("--manager") { Description = "Join as managers instead of workers" };
         return Create("join", """
             Join machines to the cluster, in parallel. Run it again to retry those that failed.
 
@@ -43,7 +43,7 @@ internal static class JoinCommands
               skep machine join node[1:500]
             """, [names, manager], (arguments, _, spec) => spec.Managers.Any()
                 ? Task.FromResult((arguments.GetValue(names)!, arguments.GetValue(manager) ? HostRole.Manager : HostRole.Worker))
-                : throw new CommandException("there is no cluster yet: skep machine init NODE"));
+                : throw new CommandException("the cluster does not exist yet. To create it: skep machine init NODE"));
     }
 
     private static Command Create(string name, string description, IEnumerable<Symbol> symbols, Func<ParseResult, Fleet, ClusterSpec, Task<(string[] Machines, HostRole Role)>> choose)
@@ -66,7 +66,9 @@ internal static class JoinCommands
             var isUp = (await fleet.FindAsync(patterns, cancellation)).ToLookup(machine => machine is { State: MachineState.Active, Address: not null });
             var away = isUp[false].Select(machine => $"{machine.Name} ({MachineCommands.StateOf(machine)})").ToList();
             if (!isUp[true].Any())
-                throw new CommandException($"not up: {Fleet.Shorten(away)}. Wait for them with 'skep status --wait active=COUNT', or see: skep machine ls");
+                throw new CommandException(
+                    $"not running: {Fleet.Shorten(away)}. Wait with 'skep status --wait active=COUNT', or see: skep "
+                    + "machine ls");
             var targets = isUp[true].Select(fleet.TargetOf).ToHashSet();
             var present = fleet.Spec();
             if (fleet.IsDryRun && name == "init" && arguments.GetValue<bool>("--stock"))
@@ -77,10 +79,14 @@ internal static class JoinCommands
                 Identity = fleet.Driver.Identity,
                 HasNewHosts = true,
                 Edit = (text, answered) => ClusterFile.Add(text!, added.Where(host => answered.Contains(host.Target))),
-                Retry = _ => $"skep {name}{(role == HostRole.Manager && name == "join" ? " --manager" : "")} {string.Join(' ', patterns)}",
+                Retry = _ =>
+                    $"skep machine {name}{(role == HostRole.Manager && name == "join" ? " --manager" : "")} "
+                    + $"{string.Join(' ', patterns)}",
             }.MakeAsync(all => all.Hosts.Where(host => targets.Contains(host.Target)), cancellation);
             if (away.Count > 0)
-                throw new CommandException($"{away.Count} machine{(away.Count == 1 ? " is" : "s are")} not up and did not join: {string.Join(", ", away)}");
+                throw new CommandException(
+                    $"{away.Count} machine{(away.Count == 1 ? " is" : "s are")} not running and did not join: "
+                    + $"{string.Join(", ", away)}");
         });
     }
 }

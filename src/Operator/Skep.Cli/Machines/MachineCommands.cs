@@ -20,10 +20,13 @@ internal static partial class MachineCommands
 
     public static Command CreateMachines()
     {
-        var size = new Argument<string>("SIZE") { Description = "The provider's name for the size of the machines" };
+        var size = new Argument<string>("SIZE") { Description = "Machine size, as the provider names it" };
         var names = Machines();
-        var region = new Option<string?>("--region") { Description = "Where to make them (default: the prefix of the name, as in nyc3-node1, or else the template's)" };
-        var image = new Option<string?>("--image") { Description = "What runs on them (default: the template's)" };
+        var region = new Option<string?>("--region")
+        {
+            Description = "Region (default: the name's prefix, as in nyc3-node1, or else the template's)",
+        };
+        var image = new Option<string?>("--image") { Description = "OS image (default: the template's)" };
         var options = new HostOptions();
         return new Command("create", """
             Create machines. It returns once they are ordered, before they have booted. It is safe to run again after
@@ -42,7 +45,10 @@ internal static partial class MachineCommands
             {
                 var kind = arguments.GetValue(size)!;
                 var price = await fleet.Driver.PriceAsync(kind, cancellation);
-                Console.Error.WriteLine($"This makes {missing.Count} machine{(missing.Count == 1 ? "" : "s")} of size {kind}{(price is null ? "" : $", {price} an hour each")}: {missing[0]}{(missing.Count > 1 ? $" to {missing[^1]}" : "")}");
+                Console.Error.WriteLine(
+                    $"This creates {missing.Count} machine{(missing.Count == 1 ? "" : "s")} of size "
+                    + $"{kind}{(price is null ? "" : $", {price} per hour each")}: "
+                    + $"{missing[0]}{(missing.Count > 1 ? $" to {missing[^1]}" : "")}");
                 if (fleet.IsDryRun)
                 {
                     Confirmation.ReportDryRun();
@@ -58,15 +64,22 @@ internal static partial class MachineCommands
                 foreach (var (name, reason) in refused)
                     Console.Error.WriteLine($"{name}: {reason}");
                 if (refused.Count > 0)
-                    throw new CommandException($"{refused.Count} of {missing.Count} machines were not made, for the reasons above. To try these again, type the same command");
+                    throw new CommandException(
+                        $"{refused.Count} of {missing.Count} machines were not created; see the errors above. To "
+                        + "retry, run the same command");
             }
-            Console.WriteLine($"{missing.Count} ordered, {present.Count + missing.Count} in all. Wait for them with: skep status --wait active={present.Count + missing.Count}");
+            Console.WriteLine(
+                $"{missing.Count} ordered, {present.Count + missing.Count} in total. To wait for them: skep status "
+                + $"--wait active={present.Count + missing.Count}");
         });
     }
 
     public static Command List()
     {
-        var all = new Option<bool>("--all", "-a") { Description = "All machines of the account, not only those that skep made for this cluster" };
+        var all = new Option<bool>("--all", "-a")
+        {
+            Description = "List all machines of the account, not only those of this cluster",
+        };
         var json = CommonOptions.Json();
         return new Command("ls", "List the machines of the selected cluster. Example: skep machine ls") { all, json }.Does(async (arguments, cancellation) =>
         {
@@ -81,7 +94,7 @@ internal static partial class MachineCommands
 
     public static Command Address()
     {
-        var name = new Argument<string>("NAME") { Description = "A machine" };
+        var name = new Argument<string>("NAME") { Description = "Machine name" };
         return new Command("ip", "Show the address of a machine. Example: ssh root@$(skep machine ip mg0)") { name }.Does(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open();
@@ -116,20 +129,27 @@ internal static partial class MachineCommands
             var spec = fleet.Spec();
             var own = await fleet.OwnAsync(cancellation);
             if (arguments.GetValue(names)!.Length == 0 && !arguments.GetValue(all))
-                throw new CommandException("name the machines, or add --all for all of the cluster");
+                throw new CommandException("specify the machines to destroy, or use --all");
             var found = arguments.GetValue(all) ? own : await fleet.FindAsync(arguments.GetValue(names)!, cancellation);
             if (found.FirstOrDefault(machine => own.All(other => other.Id != machine.Id)) is { } foreign)
-                throw new CommandException($"skep did not make {foreign.Name}, so it does not destroy it. Do it in your provider's own way");
+                throw new CommandException(
+                    $"{foreign.Name} was not created by skep, so skep does not destroy it. Use your provider's tools");
             var targets = found.Where(machine => machine.Address is not null).Select(fleet.TargetOf).ToHashSet();
             var isEnd = arguments.GetValue(all) || IsEnd(spec, own, found, targets);
             if (!isEnd && spec.ClusterId is not null && !fleet.Managers(spec, own).Except(targets).Any())
-                throw new CommandException("no manager would be left for the other machines of the cluster. Destroy all of them with 'skep machine rm --all', or make one of them a manager first");
+                throw new CommandException(
+                    "the remaining machines would have no manager. Promote one of them first, or destroy all with "
+                    + "'skep machine rm --all'");
             // They only leave the cluster, and stay as they are.
             var others = isEnd ? spec.Hosts.Select(host => host.Target).Except(targets).ToList() : [];
             if (found.Count > 0)
-                Console.Error.WriteLine($"This destroys {Amounts.Say((found.Count, "machine"))} and all data there: {Fleet.Shorten([.. found.Select(machine => machine.Name).Order(StringComparer.Ordinal)])}");
+                Console.Error.WriteLine(
+                    $"This destroys {Amounts.Say((found.Count, "machine"))} and all data on them: "
+                    + $"{Fleet.Shorten([.. found.Select(machine => machine.Name).Order(StringComparer.Ordinal)])}");
             if (others.Count > 0)
-                Console.Error.WriteLine($"These hosts leave the cluster, and are not destroyed, since skep did not make them: {Fleet.Shorten([.. others.Select(host => host.ToString())])}");
+                Console.Error.WriteLine(
+                    "These hosts were not created by skep. They leave the cluster, and are not destroyed: "
+                    + $"{Fleet.Shorten([.. others.Select(host => host.ToString())])}");
             if (fleet.IsDryRun)
             {
                 if (arguments.GetValue(options.Json))
@@ -145,7 +165,9 @@ internal static partial class MachineCommands
                 await fleet.LetGoAsync(others, cancellation);
             var text = ClusterFile.Remove(ClusterFile.Read(fleet.File), targets.Concat(others).ToHashSet());
             TextFile.Write(fleet.File, isEnd ? ClusterFile.Unset(text, "cluster") : text);
-            if (!isEnd && spec.ClusterId is not null && await HasNodesAsync(fleet, targets, cancellation))
+            // Removing the nodes prints the cluster's state, which is then the only JSON object.
+            var hasReported = !isEnd && spec.ClusterId is not null && await HasNodesAsync(fleet, targets, cancellation);
+            if (hasReported)
             {
                 await new HostRun(arguments, options, fleet.Spec(), fleet.File)
                 {
@@ -164,7 +186,10 @@ internal static partial class MachineCommands
                 // A new cluster of this name must not let the same people in.
                 AccessFolder.Delete(AccessFolder.PathOf(fleet.Cluster));
             }
-            Console.WriteLine($"{found.Count} machine{(found.Count == 1 ? "" : "s")} destroyed");
+            var isJson = arguments.GetValue(options.Json);
+            (isJson ? Console.Error : Console.Out).WriteLine($"{Amounts.Say((found.Count, "machine"))} destroyed");
+            if (isJson && !hasReported)
+                Console.WriteLine(new JsonObject { ["destroyed"] = new JsonArray([.. found.Select(machine => (JsonNode)machine.Name)]) }.ToJsonString());
         });
     }
 

@@ -21,7 +21,8 @@ internal static class MachineStatus
         {
             null => ("", 0),
             [var name and ("new" or "active" or "off"), var text] when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => (name, number),
-            _ => throw new CommandException($"'{wait}' is not of the form STATE=COUNT, as in active=3. The states are new, active and off"),
+            _ => throw new CommandException(
+                $"invalid --wait '{wait}': use STATE=COUNT, such as active=3. The states are new, active and off"),
         };
         var shown = "";
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(pause ?? UsualPause, cancellation))
@@ -39,9 +40,11 @@ internal static class MachineStatus
             if (json && (wait is not null || !hasCluster))
                 output.WriteLine(new JsonObject(states.Select(group => KeyValuePair.Create(group.Key, (JsonNode?)group.Count()))).ToJsonString());
             else if (states.Count == 0 && !hasCluster)
-                output.WriteLine("There are no machines yet. Make them with: skep machine create SIZE NAME");
+                output.WriteLine("No machines yet. To create some: skep machine create SIZE NAME");
             return wait is null ? !hasCluster
-                : reached >= count ? true : throw new CommandException($"{reached} of {count} machines are {state} after {limit.TotalSeconds:0} s. See the others: skep machine ls");
+                : reached >= count ? true : throw new CommandException(
+                    $"timed out after {limit.TotalSeconds:0} s: {reached} of {count} machines are {state}. See: skep "
+                    + "machine ls");
         }
     }
 

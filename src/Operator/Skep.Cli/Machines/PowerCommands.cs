@@ -20,7 +20,7 @@ internal static class PowerCommands
 
     public static Command Resize()
     {
-        var size = new Argument<string>("SIZE") { Description = "The provider's name for the new size" };
+        var size = new Argument<string>("SIZE") { Description = "New machine size, as the provider names it" };
         return Power("resize", """
             Resize machines. Running machines are stopped and restarted, one at a time.
 
@@ -33,7 +33,7 @@ internal static class PowerCommands
     {
         var names = MachineCommands.Machines();
         var options = new HostOptions();
-        var force = new Option<bool>("--force") { Description = "Even if the cluster loses its quorum" };
+        var force = new Option<bool>("--force") { Description = "Proceed even if the cluster loses its quorum" };
         var command = new Command(name, description);
         if (size is not null)
             command.Add(size);
@@ -76,7 +76,7 @@ internal static class PowerCommands
     private static async Task<Func<Fleet, Machine, CancellationToken, Task>> ResizeAsync(Fleet fleet, int count, string size, HostOptions options, ParseResult arguments, CancellationToken cancellation)
     {
         var price = await fleet.Driver.PriceAsync(size, cancellation);
-        Console.Error.WriteLine($"{count} machine{(count == 1 ? " gets" : "s get")} the size {size}{(price is null ? "" : $", {price} an hour each")}");
+        Console.Error.WriteLine($"{count} machine{(count == 1 ? " gets" : "s get")} the size {size}{(price is null ? "" : $", {price} per hour each")}");
         options.Confirm(arguments);
         return async (_, machine, stop) =>
         {

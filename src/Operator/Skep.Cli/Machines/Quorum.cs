@@ -28,7 +28,8 @@ internal static class Quorum
         var going = reachable.Count(node => stopped.Contains(node.Host ?? ""));
         var left = reachable.Count - (oneByOne ? 1 : going);
         return going == 0 || managers.Count < 2 || left > managers.Count / 2 ? null
-            : $"only {left} of {managers.Count} managers would be left, and nothing could be changed in the cluster. Stop fewer at once, or insist with --force";
+            : $"only {left} of {managers.Count} managers would be left, and the cluster would lose its quorum. Stop "
+                + "fewer at once, or use --force";
     }
 
     /// <summary>Waits until all managers are reachable.</summary>
@@ -40,7 +41,9 @@ internal static class Quorum
         for (var began = DateTime.UtcNow; !AreWhole(await NodesAsync(fleet, cancellation)); await Task.Delay(Pause, cancellation))
         {
             if (DateTime.UtcNow - began > Patience)
-                throw new CommandException("the managers are not all reachable again, so nothing further was changed. See: skep machine docker node ls");
+                throw new CommandException(
+                    "not all managers are reachable again, so nothing further was changed. See: skep machine docker "
+                    + "node ls");
         }
     }
 

@@ -43,9 +43,12 @@ internal static class DashboardCommand
             await StartAsync(server, address, cancellation);
             Console.WriteLine(server.Address);
             if (!options.OnlyLocalNames)
-                await Console.Error.WriteLineAsync("The page is not encrypted: who can read the traffic can use it too. An ssh tunnel to 127.0.0.1 is safer.");
+                await Console.Error.WriteLineAsync(
+                    "Warning: the dashboard is served without TLS, so anyone who can read the traffic can use it. "
+                    + "Prefer an ssh tunnel to 127.0.0.1.");
             var isOpen = !arguments.GetValue(noBrowser) && TryOpen(server.Address);
-            await Console.Error.WriteLineAsync(isOpen ? "The page opens in your browser. Ctrl+C ends it." : "Open this address in a browser. Ctrl+C ends it.");
+            await Console.Error.WriteLineAsync(isOpen ? "Opening the dashboard in your browser. Press Ctrl-C to stop."
+                : "Open this URL in a browser. Press Ctrl-C to stop.");
             await EndAsync(cancellation);
         });
     }
@@ -62,7 +65,7 @@ internal static class DashboardCommand
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
         {
-            throw new CommandException($"the page cannot be served at {address} ({e.Message}): give another address with --listen");
+            throw new CommandException($"cannot listen on {address} ({e.Message}). Choose another address with --listen");
         }
     }
 

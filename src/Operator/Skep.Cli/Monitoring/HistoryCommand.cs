@@ -14,13 +14,26 @@ internal static class HistoryCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var service = new Argument<string?>("SERVICE") { Description = "The name of a service, which may be removed by now (default: the whole cluster)", Arity = ArgumentArity.ZeroOrOne };
-        var node = new Option<string?>("--node") { Description = "Only what happened on this node, or to it", HelpName = "name" };
-        var by = new Option<string?>("--by") { Description = "Only what this person asked for", HelpName = "name" };
-        var kind = new Option<string?>("--kind") { Description = "Only this kind; request is all that people asked for", HelpName = string.Join('|', HistoryQuery.Kinds) };
+        var service = new Argument<string?>("SERVICE")
+        {
+            Description = "Service, which may have been removed (default: the whole cluster)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var node = new Option<string?>("--node") { Description = "Show only events of this node", HelpName = "name" };
+        var by = new Option<string?>("--by") { Description = "Show only requests by this user", HelpName = "name" };
+        var kind = new Option<string?>("--kind") { Description = "Show only this kind of entry; request is the audit log", HelpName = string.Join('|', HistoryQuery.Kinds) };
         kind.AcceptOnlyFromAmong([.. HistoryQuery.Kinds]);
-        var since = new Option<string>("--since") { Description = "Only what is newer: 12h, 3d, or a time such as 2026-01-31T12:00:00Z", DefaultValueFactory = _ => "3d", HelpName = "time" };
-        var until = new Option<string?>("--until") { Description = "Only what is older", HelpName = "time" };
+        var since = new Option<string>("--since")
+        {
+            Description = "Show entries since a duration ago (12h, 3d) or a time (2026-01-31T12:00:00Z)",
+            DefaultValueFactory = _ => "3d",
+            HelpName = "time",
+        };
+        var until = new Option<string?>("--until")
+        {
+            Description = "Show entries until a duration ago or a time",
+            HelpName = "time",
+        };
         var limit = new Option<int>("--limit", "-n")
         {
             Description = "Maximum number of entries",

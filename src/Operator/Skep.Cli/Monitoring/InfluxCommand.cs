@@ -14,12 +14,23 @@ internal static class InfluxCommand
 
     public static Command Create(Option<string?> host)
     {
-        var url = new Option<string?>("--url") { Description = "The server and where to write: http://HOST:8086?db=NAME (InfluxDB 1) or http://HOST:8086?org=NAME&bucket=NAME (InfluxDB 2)", HelpName = "url" };
+        var url = new Option<string?>("--url")
+        {
+            Description =
+                "InfluxDB URL: http://HOST:8086?db=NAME (InfluxDB 1) or http://HOST:8086?org=NAME&bucket=NAME (InfluxDB 2)",
+            HelpName = "url",
+        };
         var stdout = new Option<bool>("--stdout") { Description = "Print the points instead, for Telegraf's inputs.execd" };
         var tokenFile = new Option<string?>("--token-file") { Description = "File with the token, or with USER:PASSWORD for InfluxDB 1 (default: INFLUX_TOKEN in the environment)", HelpName = "file" };
-        var scrape = new Option<string[]>("--scrape") { Description = "Write these metrics too: http://HOST:9323/metrics of managers, and in the agents' network http://tasks.skep-monitor_agent:9324/metrics of all agents; may be given several times", HelpName = "url" };
+        var scrape = new Option<string[]>("--scrape")
+        {
+            Description =
+                "Also write the metrics at this URL; can be repeated. Managers: http://HOST:9323/metrics. Agents, from "
+                + "their network: http://tasks.skep-monitor_agent:9324/metrics",
+            HelpName = "url",
+        };
         var every = CommonOptions.Seconds("--every", "Interval between writes", 10);
-        var once = new Option<bool>("--once") { Description = "Write once, and end" };
+        var once = new Option<bool>("--once") { Description = "Write once and exit" };
         return new Command("influx", """
             Write node, service and task metrics to InfluxDB. The series are those of the Swarm2k experiments.
 
@@ -29,12 +40,13 @@ internal static class InfluxCommand
             """) { url, stdout, tokenFile, scrape, every, once }.Does(async (arguments, cancellation) =>
         {
             if (arguments.GetValue(url) is null != arguments.GetValue(stdout))
-                throw new CommandException("give either --url or --stdout");
+                throw new CommandException("specify either --url or --stdout");
             if (arguments.GetValue(every) < 1)
                 throw new CommandException("--every must be at least 1 second");
             var targets = arguments.GetValue(scrape)!.Select(target => Uri.TryCreate(target, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
                 ? address
-                : throw new CommandException($"--scrape '{target}' is no URL: give http://HOST:9323/metrics")).ToList();
+                : throw new CommandException(
+                    $"invalid URL '{target}' for --scrape: use one such as http://HOST:9323/metrics")).ToList();
             using var api = DockerApi.Connect(arguments.GetValue(host));
             using var client = MetricsPoints.NewClient();
             using var writer = arguments.GetValue(url) is { } address ? new InfluxWriter(address, await SecretAsync(arguments.GetValue(tokenFile), cancellation)) : null;
@@ -111,7 +123,7 @@ internal static class InfluxCommand
             catch (CommandException e)
             {
                 if (e.Message != told)
-                    await Console.Error.WriteLineAsync("skep: " + (told = e.Message).ReplaceLineEndings(" ") + "; trying again");
+                    await Console.Error.WriteLineAsync("skep: " + (told = e.Message).ReplaceLineEndings(" ") + "; retrying");
             }
         }
         while (await timer.WaitForNextTickAsync(cancellation));

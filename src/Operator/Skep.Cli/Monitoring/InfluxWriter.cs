@@ -25,7 +25,9 @@ internal sealed class InfluxWriter : IDisposable
     {
         var isVersion2 = url.Contains("bucket=", StringComparison.Ordinal);
         if (!Uri.TryCreate(url, UriKind.Absolute, out var given) || given.Scheme is not ("http" or "https") || !(isVersion2 || url.Contains("db=", StringComparison.Ordinal)))
-            throw new CommandException("the URL must name the server and where to write: 'http://HOST:8086?db=NAME' for InfluxDB 1, 'http://HOST:8086?org=NAME&bucket=NAME' for InfluxDB 2");
+            throw new CommandException(
+                "invalid InfluxDB URL: use 'http://HOST:8086?db=NAME' for InfluxDB 1, or "
+                + "'http://HOST:8086?org=NAME&bucket=NAME' for InfluxDB 2");
         var path = given.AbsolutePath.TrimEnd('/');
         var write = isVersion2 ? "/api/v2/write" : "/write";
         _address = new UriBuilder(given) { UserName = "", Password = "", Path = path.EndsWith("/write", StringComparison.Ordinal) ? path : path + write }.Uri;
@@ -68,7 +70,7 @@ internal sealed class InfluxWriter : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
-            throw new CommandException($"no InfluxDB answers at {_address.Authority} ({e.Message})");
+            throw new CommandException($"cannot connect to InfluxDB at {_address.Authority} ({e.Message})");
         }
     }
 

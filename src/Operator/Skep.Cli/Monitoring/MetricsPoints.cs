@@ -22,7 +22,9 @@ internal static partial class MetricsPoints
         }
         catch (SocketException e)
         {
-            throw new CommandException($"there is no {address.Host} here ({e.Message}): swarm's names are known only to containers in the network of the service");
+            throw new CommandException(
+                $"cannot resolve {address.Host} ({e.Message}). Service names resolve only in containers on the "
+                + "service's network");
         }
     }
 
@@ -34,7 +36,7 @@ internal static partial class MetricsPoints
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
-            throw new CommandException($"{address} gives no metrics ({e.Message})");
+            throw new CommandException($"cannot scrape {address} ({e.Message})");
         }
     }
 

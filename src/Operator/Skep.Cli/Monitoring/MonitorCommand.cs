@@ -45,11 +45,34 @@ internal static class MonitorCommand
     private static Command CreateUp(Option<string?> host)
     {
         var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
-        var prometheus = new Option<string?>("--prometheus") { Description = $"Also Prometheus with the alert rules (default image {PrometheusImage})", Arity = ArgumentArity.ZeroOrOne, HelpName = "image" };
-        var grafana = new Option<string?>("--grafana") { Description = $"Also Grafana with the dashboards (default image {GrafanaImage})", Arity = ArgumentArity.ZeroOrOne, HelpName = "image" };
-        var publish = new Option<bool>("--publish") { Description = $"Open the ports {MonitorStack.PrometheusPort} and {MonitorStack.GrafanaPort} on their nodes; Prometheus asks nobody for a password" };
-        var subnet = new Option<string?>("--subnet") { Description = "Addresses of the agents' network; needed for more than 250 nodes", HelpName = "CIDR" };
-        var dockerRoot = new Option<string?>("--docker-root") { Description = "The engines' data folder (default: as on the manager)", HelpName = "folder" };
+        var prometheus = new Option<string?>("--prometheus")
+        {
+            Description = $"Also run Prometheus with the alert rules (default image: {PrometheusImage})",
+            Arity = ArgumentArity.ZeroOrOne,
+            HelpName = "image",
+        };
+        var grafana = new Option<string?>("--grafana")
+        {
+            Description = $"Also run Grafana with the dashboards (default image: {GrafanaImage})",
+            Arity = ArgumentArity.ZeroOrOne,
+            HelpName = "image",
+        };
+        var publish = new Option<bool>("--publish")
+        {
+            Description =
+                $"Publish ports {MonitorStack.PrometheusPort} and {MonitorStack.GrafanaPort} on their nodes. Prometheus "
+                + "has no authentication",
+        };
+        var subnet = new Option<string?>("--subnet")
+        {
+            Description = "Subnet of the agents' network; required for more than 250 nodes",
+            HelpName = "CIDR",
+        };
+        var dockerRoot = new Option<string?>("--docker-root")
+        {
+            Description = "Docker's data root on the nodes (default: as on the manager)",
+            HelpName = "dir",
+        };
         var port = MetricsPort();
         return new Command("up", """
             Start a monitoring agent on every node. Run it again after adding nodes or upgrading skep.
@@ -75,7 +98,9 @@ internal static class MonitorCommand
     private static Command CreatePrint(Option<string?> host)
     {
         var port = MetricsPort();
-        return new Command("print", "Print the configuration for a Prometheus that exists. The alert rules and dashboards are in the folder deploy of Skep's source.") { port }.Does(async (arguments, cancellation) =>
+        return new Command("print",
+            "Print the scrape configuration for an existing Prometheus. Alert rules and dashboards are in deploy/ of "
+            + "Skep's source.") { port }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             Console.WriteLine(MonitorStack.ConfigurationOf(await api.ListAsync<Types.Node>("/nodes", cancellation), arguments.GetValue(port)));
@@ -104,10 +129,10 @@ internal static class MonitorCommand
 
     private static Command CreateAgent()
     {
-        var peers = new Option<string?>("--peers") { Description = "The DNS name of all agents" };
-        var folder = new Option<string>("--host-folder") { Description = "Where the host's folders are mounted", DefaultValueFactory = _ => "/host" };
-        var dockerRoot = new Option<string>("--docker-root") { Description = "The engine's data folder, as the host calls it", DefaultValueFactory = _ => "/var/lib/docker" };
-        var command = new Command("agent", "Serve the figures of this node. This runs in the agents' containers.") { peers, folder, dockerRoot };
+        var peers = new Option<string?>("--peers") { Description = "DNS name of all agents" };
+        var folder = new Option<string>("--host-folder") { Description = "Directory in which the host's paths are mounted", DefaultValueFactory = _ => "/host" };
+        var dockerRoot = new Option<string>("--docker-root") { Description = "Docker's data root on the host", DefaultValueFactory = _ => "/var/lib/docker" };
+        var command = new Command("agent", "Serve this node's metrics. Used inside the agents' containers.") { peers, folder, dockerRoot };
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => AgentServer.RunAsync(arguments.GetRequiredValue(folder), arguments.GetRequiredValue(dockerRoot), arguments.GetValue(peers), cancellation));
         return command;
@@ -117,7 +142,12 @@ internal static class MonitorCommand
     private static Command CreateServeImage() => new Command("serve-image", "Replaced by the built-in registry.") { Hidden = true }
         .Does(_ => throw new CommandException("nodes pull the system image from the built-in registry now. To start it: skep image up"));
 
-    private static Option<int> MetricsPort() => new("--metrics-port") { Description = "The port of the managers' metrics (skepd --metrics-addr)", DefaultValueFactory = _ => new MonitorOptions().MetricsPort, HelpName = "port" };
+    private static Option<int> MetricsPort() => new("--metrics-port")
+    {
+        Description = "Port of the managers' metrics (skepd --metrics-addr)",
+        DefaultValueFactory = _ => new MonitorOptions().MetricsPort,
+        HelpName = "port",
+    };
 
     private static async Task PrintJsonAsync(DockerApi api, CancellationToken cancellation)
     {
@@ -135,7 +165,7 @@ internal static class MonitorCommand
         var services = await new MonitorStack(api, Console.WriteLine).StatusAsync(cancellation);
         if (services.Count == 0)
         {
-            Console.WriteLine("Nothing of skep monitor is here. An agent on every node: skep monitor up");
+            Console.WriteLine("Monitoring is not running. To start it: skep monitor up");
             return;
         }
         var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).ToDictionary(node => node.ID);

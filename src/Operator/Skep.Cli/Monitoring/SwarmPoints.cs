@@ -23,7 +23,7 @@ internal static class SwarmPoints
         }
         catch (Exception e) when (e is JsonException or HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            throw new CommandException($"the manager's list of tasks did not come to its end ({e.Message})");
+            throw new CommandException($"the manager's task list is incomplete ({e.Message})");
         }
     }
 

@@ -8,7 +8,7 @@ namespace Skep.Cli.Namespaces;
 /// <summary>skep namespace divides a cluster into several.</summary>
 internal sealed class NamespaceCommand(Option<string?> host)
 {
-    private readonly Argument<string> _name = new("NAME") { Description = "The namespace" };
+    private readonly Argument<string> _name = new("NAME") { Description = "Namespace name" };
     private readonly Option<bool> _json = CommonOptions.Json();
     private readonly Confirmation _confirmation = new();
     private readonly Option<int> _limit = CommonOptions.Seconds("--timeout", "How long to wait for a node's tasks to stop", 300);
@@ -25,14 +25,18 @@ internal sealed class NamespaceCommand(Option<string?> host)
               skep namespace create team-a --nodes a1,a2
               skep namespace ls
               skep namespace move a2 team-b
-              SKEP_NAMESPACE=team-a skep deploy            an admin works in one
+              SKEP_NAMESPACE=team-a skep deploy            deploy into it as an admin
             """) { commands.Make(), commands.List(), commands.Update(), commands.Move(), commands.Remove() };
     }
 
     private Command Make()
     {
-        var names = new Option<string[]>("--nodes") { Description = "Its own nodes, which are drained first", HelpName = "a1,a2" };
-        var label = new Option<string?>("--label") { Description = "Its own nodes are those that have this label now", HelpName = "key=value" };
+        var names = new Option<string[]>("--nodes")
+        {
+            Description = "Nodes to dedicate to the namespace. They are drained first",
+            HelpName = "a1,a2",
+        };
+        var label = new Option<string?>("--label") { Description = "Dedicate the nodes that currently have this label", HelpName = "key=value" };
         return Does(_rules.AddTo(new("create", """
             Create a namespace. Without its own nodes, it shares the common nodes and their ports.
 
@@ -44,7 +48,9 @@ internal sealed class NamespaceCommand(Option<string?> host)
         {
             var spec = _rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! });
             if ((await spaces.ListAsync(cancellation)).Any(space => space.ID == spec.Name))
-                throw new CommandException($"namespace {spec.Name} exists already. 'skep namespace update' and 'skep namespace move' change it");
+                throw new CommandException(
+                    $"namespace {spec.Name} already exists. To change it, use 'skep namespace update' or 'skep "
+                    + "namespace move'");
             var nodes = await NodeMoves.FindAsync(api, RuleOptions.ListOf(arguments.GetValue(names)), arguments.GetValue(label), cancellation);
             var moves = new NodeMoves(api, nodes, spec.Name);
             spec.OwnNodes |= nodes.Count > 0;
@@ -54,7 +60,8 @@ internal sealed class NamespaceCommand(Option<string?> host)
             await spaces.CreateAsync(spec, cancellation);
             if (nodes.Count > 0)
                 await RunAsync(arguments, moves, cancellation);
-            Output(arguments).WriteLine($"Namespace {spec.Name} is ready. Let somebody in: skep access grant NAME --namespace {spec.Name}");
+            Output(arguments).WriteLine(
+                $"Namespace {spec.Name} is ready. To add a user: skep access grant NAME --namespace {spec.Name}");
         });
     }
 
@@ -81,7 +88,7 @@ internal sealed class NamespaceCommand(Option<string?> host)
 
     private Command Move()
     {
-        var names = new Argument<string>("NODE") { Description = "A node, or several with commas between" };
+        var names = new Argument<string>("NODE") { Description = "Node, or a comma-separated list" };
         return Does(new("move", """
             Drain a node, and give it to another namespace. Its engine gets the other routing mesh without a restart.
 
@@ -92,7 +99,9 @@ internal sealed class NamespaceCommand(Option<string?> host)
         {
             var goal = arguments.GetValue(_name) is var name and not "common" ? await spaces.FindAsync(name!, cancellation) : null;
             if (goal is { Spec.OwnNodes: false, Services: > 0 })
-                throw new CommandException($"the services of namespace {goal.ID} are in the routing mesh of the common nodes. It can get nodes of its own while it has no services");
+                throw new CommandException(
+                    $"namespace {goal.ID} has services in the routing mesh of the common nodes. It can get dedicated "
+                    + "nodes only while it has no services");
             var moves = new NodeMoves(api, await NodeMoves.FindAsync(api, arguments.GetValue(names)!.Split(','), label: null, cancellation), goal?.ID);
             var change = $"move  {arguments.GetValue(names)}  to {goal?.ID ?? "the common nodes"}";
             if (!Proceed(arguments, await moves.LossesAsync(cancellation), change))
@@ -116,8 +125,9 @@ internal sealed class NamespaceCommand(Option<string?> host)
         var space = await spaces.FindAsync(arguments.GetValue(_name)!, cancellation);
         string[] losses =
         [
-            $"This removes namespace {space.ID}{(space.Nodes.Count > 0 ? $", and gives {NamespaceTable.Few([.. space.Nodes.Select(node => node.Hostname)])} to the common nodes" : "")}.",
-            $"Its volumes ({Wire.FullName.VolumesOf(space.ID)}*) stay on their nodes, and its people on the list of 'skep access'. A new namespace of this name would have both.",
+            $"This removes namespace {space.ID}{(space.Nodes.Count > 0 ? $", and returns {NamespaceTable.Few([.. space.Nodes.Select(node => node.Hostname)])} to the common nodes" : "")}.",
+            $"Its volumes ({Wire.FullName.VolumesOf(space.ID)}*) stay on their nodes, and its users keep their grants. "
+            + "A new namespace with this name would inherit both.",
         ];
         if (!Proceed(arguments, losses, $"remove  namespace {space.ID}"))
             return;

@@ -15,7 +15,7 @@ internal static class NamespaceTable
         if (asJson)
             Console.WriteLine(JsonSerializer.Serialize(spaces, GoJson.TypeOf<IEnumerable<Types.ClusterNamespace>>()));
         else if (spaces.Count == 0)
-            Console.WriteLine("The cluster has no namespaces. Make one with: skep namespace create NAME");
+            Console.WriteLine("No namespaces. To create one: skep namespace create NAME");
         else
             TextTable.Write(["NAME", "NODES", "SERVICES", "TASKS", "CPUS", "MEMORY", "ALLOWS"], spaces.Select(Row));
     }
@@ -26,7 +26,7 @@ internal static class NamespaceTable
     private static string[] Row(Types.ClusterNamespace space) =>
     [
         space.ID,
-        !space.Spec.OwnNodes ? "the common ones" : space.Nodes.Count == 0 ? "none yet"
+        !space.Spec.OwnNodes ? "common nodes" : space.Nodes.Count == 0 ? "none yet"
             : Few([.. space.Nodes.OrderBy(node => node.Move.Length == 0).Select(node => node.Move.Length == 0 ? node.Hostname : $"{node.Hostname} ({node.Move})")]),
         Number(space.Services),
         Share(space.Used.Tasks, space.Spec.Limits.Tasks, Number),

@@ -37,18 +37,21 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
             return [];
         var tasks = await TasksOnAsync(Elsewhere, cancellation);
         if (tasks.Find(task => task.ServiceID.Length == 0) is { } attached)
-            throw new CommandException($"a container that was started by hand on {Names(nodes.Where(node => node.ID == attached.NodeID))} is in an overlay network. Stop it, or disconnect it");
+            throw new CommandException(
+                $"a standalone container on {Names(nodes.Where(node => node.ID == attached.NodeID))} is attached to an "
+                + "overlay network. Stop or disconnect it first");
         var running = tasks.Select(task => task.ServiceID).ToHashSet();
         var services = await api.ListAsync<Types.Service>("/services", cancellation);
         var former = Elsewhere.Select(node => DockerLabels.NamespaceOf(node) ?? "").ToHashSet();
         var sharing = (await _spaces.ListAsync(cancellation)).Where(other => !other.Spec.OwnNodes).Select(other => other.ID).ToHashSet();
         return
         [
-            .. Of(service => running.Contains(service.ID), names => $"Tasks of {names} stop on {Names(Elsewhere)}, and start again if another of their nodes can take them."),
+            .. Of(service => running.Contains(service.ID), names =>
+                $"Tasks of {names} stop on {Names(Elsewhere)}, and are rescheduled if another node can take them."),
             .. Of(service => running.Contains(service.ID) && service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Any(mount => mount is { Type: "volume", Source.Length: > 0 }) == true,
                 names => $"The data of {names} stays behind. Move it first: skep node empty {Elsewhere.First().Description.Hostname}"),
             .. Of(service => Wire.FullName.NamespaceOf(service.Spec.Name) is var home && former.Contains(sharing.Contains(home) ? "" : home) && service.Spec.EndpointSpec?.Ports?.Any(port => port.PublishMode != "host") == true,
-                names => $"The published ports of {names} no longer answer on {Names(Elsewhere)}."),
+                names => $"The published ports of {names} will no longer be reachable on {Names(Elsewhere)}."),
         ];
 
         IEnumerable<string> Of(Func<Types.Service, bool> isConcerned, Func<string, string> say) =>
@@ -66,7 +69,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
             var tasks = await TasksOnAsync(moving, cancellation);
             if (clock.Elapsed > limit && moving.FindAll(node => tasks.Exists(task => task.NodeID == node.ID)) is { Count: > 0 } stuck)
                 await GiveBackAsync(stuck, cancellation);
-            progress.Show($"{Names(moving)}: {(tasks.Count > 0 ? $"{Amounts.Say((tasks.Count, "task"))} still to end" : "changing the routing mesh")}");
+            progress.Show($"{Names(moving)}: {(tasks.Count > 0 ? $"waiting for {Amounts.Say((tasks.Count, "task"))} to stop" : "changing the routing mesh")}");
             await Task.Delay(Pause, cancellation);
         }
         progress.Tell($"{Names(nodes)} {(nodes.Count == 1 ? "belongs" : "belong")} to {Goal}, after {clock.Elapsed.TotalSeconds:0} s.");
@@ -77,7 +80,9 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
         var all = await _spaces.ListAsync(cancellation);
         foreach (var node in stuck)
             await _spaces.MoveAsync(node.ID, all.FirstOrDefault(former => former.Nodes.Exists(other => other.ID == node.ID && other.Move == "leaving"))?.ID, cancellation);
-        throw new CommandException($"the tasks of {Names(stuck)} did not end in time, so that move is taken back. Is the node down? 'docker node ps {stuck[0].Description.Hostname}' shows them, and --timeout waits longer");
+        throw new CommandException(
+            $"timed out waiting for the tasks on {Names(stuck)} to stop, so the move was rolled back. Check 'docker "
+            + $"node ps {stuck[0].Description.Hostname}', or increase --timeout");
     }
 
     private async Task<List<Types.Node>> MovingAsync(CancellationToken cancellation)

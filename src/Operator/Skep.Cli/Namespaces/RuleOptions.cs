@@ -11,7 +11,10 @@ internal sealed class RuleOptions
     private readonly Option<string?> _cpus = new("--cpus") { Description = "CPU quota for all its tasks; 0 for no limit" };
     private readonly Option<string?> _memory = new("--memory") { Description = "Memory quota, such as 16g" };
     private readonly Option<string?> _tasks = new("--tasks") { Description = "Maximum number of tasks" };
-    private readonly Option<bool?> _ownNodes = new("--own-nodes") { Description = "Its tasks run only on nodes that are moved to it; false for the common nodes" };
+    private readonly Option<bool?> _ownNodes = new("--own-nodes")
+    {
+        Description = "Run its tasks only on dedicated nodes; false to use the common nodes",
+    };
     private readonly Option<string[]> _allow = new("--allow") { Description = $"Allow host access: {string.Join(", ", Reach.All)}. Only for users whom you trust with the hosts", HelpName = "what" };
     private readonly Option<string[]> _refuse = new("--refuse")
     {
@@ -34,7 +37,7 @@ internal sealed class RuleOptions
     {
         var (allow, refuse) = (ListOf(arguments.GetValue(_allow)), ListOf(arguments.GetValue(_refuse)));
         if (allow.Concat(refuse).Except(Reach.All).FirstOrDefault() is { } unknown)
-            throw new CommandException($"'{unknown}' is none of {string.Join(", ", Reach.All)}");
+            throw new CommandException($"invalid permission '{unknown}': use one of {string.Join(", ", Reach.All)}");
         spec.Allow = [.. spec.Allow.Union(allow).Except(refuse)];
         spec.OwnNodes = arguments.GetValue(_ownNodes) ?? spec.OwnNodes;
         spec.Limits = new()

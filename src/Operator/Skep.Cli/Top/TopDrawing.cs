@@ -50,7 +50,8 @@ internal static class TopDrawing
             return new Line(("Connecting …", Tone.Faint));
         var (tone, health) = overview.Health switch
         {
-            _ when isOld => (Tone.Critical, $"No news since {overview.Time.ToLocalTime().ToString("T", CultureInfo.InvariantCulture)}"),
+            _ when isOld => (Tone.Critical,
+                $"No data since {overview.Time.ToLocalTime().ToString("T", CultureInfo.InvariantCulture)}"),
             "critical" => (Tone.Critical, Troubles(overview.TroublesTotal)),
             "warning" => (Tone.Warning, Troubles(overview.TroublesTotal)),
             _ => (Tone.Good, "All is well"),
@@ -63,14 +64,14 @@ internal static class TopDrawing
         };
     }
 
-    private static string Troubles(int count) => count == 1 ? "1 thing is wrong" : string.Create(CultureInfo.InvariantCulture, $"{count} things are wrong");
+    private static string Troubles(int count) => count == 1 ? "1 problem" : string.Create(CultureInfo.InvariantCulture, $"{count} problems");
 
     private static Line Title(Place place)
     {
         var line = new Line((place.Title, Tone.Title), (place is HistoryPlace { Filter.Length: > 0 } history ? $"   /{history.Filter}" : "", Tone.Warning));
         if (place is not ListPlace list)
             return line;
-        var filter = $"{(list.Query.Faults ? "   only faults" : "")}{(list.Query.Filter.Length > 0 ? $"   /{list.Query.Filter}" : "")}";
+        var filter = $"{(list.Query.Faults ? "   only problems" : "")}{(list.Query.Filter.Length > 0 ? $"   /{list.Query.Filter}" : "")}";
         return new Line((place.Title, Tone.Title), (filter, Tone.Warning)) { Right = (list.Page is null ? "…" : string.Create(CultureInfo.InvariantCulture, $"{Math.Min(list.Selected + 1, list.Count)} of {list.Count}"), Tone.Faint) };
     }
 
@@ -79,7 +80,7 @@ internal static class TopDrawing
         var columns = place.List.Columns;
         yield return new Line([.. Cells(columns, [.. columns.Select(column => column.Title)], width, Tone.Faint, Tone.Faint)]);
         if (place.Page is { Total: 0 })
-            yield return new Line((place.Query.Faults ? "Nothing is wrong here." : "There is nothing to show.", Tone.Faint));
+            yield return new Line((place.Query.Faults ? "No problems." : "There is nothing to show.", Tone.Faint));
         for (var line = place.Top; line < Math.Min(place.Top + height, place.Count); line++)
         {
             yield return place.RowAt(line) is { } row
@@ -104,7 +105,7 @@ internal static class TopDrawing
 
     private static IEnumerable<Line> History(HistoryPlace place, int height)
     {
-        yield return new Line(("TIME            WHAT", Tone.Faint));
+        yield return new Line(("TIME            EVENT", Tone.Faint));
         if (place.Count == 0)
             yield return new Line(("No entries.", Tone.Faint));
         for (var line = place.Top; line < Math.Min(place.Top + height, place.Count); line++)
@@ -149,9 +150,9 @@ internal static class TopDrawing
             if (overview.TroublesTotal > place.Troubles.Count)
                 lines.Add(new Line((string.Create(CultureInfo.InvariantCulture, $"… and {overview.TroublesTotal - place.Troubles.Count} more. See :svc and f."), Tone.Faint)));
             if (overview.Troubles.Count == 0 && !model.IsOld)
-                lines.AddRange([new Line(("Every service has the tasks that it should have, and every node answers.", Tone.Plain)), Line.Empty]);
+                lines.AddRange([new Line(("All services have their tasks, and all nodes are ready.", Tone.Plain)), Line.Empty]);
             if (overview.Rollouts.Count > 0)
-                lines.Add(new Line(("Changing now", Tone.Title)));
+                lines.Add(new Line(("In progress", Tone.Title)));
             lines.AddRange(overview.Rollouts.Select(rollout => new Line((Bar(rollout.Done, rollout.Total), Tone.Good), ("  " + rollout.Text, Tone.Plain))));
         }
         var room = model.Height + 1;
@@ -169,11 +170,11 @@ internal static class TopDrawing
         { Prompt: { } prompt } => Question(prompt, width),
         { Note.Text.Length: > 0 } => [.. Wrap(model.Note.Text, width).Select(text => new Line((text, model.Note.Tone)))],
         { Place: TextPlace } => [Keys(width, "esc back", "arrows move", "q back")],
-        { Place: HistoryPlace } => [Keys(width, "enter all of it", "/ filter", "arrows move", "q back")],
+        { Place: HistoryPlace } => [Keys(width, "enter details", "/ filter", "arrows move", "q back")],
         { Place: ListPlace { List: var list } } when list == TopList.Services || list == TopList.Tasks =>
-            [Keys(width, "enter open", "l logs", "e shell", "d why", "s scale", "r restart", "/ filter", "f faults", "H history", "i image", "b roll back")],
-        { Place: ListPlace { List: var list } } when list == TopList.Nodes => [Keys(width, "enter open", "d about it", "x drain", "a activate", "/ filter", "f faults", "H history", "p pause")],
-        _ => [Keys(width, ":svc :node :task :net :history", "enter open", "d why", "/ filter", model.Place is HomePlace ? "q leave" : "q back")],
+            [Keys(width, "enter open", "l logs", "e shell", "d why", "s scale", "r restart", "/ filter", "f problems", "H history", "i image", "b roll back")],
+        { Place: ListPlace { List: var list } } when list == TopList.Nodes => [Keys(width, "enter open", "d details", "x drain", "a activate", "/ filter", "f problems", "H history", "p pause")],
+        _ => [Keys(width, ":svc :node :task :net :history", "enter open", "d why", "/ filter", model.Place is HomePlace ? "q quit" : "q back")],
     };
 
     /// <summary>The whole question, on as many lines as it needs, so that people see what they type.</summary>

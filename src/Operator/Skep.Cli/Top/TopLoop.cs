@@ -124,7 +124,7 @@ internal sealed class TopLoop(Terminal terminal, IClusterView view, IClusterApi 
                 Ask(async () =>
                 {
                     await cluster.ChangeAsync(request, asker: null, CancellationToken.None);
-                    return "The managers have taken the change.";
+                    return "The change was accepted.";
                 }, text => _model.Note = (text, Tone.Good));
                 break;
         }
@@ -197,7 +197,7 @@ internal sealed class TopLoop(Terminal terminal, IClusterView view, IClusterApi 
         await _log.CancelAsync();
         _log = new CancellationTokenSource();
         var stop = _log.Token;
-        var place = new TextPlace($"Log of {row.Name}") { IsFollowing = true };
+        var place = new TextPlace($"Logs of {row.Name}") { IsFollowing = true };
         _model.Open(place);
         _ = Task.Run(async () =>
         {

@@ -148,14 +148,14 @@ internal sealed class TopModel
             case 'b' when row.ServiceId.Length > 0:
                 return new Wish.Plan(new ChangeRequest("rollback", row.ServiceId));
             case 'i' when row.ServiceId.Length > 0:
-                Prompt = new Prompt($"Which image shall {row.Task?.Service ?? row.Name} have? ", row.Task?.Image.Split('@')[0] ?? "", text => new Wish.Plan(new ChangeRequest("image", row.ServiceId, Image: text.Trim())));
+                Prompt = new Prompt($"New image for {row.Task?.Service ?? row.Name}: ", row.Task?.Image.Split('@')[0] ?? "", text => new Wish.Plan(new ChangeRequest("image", row.ServiceId, Image: text.Trim())));
                 return null;
             case 'x' or 'p' or 'a' when IsNode(row):
                 return new Wish.Plan(new ChangeRequest(letter switch { 'x' => "drain", 'p' => "pause", _ => "active" }, row.NodeId));
             case 'H' when row.ServiceId.Length > 0 || IsNode(row):
                 return OpenHistory($"History of {row.Task?.Service ?? row.Name}", IsNode(row) ? new HistoryQuery { Node = row.Name } : new HistoryQuery { Service = row.Task?.Service ?? row.Name });
             case 's' when row.ServiceId.Length > 0:
-                Prompt = new Prompt($"How many tasks shall {row.Task?.Service ?? row.Name} have? ", "", text => Scale(row.ServiceId, text));
+                Prompt = new Prompt($"Replicas for {row.Task?.Service ?? row.Name}: ", "", text => Scale(row.ServiceId, text));
                 return null;
             case 'l' or 'e' or 'r' or 's' or 'b' or 'i':
                 Note = ("This key is for services and their tasks.", Tone.Warning);
@@ -172,7 +172,7 @@ internal sealed class TopModel
     {
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var replicas) && replicas <= MaxReplicas)
             return new Wish.Plan(new ChangeRequest("scale", service, replicas));
-        Note = ($"'{text}' is no number of tasks.", Tone.Warning);
+        Note = ($"Invalid replica count '{text}'.", Tone.Warning);
         return null;
     }
 
@@ -229,7 +229,8 @@ internal sealed class TopModel
             return OpenHistory("History", new HistoryQuery { Filter = words.ElementAtOrDefault(1) ?? "" });
         if (TopList.All.FirstOrDefault(list => list.Names.Contains(words[0], StringComparer.OrdinalIgnoreCase)) is { } found)
             return GoTo(found, found.Title, new RowQuery(words.ElementAtOrDefault(1) ?? ""));
-        Note = ($"There is no list '{words[0]}'. Try :services, :nodes, :tasks, :networks, :history or :overview.", Tone.Warning);
+        Note = (
+            $"Unknown list '{words[0]}'. Try :services, :nodes, :tasks, :networks, :history or :overview.", Tone.Warning);
         return null;
     }
 

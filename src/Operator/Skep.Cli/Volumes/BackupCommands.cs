@@ -22,7 +22,10 @@ internal static class BackupCommands
             Description = "Append the credentials for restoring without the cluster to this file",
             HelpName = "file",
         };
-        var running = new Option<bool>("--running") { Description = "Do not stop the services. For files, and not for databases, which may not start from such a copy" };
+        var running = new Option<bool>("--running")
+        {
+            Description = "Do not stop the services. Unsafe for databases, which may not start from such a backup",
+        };
         return options.Does(new("backup", """
             Back up volumes now. Backups are encrypted and incremental, with restic. Services stop only briefly.
             """) { volumes, place.To, key, place.SshKey, place.KnownHosts, running, options.Socket }, async (arguments, work, cancellation) =>
@@ -41,9 +44,9 @@ internal static class BackupCommands
                     work.SayNotes(plan);
                 foreach (var former in plan.Volumes.Select(volume => known.GetValueOrDefault(volume.Source)).Where(record => record?.State.Saved is not null && !Stays(record)))
                     work.Say($"note: the backups of {former!.Volume} in {former.State.Repository} stay there, and only a key file opens them");
-                work.Say($"save  {plan.VolumeNames}  of {plan.From.Description.Hostname}");
+                work.Say($"back up  {plan.VolumeNames}  on {plan.From.Description.Hostname}");
                 if (stops)
-                    work.Say($"stop  {plan.ServiceNames}  for what changes meanwhile, and start it again");
+                    work.Say($"stop  {plan.ServiceNames}  for the final sync, then restart it");
             }
             if (!work.Proceed(plans))
                 return;
@@ -96,8 +99,12 @@ internal static class BackupCommands
 
     public static Command CreateRestore(Option<string?> host)
     {
-        var volume = new Argument<string>("VOLUME") { Description = "The volume" };
-        var node = new Option<string?>("--to") { Description = "Another node, where the services run from then on", HelpName = "node" };
+        var volume = new Argument<string>("VOLUME") { Description = "Volume name" };
+        var node = new Option<string?>("--to")
+        {
+            Description = "Restore on this node, and move the services there",
+            HelpName = "node",
+        };
         var before = new Option<DateTime?>("--before")
         {
             Description = "Use the latest backup before this time: a duration ago such as 2h, or a UTC time such as 2026-12-24T03:00",

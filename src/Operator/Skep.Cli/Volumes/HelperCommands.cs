@@ -10,22 +10,22 @@ internal static class HelperCommands
 {
     public static IEnumerable<Command> Create()
     {
-        yield return new Command("look", "Print the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
+        yield return new Command("look", "List the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
         yield return Program("receive", "Receive volumes from another node.", (key, stop) => HelperPrograms.ReceiveAsync(key, VolumeProgram.Folder, stop));
-        yield return Program("keep", "Save volumes, and bring them back.", (key, stop) => HelperPrograms.KeepAsync(key, VolumeProgram.Folder, VolumeProgram.Copies, stop));
-        yield return new Command("serve", "Keep the backups of other nodes.").Hide().Does(async (_, cancellation) =>
+        yield return Program("keep", "Back up and restore volumes.", (key, stop) => HelperPrograms.KeepAsync(key, VolumeProgram.Folder, VolumeProgram.Copies, stop));
+        yield return new Command("serve", "Store the backups of other nodes.").Hide().Does(async (_, cancellation) =>
         {
             await using var server = new RestServer(NodeStorage.Folder, await File.ReadAllTextAsync(NodeStorage.KeyPath, cancellation), RestServer.Port);
             await server.StartAsync(cancellation);
             await ServiceProgram.RunAsync(stop => Task.Delay(Timeout.Infinite, stop), cancellation);
         });
-        var to = new Option<string>("--to") { Description = "The name of the program that receives them", Required = true };
+        var to = new Option<string>("--to") { Description = "Service name of the receiving helper", Required = true };
         yield return new Command("send", "Send volumes to another node.") { to }.Hide().Does(async (arguments, cancellation) =>
         {
             using var key = await KeyAsync(cancellation);
             await ServiceProgram.RunAsync(stop => HelperPrograms.SendAsync(key, VolumeProgram.Folder, arguments.GetRequiredValue(to), stop), cancellation);
         });
-        yield return new Command("connect", "Pass standard input and output on to one of the other programs.") { to }.Hide().Does(async (arguments, cancellation) =>
+        yield return new Command("connect", "Connect stdin and stdout to another helper.") { to }.Hide().Does(async (arguments, cancellation) =>
         {
             await using var program = await HelperPrograms.ReachAsync(arguments.GetRequiredValue(to), cancellation);
             await StandardStreams.JoinAsync(program, cancellation);

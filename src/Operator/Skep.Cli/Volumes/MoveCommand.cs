@@ -9,8 +9,8 @@ internal static class MoveCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var volume = new Argument<string>("VOLUME") { Description = "The volume, as 'skep volume ls' shows it" };
-        var node = new Argument<string>("NODE") { Description = "The name or id of the node that gets it" };
+        var volume = new Argument<string>("VOLUME") { Description = "Volume, as shown by 'skep volume ls'" };
+        var node = new Argument<string>("NODE") { Description = "Target node, by name or ID" };
         var replace = Replace();
         return new VolumeOptions(host).Does(new("move", """
             Move a volume and its services to another node. The services stop only for the final sync, and return to
@@ -42,7 +42,7 @@ internal static class MoveCommand
         work.SayNotes(plan);
         foreach (var mount in plan.Volumes)
             work.Say($"move  {mount.Source}  from {plan.From.Description.Hostname} to {plan.To.Description.Hostname}");
-        work.Say($"stop  {plan.ServiceNames}  for the last changes, and start it there");
+        work.Say($"stop  {plan.ServiceNames}  for the final sync, then start it there");
     }
 
     public static Option<bool> Replace() => new("--replace")

@@ -13,7 +13,7 @@ internal static class NodeCommand
 
         Examples:
           skep node empty w1          before maintenance
-          skep node recover w1        it is lost for good
+          skep node recover w1        after it is permanently lost
         """) { CreateEmpty(host), CreateRecover(host), ExpelCommand.Create(host) };
 
     private static Command CreateEmpty(Option<string?> host)
@@ -92,7 +92,7 @@ internal static class NodeCommand
         }
     }
 
-    private static Argument<string> Node() => new("NODE") { Description = "The name or id of the node" };
+    private static Argument<string> Node() => new("NODE") { Description = "Node name or ID" };
 
     private static Option<string?> To() => new("--to")
     {

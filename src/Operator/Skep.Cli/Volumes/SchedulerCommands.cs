@@ -14,7 +14,13 @@ internal static class SchedulerCommands
     public static Command CreateUp(Option<string?> host)
     {
         var (place, options) = (new StorageOptions(), new VolumeOptions(host));
-        var keyFile = new Option<string?>("--key-file") { Description = "The key to all backups, which is written there unless the file has one. Needed the first time; keep it outside of the cluster", HelpName = "file" };
+        var keyFile = new Option<string?>("--key-file")
+        {
+            Description =
+                "File with the backup encryption key; a new key is added if it has none. Required the first time. Keep it "
+                + "outside the cluster",
+            HelpName = "file",
+        };
         return options.Does(new("enable-backups", """
             Enable scheduled backups and restore tests. They cover services with x-backup or the skep.backup label.
             Run it again to change the storage, or after upgrading skep.
@@ -36,7 +42,7 @@ internal static class SchedulerCommands
                 work.Done($"enable  scheduled backups to {address}", new() { ["storage"] = address });
                 return;
             }
-            await DrainedNodes.NeedAsync(work.Api, Constraint.OnManager, "the scheduler of backups", work.Say, cancellation);
+            await DrainedNodes.NeedAsync(work.Api, Constraint.OnManager, "the backup scheduler", work.Say, cancellation);
             var program = await work.SavingProgramAsync(cancellation, isNewStorage: former != address);
             if (file is not null)
                 await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);
@@ -56,7 +62,7 @@ internal static class SchedulerCommands
             """) { confirmation.DryRun, confirmation.Yes }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            Console.WriteLine("No volume will be saved by its schedule any more.");
+            Console.WriteLine("This disables all scheduled backups.");
             if (!confirmation.Proceed(arguments))
                 return;
             await new SchedulerService(api).DownAsync(cancellation);
@@ -66,8 +72,8 @@ internal static class SchedulerCommands
     public static Command CreateSchedule(Option<string?> host)
     {
         var options = new VolumeOptions(host);
-        var origin = new Option<string>("--origin") { Description = "The id of the storage's secret", Required = true };
-        var command = new Command("schedule", "Make backups when they are due. This runs in a container on a manager.") { origin, options.Socket };
+        var origin = new Option<string>("--origin") { Description = "ID of the storage's secret", Required = true };
+        var command = new Command("schedule", "Run scheduled backups. Used inside the scheduler's container.") { origin, options.Socket };
         command.Hidden = true;
         return options.Does(command, async (arguments, work, cancellation) =>
         {

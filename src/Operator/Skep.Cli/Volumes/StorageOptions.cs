@@ -13,11 +13,25 @@ namespace Skep.Cli.Volumes;
 /// <summary>The options that say where backups are kept.</summary>
 internal sealed class StorageOptions
 {
-    public Option<string?> To { get; } = new("--to") { Description = "Where the backups are kept: s3:https://HOST/BUCKET, sftp:USER@HOST:/FOLDER, node:NAME, rest:URL, or a folder that all nodes share. Needed the first time", HelpName = "storage" };
+    public Option<string?> To { get; } = new("--to")
+    {
+        Description =
+            "Backup storage: s3:https://HOST/BUCKET, sftp:USER@HOST:/DIR, node:NAME, rest:URL, or a directory that all "
+            + "nodes share. Required the first time",
+        HelpName = "storage",
+    };
 
-    public Option<string?> SshKey { get; } = new("--ssh-key") { Description = "For sftp: a private key without a passphrase that opens nothing else. Nodes with data get it", HelpName = "file" };
+    public Option<string?> SshKey { get; } = new("--ssh-key")
+    {
+        Description = "For sftp: a dedicated private key without a passphrase. It is sent to the nodes that have data",
+        HelpName = "file",
+    };
 
-    public Option<string?> KnownHosts { get; } = new("--known-hosts") { Description = "For sftp: where the server's own key stands (default: ~/.ssh/known_hosts)", HelpName = "file" };
+    public Option<string?> KnownHosts { get; } = new("--known-hosts")
+    {
+        Description = "For sftp: known_hosts file with the server's host key (default: ~/.ssh/known_hosts)",
+        HelpName = "file",
+    };
 
     /// <returns>Null if none is named.</returns>
     public async Task<BackupStorage?> ReadAsync(ParseResult arguments, DockerApi api, CancellationToken cancellation)

@@ -31,9 +31,13 @@ internal static class VolumeCommand
     private static Command CreateList(Option<string?> host)
     {
         var image = VolumeOptions.Image();
-        var root = new Option<string?>("--docker-root") { Description = "The engines' data folder (default: as on the manager)", HelpName = "folder" };
+        var root = new Option<string?>("--docker-root")
+        {
+            Description = "Docker's data root on the nodes (default: as on the manager)",
+            HelpName = "dir",
+        };
         var json = CommonOptions.Json();
-        return new Command("ls", "List the volumes of all nodes, with their sizes, their newest backups and the services that use them.") { image, root, json }.Does(async (arguments, cancellation) =>
+        return new Command("ls", "List the volumes on all nodes, with their size, latest backup and services.") { image, root, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var program = arguments.GetValue(image) is { } given ? new VolumeProgram(given, null)

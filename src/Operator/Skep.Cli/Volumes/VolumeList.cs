@@ -44,11 +44,14 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         var names = nodes.ToDictionary(node => node.ID, node => node.Description.Hostname);
         var saved = (await BackupRecord.ListAsync(api, cancellation)).ToDictionary(record => record.Key, record => record.Value.State);
         if (program is null)
-            return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved, "Sizes, and volumes that no service uses, are known once the cluster has an image store: skep image up");
+            return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
+                "Sizes and unused volumes are shown once the built-in registry is running: skep image up");
         var root = dockerRoot ?? (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).DockerRootDir;
         var said = await VolumeSizes.ReadAsync(api, program, root.Length > 0 ? root : UsualDockerRoot, Patience, cancellation);
         var silent = names.Where(node => !said.ContainsKey(node.Key)).Select(node => node.Value).ToList();
-        return Of(uses, said, names, saved, silent.Count == 0 ? "" : $"No answer from {string.Join(", ", silent)}: they are down, take no tasks, or have another program. After an upgrade of skep: skep image up");
+        return Of(uses, said, names, saved, silent.Count == 0 ? ""
+            : $"No response from {string.Join(", ", silent)}: down, drained, or without this version's system image. "
+            + "After upgrading skep, run: skep image up");
     }
 
     public static VolumeList Of(IReadOnlyList<VolumeUse> uses, IReadOnlyDictionary<string, NodeVolumes> said, IReadOnlyDictionary<string, string> names, IReadOnlyDictionary<string, BackupState> saved, string unknown)

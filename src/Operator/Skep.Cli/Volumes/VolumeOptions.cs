@@ -16,7 +16,7 @@ internal sealed class VolumeOptions(Option<string?> host)
     private readonly Option<bool> _dryRun = CommonOptions.DryRun();
 
     /// <summary>For commands that need it.</summary>
-    public Option<string> Socket { get; } = new("--docker-socket") { Description = "Where nodes have their Docker API", DefaultValueFactory = _ => VolumeProgram.UsualSocket };
+    public Option<string> Socket { get; } = new("--docker-socket") { Description = "Path of the Docker socket on the nodes", DefaultValueFactory = _ => VolumeProgram.UsualSocket };
 
     public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
 

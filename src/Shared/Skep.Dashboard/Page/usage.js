@@ -10,7 +10,7 @@ const mostMinutes = 240;
 const fewest = 30;
 const [width, height] = [240, 44];
 
-export const cores = value => `${value < 10 ? +value.toFixed(2) : Math.round(value)} ${value === 1 ? "core" : "cores"}`;
+export const cores = value => `${value < 10 ? +value.toFixed(2) : Math.round(value)} ${value === 1 ? "CPU" : "CPUs"}`;
 const rate = value => `${bytes(value)}/s`;
 
 const kinds = [

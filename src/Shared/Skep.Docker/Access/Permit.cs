@@ -43,7 +43,7 @@ public sealed partial record Permit
         if (found < 0)
             throw new FormatException($"there is no role '{role}'. The roles are {RoleNames}");
         if (space is not null && !Name().IsMatch(space))
-            throw new FormatException($"'{space}' is no name of a namespace");
+            throw new FormatException($"invalid namespace name '{space}'");
         return found == Role.Developer && space is null ? throw new FormatException("a developer needs a namespace") : new(found, space ?? "");
     }
 

@@ -32,10 +32,10 @@ internal static class WriteGuard
     {
         _ when asker.Permit.Role == Role.Admin => null,
         RemoveNetworkRequest remove when asker.Permit.Namespace is { Length: > 0 } space && state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec is { Ingress: true } network && network.Annotations.Namespace != space
-            => "the ingress network is that of the common nodes",
+            => "the ingress network belongs to the common nodes",
         UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
         _ when NotesIn(AnnotationsOf(request)).Except(NotesIn(state.Services.GetValueOrDefault((request as UpdateServiceRequest)?.ServiceId ?? "")?.Spec.Annotations)).FirstOrDefault() is { Key: { } note }
-            => $"the label {note} is one that skep volume writes for admins",
+            => $"the label {note} is reserved for skep volume",
         _ when asker.Permit.Namespace.Length > 0 => null,
         _ => OfOperator(state, request),
     } is { } why ? Rights.Refusal(asker, why) : null;
@@ -45,11 +45,11 @@ internal static class WriteGuard
         if (!state.Nodes.TryGetValue(update.NodeId, out var node))
             return null;
         if (space.Length > 0 && node.Owner != space)
-            return "the common nodes are not the namespace's to change";
+            return "users of a namespace cannot change the common nodes";
         if (state.Managers.Values.Any(manager => manager.IsMember && manager.HostNodeId == node.Id) != (update.Spec.DesiredRole == NodeRole.Manager))
-            return "only admins promote and demote";
+            return "only admins can promote and demote nodes";
         return Array.Find([FullName.Label, NodeRoles.ExchangeLabel], name => node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name)) is { } label
-            ? $"only admins change the label {label}"
+            ? $"only admins can change the label {label}"
             : null;
     }
 
@@ -59,13 +59,16 @@ internal static class WriteGuard
         CreateServiceRequest create => OfService(state, null, create.Spec),
         UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } back => OfRollback(state, state.Services.GetValueOrDefault(back.ServiceId)),
         UpdateServiceRequest update => OfService(state, state.Services.GetValueOrDefault(update.ServiceId)?.Spec, update.Spec),
-        UpdateSecretRequest update when state.Secrets.TryGetValue(update.SecretId, out var secret) && StackOf(secret.Spec.Annotations) != StackOf(update.Spec.Annotations) => "only admins give a secret to another stack",
-        _ => AnnotationsOf(request) is { } annotations && IsSkeps(annotations) ? "only admins change or use what is Skep's own" : null,
+        UpdateSecretRequest update when state.Secrets.TryGetValue(update.SecretId, out var secret) && StackOf(secret.Spec.Annotations) != StackOf(update.Spec.Annotations) =>
+            "only admins can move a secret to another stack",
+        _ => AnnotationsOf(request) is { } annotations && IsSkeps(annotations)
+            ? "only admins can change or use Skep's own objects" : null,
     };
 
     /// <summary>A rollback leads to what has run before, but gives back nothing that only an admin could give.</summary>
     private static string? OfRollback(ClusterState state, Service? service) => service?.PreviousSpec is not { } previous ? null
-        : Reaches.Of(state, previous).Except(Reaches.Of(state, service.Spec)).FirstOrDefault() is { What: { } what } ? $"only admins roll a service back to {what}"
+        : Reaches.Of(state, previous).Except(Reaches.Of(state, service.Spec)).FirstOrDefault() is { What: { } what }
+            ? $"only admins can roll a service back to {what}"
         : IsSkeps(previous.Annotations) ? null : OfSecrets(state, service.Spec, previous);
 
     private static string? OfService(ClusterState state, ServiceSpec? present, ServiceSpec spec)
@@ -73,14 +76,15 @@ internal static class WriteGuard
         if (Reaches.RunsTheSame(present, spec))
             return null;
         if (IsSkeps(spec.Annotations) || UsesSkeps(state, spec.Task?.Container))
-            return "only admins change or use what is Skep's own";
-        return Reaches.Of(state, spec).FirstOrDefault() is { What: { } what } ? $"only admins create or change a service with {what}" : OfSecrets(state, present, spec);
+            return "only admins can change or use Skep's own objects";
+        return Reaches.Of(state, spec).FirstOrDefault() is { What: { } what }
+            ? $"only admins can create or change a service with {what}" : OfSecrets(state, present, spec);
     }
 
     private static string? OfSecrets(ClusterState state, ServiceSpec? present, ServiceSpec spec)
     {
         return SecretsOf(spec).Except(SecretsOf(present)).Select(state.Secrets.GetValueOrDefault).FirstOrDefault(secret => secret is not null && !IsFor(secret)) is { } foreign
-            ? $"only admins use the secret {foreign.Spec.Annotations.Name} elsewhere"
+            ? $"only admins can use the secret {foreign.Spec.Annotations.Name} in this service"
             : null;
 
         bool IsFor(Secret secret) => !IsSkeps(secret.Spec.Annotations) && secret.Spec.Annotations.Namespace == spec.Annotations.Namespace

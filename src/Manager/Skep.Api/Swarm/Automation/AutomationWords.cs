@@ -16,9 +16,10 @@ internal static class AutomationWords
         var (name, words) = (service.Spec.Annotations.Name, new List<Trouble>());
         void Say(string severity, string text, string remedy = "") => words.Add(new(severity, "service", serviceId, name, text, remedy));
         if (state.Cluster.IsPaused())
-            Say("warning", "Rebalancing, schedules and scaling are paused.", "`skep resume`");
+            Say("warning", "Rebalancing, cron jobs and autoscaling are paused.", "`skep cluster resume`");
         if (notes.RebalanceFailure.Length > 0)
-            Say("warning", $"{name} is not rebalanced, because {notes.RebalanceFailure}.", $"when that is mended: `skep rebalance {name}`");
+            Say("warning", $"{name} is not rebalanced, because {notes.RebalanceFailure}.",
+                $"fix that, then run `skep cluster rebalance {name}`");
         try
         {
             if (Schedule.Of(service.Spec)?.Times is { } times && times.After(now) is { } next)
@@ -30,15 +31,19 @@ internal static class AutomationWords
         }
         var decisions = Decisions.Of(service).Where(entry => task.Length == 0 || entry.Name == task).ToList();
         if (decisions.Count > 0)
-            Say("good", $"What the managers decided last:{string.Concat(decisions.Select(entry => $"\n  {entry.At:u}  {entry.Describe()}"))}");
+            Say("good",
+                "Latest automatic "
+                + $"decisions:{string.Concat(decisions.Select(entry => $"\n  {entry.At:u}  {entry.Describe()}"))}");
         return words;
     }
 
     public static IReadOnlyList<Trouble> OfRepositories(ClusterState state) =>
     [
         .. from followed in state.Secrets.Values.Select(secret => FollowedRepository.Of(secret.Spec?.Annotations)).OfType<FollowedRepository>().OrderBy(followed => followed.Name, StringComparer.Ordinal)
-           let remedy = followed[FollowedRepository.FaultLabel].Length > 0 ? "the leader keeps trying. For another address or token, repeat skep deploy --follow"
-               : followed[FollowedRepository.StateLabel] == FollowedRepository.Failed ? "push a commit that mends it. `skep history --kind repository` has the earlier ones" : ""
+           let remedy = followed[FollowedRepository.FaultLabel].Length > 0
+               ? "the leader keeps retrying. To change the URL or token, run skep deploy --follow again"
+               : followed[FollowedRepository.StateLabel] == FollowedRepository.Failed
+                   ? "push a commit that fixes it. `skep history --kind repository` lists earlier commits" : ""
            select new Trouble(remedy.Length > 0 ? "warning" : "good", "repository", followed.Name, followed.Name, $"{followed.Standing}.\n  {followed.Why}".TrimEnd(), remedy),
     ];
 }

@@ -22,7 +22,7 @@ internal sealed class BackupEndpoints(SwarmAccess swarm, IBackups backups) : IDi
         if (swarm.Store?.Read(state => state.Cluster) is null)
             throw new ApiException(503, SwarmAccess.Preparing);
         if (!await _one.WaitAsync(TimeSpan.Zero, context.Aborted))
-            throw new ApiException(503, "a backup is being made at this moment: try again when it is done");
+            throw new ApiException(503, "another backup is in progress: try again when it has finished");
         try
         {
             context.Http.Features.Get<IHttpBodyControlFeature>()!.AllowSynchronousIO = true;

@@ -33,6 +33,6 @@ internal sealed class HistoryEndpoints(SwarmAccess swarm, ClusterHistory history
     {
         null => null,
         var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0 && number <= most => number,
-        var text => throw new ApiException(400, $"invalid {name} '{text}': give a number from 1 to {most}"),
+        var text => throw new ApiException(400, $"invalid {name} '{text}': use a number from 1 to {most}"),
     };
 }

@@ -112,7 +112,7 @@ internal sealed class ViewEndpoints : IDisposable
     {
         null => usual,
         var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
-        var text => throw new ApiException(400, $"invalid {name} '{text}': give a number"),
+        var text => throw new ApiException(400, $"invalid {name} '{text}': use a number"),
     };
 
     /// <summary>Several requests may read and renew it at once.</summary>

@@ -6,7 +6,9 @@ namespace Skep.Api.Swarm.Endpoints;
 /// <summary>/volumes: they are the engine's, but what concerns those of the whole cluster is refused here. The engine would say that it is no manager.</summary>
 internal sealed class VolumeEndpoints(SwarmAccess swarm)
 {
-    public const string NoClusterVolumes = "skepd has no cluster volumes (CSI). Give the service a volume whose driver reaches a shared disk from every node, such as --opt type=nfs; or a usual one, which 'skep volume move' takes to other nodes, 'x-backup: daily' saves, and 'skep node recover' brings back";
+    public const string NoClusterVolumes =
+        "skepd has no cluster volumes (CSI). Use a volume on shared storage, such as --opt type=nfs, or a local "
+        + "volume: 'skep volume move' moves it, 'x-backup: daily' backs it up, and 'skep node recover' restores it";
 
     public void Map(ApiRoutes routes) => routes
         .Map("POST", "/volumes/create", CreateAsync)

@@ -34,11 +34,14 @@ public sealed class ClusterMetrics : IDisposable
             from state in Words.NodeState.All.Values
             from availability in Words.Availability.All.Values
             select new Figure(figures.Nodes.GetValueOrDefault((role, state, availability)), role, state, availability));
-        Gauge("skep_cluster_certificates_ending", "Nodes whose certificate has ended, or is in the last tenth of its life.", figures => figures.EndingCertificates(_certificates, time.GetUtcNow()));
-        Gauge("skep_cluster_managers", "Managers with a vote, by what the leader hears from them: reachable, unreachable.", ["state"], figures =>
+        Gauge("skep_cluster_certificates_ending",
+            "Nodes whose certificate has expired, or is in the last tenth of its lifetime.", figures => figures.EndingCertificates(_certificates, time.GetUtcNow()));
+        Gauge("skep_cluster_managers",
+            "Voting managers, by whether the leader can reach them: reachable, unreachable.", ["state"], figures =>
             [new(figures.ReachableManagers, "reachable"), new(figures.UnreachableManagers, "unreachable")]);
-        Gauge("skep_cluster_leads", "1 on the manager that leads, and 0 on the others.", figures => figures.Leads ? 1 : 0);
-        Gauge("skep_cluster_quorum_margin", "How many more managers may fail before nothing can be changed any more; -1 if this manager knows no leader.", figures => figures.QuorumMargin);
+        Gauge("skep_cluster_leads", "1 on the leader, and 0 on other managers.", figures => figures.Leads ? 1 : 0);
+        Gauge("skep_cluster_quorum_margin",
+            "How many more managers can fail before the quorum is lost; -1 if this manager knows no leader.", figures => figures.QuorumMargin);
 
         Gauge("skep_cluster_services", "Services.", figures => figures.AllServices.Count);
         Gauge("skep_cluster_services_short", "Services with fewer running tasks than they should have.", figures => figures.AllServices.Count(service => service.IsShort));
@@ -48,27 +51,29 @@ public sealed class ClusterMetrics : IDisposable
         Gauge("skep_cluster_tasks", "Tasks of services that are wanted, by state.", ["state"], figures =>
             Words.TaskState.All.Select(state => new Figure(figures.Tasks.States.GetValueOrDefault(state.Key), state.Value)));
         Gauge("skep_cluster_tasks_waiting", "Tasks without a node, by the main reason.", ["reason"], figures => figures.Waiting.Select(waiting => new Figure(waiting.Tasks, waiting.Reason)));
-        Counter("skep_cluster_tasks_failed_total", "Tasks that ended although they should run on.", [], figures => [new(figures.Failures)]);
+        Counter("skep_cluster_tasks_failed_total", "Tasks that failed.", [], figures => [new(figures.Failures)]);
 
         Gauge("skep_service_tasks_wanted", "Tasks that should run, by service.", ["service"], figures => figures.Services.Select(service => new Figure(service.Wanted, service.Name)));
         Gauge("skep_service_tasks_running", "Tasks that run, by service.", ["service"], figures => figures.Services.Select(service => new Figure(service.Running, service.Name)));
         Gauge("skep_service_update", "1 for each service whose last update is not completed, with its state.", ["service", "state"], figures =>
             figures.Services.Where(service => !service.IsUpdated).Select(service => new Figure(1, service.Name, service.Update)));
-        Counter("skep_service_tasks_failed_total", "Tasks that ended although they should run on, by service.", ["service"], figures =>
+        Counter("skep_service_tasks_failed_total", "Tasks that failed, by service.", ["service"], figures =>
             figures.Services.Select(service => new Figure(service.Failures, service.Name)));
 
         Gauge("skep_network_addresses", "Addresses that an overlay network has, for the fullest networks.", ["network"], figures => figures.Networks.Select(network => new Figure(network.Size, network.Name)));
         Gauge("skep_network_addresses_free", "Free addresses of an overlay network, for the fullest networks.", ["network"], figures => figures.Networks.Select(network => new Figure(network.Free, network.Name)));
 
-        Gauge("skep_registry_credentials_end_timestamp_seconds", "When the first credentials that services have for a registry end, in Unix time, where the credentials say it.", ["registry"], figures =>
+        Gauge("skep_registry_credentials_end_timestamp_seconds",
+            "When the first of the services' credentials for a registry expire, in Unix time, if that is known.", ["registry"], figures =>
             figures.EndingCredentials(_credentials).Select(credentials => new Figure(credentials.End.ToUnixTimeSeconds(), credentials.Registry)));
 
         IEnumerable<Figure> Certificates(ClusterFigures figures, Func<CertificateLife, DateTimeOffset> moment) =>
             from certificate in ((string Name, CertificateLife? Life)[])[("manager", certificateLife()), ("root", figures.Root is { } root ? CertificateLife.Of(root) : null)]
             where certificate.Life is not null
             select new Figure(moment(certificate.Life!.Value).ToUnixTimeSeconds(), certificate.Name);
-        Gauge("skep_certificate_begin_timestamp_seconds", "When the life of a certificate began, in Unix time.", ["certificate"], figures => Certificates(figures, life => life.Begin));
-        Gauge("skep_certificate_end_timestamp_seconds", "When a certificate ends, in Unix time: this manager's and the cluster's root certificate.", ["certificate"], figures => Certificates(figures, life => life.End));
+        Gauge("skep_certificate_begin_timestamp_seconds", "When a certificate became valid, in Unix time.", ["certificate"], figures => Certificates(figures, life => life.Begin));
+        Gauge("skep_certificate_end_timestamp_seconds",
+            "When this manager's certificate and the root certificate expire, in Unix time.", ["certificate"], figures => Certificates(figures, life => life.End));
     }
 
     public void Dispose()

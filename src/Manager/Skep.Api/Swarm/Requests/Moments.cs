@@ -16,6 +16,7 @@ internal static class Moments
             return date;
         return decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds < 1e11m
             ? DateTimeOffset.UnixEpoch.AddTicks((long)(seconds * TimeSpan.TicksPerSecond))
-            : throw new ApiException(400, $"invalid timestamp \"{text}\": give a duration such as 24h, a date or seconds since 1970");
+            : throw new ApiException(400,
+                $"invalid timestamp \"{text}\": use a duration such as 24h, a date, or Unix time");
     }
 }

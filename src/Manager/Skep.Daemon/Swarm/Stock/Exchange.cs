@@ -104,9 +104,9 @@ internal sealed class Exchange(string dataDirectory, SkepdHost host, HostLife li
     private static IEnumerable<string> ObstaclesIn(ClusterState state, SwarmFile file, EngineSwarm? engine)
     {
         if (engine is not { IsAtWork: true } || file.NodeId.Length == 0 || engine.NodeId != file.NodeId)
-            yield return "The engine beside this skepd is no working node of the cluster, so it cannot manage it.";
+            yield return "The local engine is not an active node of the cluster, so it cannot become its manager.";
         if (state.Cluster!.RootCa is not { CaKey.IsEmpty: false, RootRotation: null })
-            yield return "The root CA is external or changes at this moment, and cannot be handed over.";
+            yield return "The root CA is external or being rotated, and cannot be handed over.";
         if (state.Cluster.Fips)
             yield return "The cluster is in FIPS mode, which skepd cannot hand over.";
     }

@@ -93,7 +93,7 @@ internal sealed class Handover : IAsyncDisposable
             if (await engine.AskAsync(CancellationToken.None).ConfigureAwait(false) is { IsManager: true, IsAtWork: true, Error: "" })
                 return;
             if (_time.GetElapsedTime(start) > Patience)
-                throw new IOException($"the engine was offered the role of a manager for {Patience.TotalSeconds} s, and does not take it");
+                throw new IOException($"the engine did not become a manager within {Patience.TotalSeconds} s");
             if (_members.RaftId is not { } raftId)
                 continue;
             snapshot ??= store.Read(state => new GroupSnapshot
@@ -141,7 +141,7 @@ internal sealed class Handover : IAsyncDisposable
     /// <summary>Only the engine itself gets a manager's certificate here, and no other worker that happens to run on this host.</summary>
     private static ValueTask Authorize(ServerCall call, string nodeId) => call.Connection is { ReachedFromWithin: not null } caller && caller.NodeId == nodeId
         ? ValueTask.CompletedTask
-        : throw new RpcException(new Status(StatusCode.Unavailable, "the manager is being exchanged"));
+        : throw new RpcException(new Status(StatusCode.Unavailable, "the manager is being migrated"));
 
     private sealed class Sessions(Cluster cluster, Node node, Members members) : Dispatcher.DispatcherBase
     {

@@ -28,14 +28,15 @@ internal sealed class ManagerExchange(SwarmLifecycle host, HostLife life, LocalE
         {
             await host.ResumeAsync().ConfigureAwait(false);
             host.KeepEngineJoined();
-            throw NotExchanged(e.InnerException!, "skepd has the whole cluster and could not begin to manage it; it goes on when it is restarted: systemctl restart skepd");
+            throw NotExchanged(e.InnerException!,
+                "skepd has the cluster's state, but could not start managing it. To continue: systemctl restart skepd");
         }
         catch (Exception e)
         {
             await life.LeaveAsync().ConfigureAwait(false);
             host.Forget();
             host.FollowEngine();
-            throw NotExchanged(e, "the stock manager goes on, because skepd could not take its place");
+            throw NotExchanged(e, "the stock manager continues, because skepd could not take over");
         }
         try
         {
@@ -45,7 +46,7 @@ internal sealed class ManagerExchange(SwarmLifecycle host, HostLife life, LocalE
         }
         catch (IOException e)
         {
-            throw NotExchanged(e, "skepd manages the cluster, but its own engine has trouble and should be restarted");
+            throw NotExchanged(e, "skepd manages the cluster, but the local engine has a problem and should be restarted");
         }
         finally
         {
@@ -85,7 +86,7 @@ internal sealed class ManagerExchange(SwarmLifecycle host, HostLife life, LocalE
         {
             await host.ResumeAsync().ConfigureAwait(false);
             host.KeepEngineJoined();
-            throw NotExchanged(e, "skepd goes on, because the engine could not take its place");
+            throw NotExchanged(e, "skepd continues, because the engine could not take over");
         }
     }
 

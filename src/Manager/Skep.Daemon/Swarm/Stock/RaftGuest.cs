@@ -80,7 +80,7 @@ internal sealed class RaftGuest : StockRaft.RaftBase, IAsyncDisposable
         catch (RpcException e)
         {
             await guest.DisposeAsync().ConfigureAwait(false);
-            throw new IOException($"the stock manager takes in no other one: {e.Status.Detail}", e);
+            throw new IOException($"the stock manager did not accept a new member: {e.Status.Detail}", e);
         }
     }
 
@@ -106,7 +106,9 @@ internal sealed class RaftGuest : StockRaft.RaftBase, IAsyncDisposable
             }
             catch (RpcException e) when (_time.GetElapsedTime(start) > Patience)
             {
-                throw new IOException($"the stock manager does not go on by itself: {e.Status.Detail}. \"docker swarm init --force-new-cluster\" on its engine brings it back", e);
+                throw new IOException(
+                    $"the stock manager did not resume: {e.Status.Detail}. To recover it, run \"docker swarm init "
+                    + "--force-new-cluster\" on its engine", e);
             }
             catch (RpcException)
             {
@@ -135,7 +137,7 @@ internal sealed class RaftGuest : StockRaft.RaftBase, IAsyncDisposable
         for (var start = time.GetTimestamp(); await IsServedAsync(port).ConfigureAwait(false); await Task.Delay(Poll, time).ConfigureAwait(false))
         {
             if (time.GetElapsedTime(start) > Patience)
-                throw new IOException($"the engine does not give up its port {port.Port}. Restart the engine: systemctl restart docker");
+                throw new IOException($"the engine did not release port {port.Port}. Restart it: systemctl restart docker");
         }
     }
 

@@ -35,18 +35,21 @@ internal sealed class StockManager
     public static async Task<StockManager> FindAsync(LocalEngine engine, ReadOnlyMemory<byte> unlockKey, TimeProvider time, CancellationToken cancellation)
     {
         if (!engine.Exists)
-            throw Refuse("There is no engine beside this skepd (--engine none).");
+            throw Refuse("This skepd has no engine (--engine none).");
         var swarm = await engine.AskAsync(cancellation).ConfigureAwait(false);
         if (!swarm.IsManager)
-            throw Refuse(swarm.IsInactive ? "The engine beside this skepd is in no swarm: there is nothing to adopt. Create a cluster with \"docker swarm init\"."
-                : $"The engine beside this skepd is no working manager (state {swarm.State}). Adopt the cluster on its manager; \"docker node ls\" there lists them.");
+            throw Refuse(swarm.IsInactive
+                ? "The local engine is not in a swarm, so there is nothing to adopt. Create a cluster with \"docker "
+                + "swarm init\"."
+                : $"The local engine is not an active manager (state {swarm.State}). Run this on a manager; \"docker "
+                    + "node ls\" there lists them.");
         try
         {
             return new StockManager(engine, swarm.NodeId, await engine.SwarmDirectoryAsync(cancellation).ConfigureAwait(false), unlockKey, time);
         }
         catch (InvalidDataException e)
         {
-            throw Refuse($"skepd cannot see the engine's files: {e.Message}.");
+            throw Refuse($"skepd cannot read the engine's files: {e.Message}.");
         }
     }
 
@@ -61,7 +64,7 @@ internal sealed class StockManager
             var cluster = await ReadLiveAsync(cancellation).ConfigureAwait(false);
             List<string> obstacles = [.. cluster.Obstacles()];
             if (!IPEndPoint.TryParse(cluster.ManagerAddr, out var address) || address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
-                obstacles.Add("The manager does not say at which address others reach it, so skepd cannot take its place there.");
+                obstacles.Add("The manager does not report its advertised address, so skepd cannot take it over.");
             // Skep's state knows only workers.
             List<string> others = [.. cluster.ManagersBeside(NodeId)];
             if (obstacles.Count + others.Count == 0)
@@ -154,7 +157,8 @@ internal sealed class StockManager
     /// <summary>Waits until the engine is a worker of skepd's.</summary>
     public async Task UntilWorkerAsync()
     {
-        await _engine.UntilAsync(swarm => swarm is { IsAtWork: true, IsManager: false } && swarm.NodeId == NodeId, "it does not go on as a worker", _time).ConfigureAwait(false);
+        await _engine.UntilAsync(swarm => swarm is { IsAtWork: true, IsManager: false } && swarm.NodeId == NodeId,
+            "it did not continue as a worker", _time).ConfigureAwait(false);
         if (Directory.Exists(Path.Combine(_directory, StockFiles.Raft)))
             Directory.Delete(Path.Combine(_directory, StockFiles.Raft), recursive: true);
     }
