@@ -58,7 +58,7 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
             var file = Path.Combine(_folder.FullName, "compose.yaml");
             File.WriteAllText(file, Project);
             var deployed = await Command.Run(SkepTool.Program, ["-H", socket, "deploy", "--yes", "-f", file], TimeSpan.FromMinutes(2), environment: new Dictionary<string, string> { ["PATH"] = await TestPrograms.PathWithComposeAsync() });
-            Assert.Contains("note: site_other: Traefik's router other stays closed: its port is not known: add the label traefik.http.services.other.loadbalancer.server.port=8000", deployed.OrFail().Out, StringComparison.Ordinal);
+            Assert.Contains("note: site_other: Traefik router other is disabled: its port is not known: add the label traefik.http.services.other.loadbalancer.server.port=8000", deployed.OrFail().Out, StringComparison.Ordinal);
             await Eventually.SeeAsync("the api", 60, () => AskAsync("site.test", "/api/who"), answer => answer == "200 api");
             await Eventually.SeeAsync("the site", 60, () => AskAsync("site.test", "/who", "ann:open sesame"), answer => answer == "200 web");
             Assert.Equal("401 Authentication required.", await AskAsync("site.test", "/who"));

@@ -32,7 +32,7 @@ public sealed class SocketFileTests : IDisposable
     public void A_file_that_is_no_socket_is_left_alone()
     {
         File.WriteAllText(SocketPath, "precious");
-        Assert.Contains("no socket", Assert.Throws<ListenException>(() => UnixSocketFile.Bind(SocketPath)).Message);
+        Assert.Contains("not a socket", Assert.Throws<ListenException>(() => UnixSocketFile.Bind(SocketPath)).Message);
         Assert.Equal("precious", File.ReadAllText(SocketPath));
     }
 

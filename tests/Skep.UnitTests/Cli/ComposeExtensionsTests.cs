@@ -31,5 +31,5 @@ public sealed class ComposeExtensionsTests
 
     [Fact]
     public void What_is_no_list_is_refused() =>
-        Assert.Contains("services.web.x-ports is no list", Assert.Throws<FormatException>(() => ComposeExtensions.Add(Project.Parse("""{ "services": { "web": {} } }"""), "services:\n  web:\n    x-ports: app.example.com\n")).Message, StringComparison.Ordinal);
+        Assert.Contains("services.web.x-ports must be a list", Assert.Throws<FormatException>(() => ComposeExtensions.Add(Project.Parse("""{ "services": { "web": {} } }"""), "services:\n  web:\n    x-ports: app.example.com\n")).Message, StringComparison.Ordinal);
 }

@@ -19,7 +19,7 @@ public sealed class TopTests
     {
         _model.Show(Overview(new Trouble("critical", "service", "s", "web", "2 tasks of web wait for a node. None of 3 can take them:\n    w1 lacks 3 CPUs", "docker service scale web=1")));
         var screen = Screen(60);
-        Assert.Contains("● 1 thing is wrong", screen[0], StringComparison.Ordinal);
+        Assert.Contains("● 1 problem", screen[0], StringComparison.Ordinal);
         Assert.Equal(["▌● 2 tasks of web wait for a node. None of 3 can take them:", "▌      w1 lacks 3 CPUs", "▌  → docker service scale web=1"], screen[3..6]);
     }
 
@@ -35,7 +35,7 @@ public sealed class TopTests
     {
         _model.Show(Overview());
         _model.IsOld = true;
-        Assert.Contains("No news since", Screen(100)[0], StringComparison.Ordinal);
+        Assert.Contains("No data since", Screen(100)[0], StringComparison.Ordinal);
         Assert.DoesNotContain(Screen(100), line => line.Contains("All is well", StringComparison.Ordinal));
         _model.Show(Overview());
         Assert.Contains("All is well", Screen(100)[0], StringComparison.Ordinal);
@@ -67,7 +67,7 @@ public sealed class TopTests
         var query = ((ListPlace)_model.Place).Query;
         Assert.Equal(("ab", true), (query.Filter, query.Faults));
         await LoadAsync(total: 0);
-        Assert.Contains("Nothing is wrong here.", Screen(100)[4], StringComparison.Ordinal);
+        Assert.Contains("No problems.", Screen(100)[4], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class TopTests
     public void An_unknown_list_is_named()
     {
         Type(":pods\r");
-        Assert.StartsWith("There is no list 'pods'", Screen(100)[^1], StringComparison.Ordinal);
+        Assert.StartsWith("Unknown list 'pods'", Screen(100)[^1], StringComparison.Ordinal);
     }
 
     [Fact]

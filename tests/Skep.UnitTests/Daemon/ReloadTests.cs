@@ -21,7 +21,7 @@ public sealed class ReloadTests : IDisposable
         var changed = await OptionsOf("--data-dir", "/b", "-D", "--log-format", "json");
         new Reload(started, () => changed, _level, null, _log).Run();
         Assert.Equal(LogLevel.Debug, _level.Level);
-        Assert.Equal(["restart skepd for what has changed in: data-dir, log-format"], _log.Warnings);
+        Assert.Equal(["restart skepd to apply these settings: data-dir, log-format"], _log.Warnings);
     }
 
     [Fact]

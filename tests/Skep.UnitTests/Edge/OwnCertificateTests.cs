@@ -45,11 +45,11 @@ public sealed class OwnCertificateTests
         var pem = certificate.ExportCertificatePem() + "\n";
 
         Assert.Equal("app.example.com", OwnCertificate.Read(pem + key.ExportRSAPrivateKeyPem()).About.Host);
-        Assert.Equal("this is the key of another certificate, not of the one for app.example.com", Refusal(pem + other.ExportPkcs8PrivateKeyPem()));
-        Assert.StartsWith("there is no key in it", Refusal(pem), StringComparison.Ordinal);
-        Assert.StartsWith("there is no certificate in it", Refusal(key.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal);
-        Assert.StartsWith("the key has a password", Refusal(pem + key.ExportEncryptedPkcs8PrivateKeyPem("secret", new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000))), StringComparison.Ordinal);
-        Assert.StartsWith("the certificate for app.example.com has ended on", Refusal(ended.ExportCertificatePem() + "\n" + key.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal);
+        Assert.Equal("the private key does not match the certificate for app.example.com", Refusal(pem + other.ExportPkcs8PrivateKeyPem()));
+        Assert.StartsWith("no private key found", Refusal(pem), StringComparison.Ordinal);
+        Assert.StartsWith("no certificate found", Refusal(key.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal);
+        Assert.StartsWith("the private key is encrypted", Refusal(pem + key.ExportEncryptedPkcs8PrivateKeyPem("secret", new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000))), StringComparison.Ordinal);
+        Assert.StartsWith("the certificate for app.example.com expired on", Refusal(ended.ExportCertificatePem() + "\n" + key.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class ContainerCommandsTests
     public void On_a_node_its_own_task_comes_first(string node, string container) => Assert.Equal(container, Choose("web").Running(node).ContainerId);
 
     [Theory]
-    [InlineData("web.3", "web.3 does not run: its newest task is pending, and the last error was 'task: non-zero exit (1)'")]
+    [InlineData("web.3", "web.3 is not running: its newest task is pending, and the last error was 'task: non-zero exit (1)'")]
     [InlineData("web.4", "web has no task 'web.4'")]
     [InlineData("web.2.aaa1", "web has no task 'web.2.aaa1'")]
     public void What_does_not_run_says_why(string name, string why) => Assert.StartsWith(why, Assert.Throws<CommandException>(() => Choose(name).Running()).Message);

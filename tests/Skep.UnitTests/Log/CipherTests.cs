@@ -29,7 +29,7 @@ public sealed class CipherTests
         Run(ReplicaStart.Existing, new XorCipher(2), [new XorCipher(1)]);
         Run(ReplicaStart.Existing, new XorCipher(3), [new XorCipher(2), new XorCipher(1)]);
         var refusal = Assert.Throws<LogVersionException>(() => Run(ReplicaStart.Existing, new XorCipher(4), []));
-        Assert.Contains("which was not given", refusal.Message);
+        Assert.Contains("which is not available", refusal.Message);
     }
 
     [Fact]

@@ -100,7 +100,7 @@ public sealed class FleetTests : IDisposable
     {
         _provider.Machines = [Up("mg0", 1, _fleet.Spec().MachineTag!)];
         var error = await Assert.ThrowsAsync<CommandException>(() => Show("active=2", TimeSpan.Zero));
-        Assert.StartsWith("1 of 2 machines are active after 0 s", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("timed out after 0 s: 1 of 2 machines are active", error.Message, StringComparison.Ordinal);
         foreach (var wrong in new[] { "3", "active=many", "ready=3", "active=3=3" })
             Assert.Contains("active=3", (await Assert.ThrowsAsync<CommandException>(() => Show(wrong))).Message, StringComparison.Ordinal);
     }

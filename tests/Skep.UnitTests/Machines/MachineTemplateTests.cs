@@ -58,7 +58,7 @@ public class MachineTemplateTests
     [InlineData("digitalocean: abc", "config.yaml:1: digitalocean needs keys and values")]
     [InlineData("digitalocean:\n  region: [a, b]", "config.yaml:2: region needs one value")]
     [InlineData("digitalocean: {a: [", "config.yaml:")]
-    [InlineData("digitalocean:\n  ssh_port: 1\n  ssh-port: 2", "config.yaml: a key stands there twice")]
+    [InlineData("digitalocean:\n  ssh_port: 1\n  ssh-port: 2", "config.yaml: duplicate key")]
     public void A_file_that_is_wrong_is_refused_with_its_line(string text, string message) =>
         Assert.StartsWith(message, Assert.Throws<CommandException>(() => MachineTemplate.Parse(text, "config.yaml")).Message, StringComparison.Ordinal);
 

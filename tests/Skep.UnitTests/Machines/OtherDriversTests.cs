@@ -60,7 +60,7 @@ public sealed class OtherDriversTests : IDisposable
         var machines = await driver.ListAsync("t", default);
         Assert.Equal(["db", "node1", "node2", "node3"], machines.Select(machine => machine.Name));
         Assert.Equal(["node4"], (await driver.CreateAsync(new MachineOrder(["node3", "node4"], "t"), default)).Keys);
-        Assert.Contains("does not destroy", (await Assert.ThrowsAsync<CommandException>(() => driver.DestroyAsync(machines[0], default))).Message, StringComparison.Ordinal);
+        Assert.Contains("cannot destroy db", (await Assert.ThrowsAsync<CommandException>(() => driver.DestroyAsync(machines[0], default))).Message, StringComparison.Ordinal);
         Assert.Contains("ssh admin@db poweroff", (await Assert.ThrowsAsync<CommandException>(() => driver.PowerAsync(machines[0], on: false, default))).Message, StringComparison.Ordinal);
     }
 

@@ -46,9 +46,9 @@ public sealed class PlanInputTests
     [InlineData("a-b=0", "no round trip")]
     [InlineData("a-b=301", "no round trip")]
     [InlineData("a-b=x", "no round trip")]
-    [InlineData("a-b", "is no link")]
-    [InlineData("a-b-c=1", "is no link")]
-    [InlineData("a-=1", "is no link")]
+    [InlineData("a-b", "invalid --sites link")]
+    [InlineData("a-b-c=1", "invalid --sites link")]
+    [InlineData("a-=1", "invalid --sites link")]
     [InlineData("a,b", "lacks the link a-b")]
     [InlineData("a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1", "names 8 sites")]
     public void Sites_that_cannot_be_planned_are_refused(string text, string reason) =>
@@ -60,7 +60,7 @@ public sealed class PlanInputTests
     [InlineData("--nodes 1 --tasks 1 --managers 10", "neither a number up to 9")]
     [InlineData("--nodes 1 --tasks 1 --managers 4294967295+2", "neither a number up to 9")]
     [InlineData("--nodes 1 --tasks 1 --sites a-b=1 --managers 1+1+1", "but there are 2 sites: a, b")]
-    [InlineData("--nodes 1 --tasks 1 --survive luck", "is none of manager")]
+    [InlineData("--nodes 1 --tasks 1 --survive luck", "use one of manager")]
     [InlineData("--nodes 1 --tasks 1 --sync-ms 0", "--sync-ms 0 is not between")]
     public void Options_that_make_no_sense_are_refused(string line, string reason) =>
         Assert.Contains(reason, Assert.Throws<CommandException>(() => Ask(line)).Message, StringComparison.Ordinal);

@@ -119,20 +119,20 @@ public sealed class RouteLabelsTests
     }
 
     [Theory]
-    [InlineData("'8000' is no address", "skep.ports", "8000")]
-    [InlineData("'a.example:70000/https' is no address", "skep.ports", "a.example:70000/https")]
-    [InlineData("skep.edge.logn: there is no such setting", "skep.ports", "a.example:80", "skep.edge.logn", "x")]
+    [InlineData("invalid route '8000'", "skep.ports", "8000")]
+    [InlineData("invalid route 'a.example:70000/https'", "skep.ports", "a.example:70000/https")]
+    [InlineData("skep.edge.logn: unknown setting", "skep.ports", "a.example:80", "skep.edge.logn", "x")]
     [InlineData("skep.edge.login: the password of 'ann' is not hashed: 'htpasswd -nB NAME' prints what to write. In a Compose file each $ of it is doubled ($$)", "skep.ports", "a.example:80", "skep.edge.login", "ann:/")]
-    [InlineData("its labels skep.edge.… need an address", "skep.edge.sticky", "true")]
-    [InlineData("Traefik's router a stays closed: its middleware login: users: the password of 'ann' is not hashed", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.middlewares", "login", "traefik.http.middlewares.login.basicauth.users", "ann:secret", "traefik.http.services.a.loadbalancer.server.port", "80")]
-    [InlineData("Traefik's router a stays closed: its middleware sso: address: there is no service sso with an address of its own", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.middlewares", "sso", "traefik.http.middlewares.sso.forwardauth.address", "http://sso:9091/verify", "traefik.http.services.a.loadbalancer.server.port", "80")]
-    [InlineData("Traefik's router a stays closed: no label says what the middleware sso@file is: add traefik.http.middlewares.sso.… to any service", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.middlewares", "sso@file", "traefik.http.services.a.loadbalancer.server.port", "80")]
-    [InlineData("Traefik's router a stays closed: its port is not known: add the label traefik.http.services.a.loadbalancer.server.port=8000", "traefik.http.routers.a.rule", "Host(`a`)")]
-    [InlineData("Traefik's router a stays closed: nobody knows here which port the entry point lan is", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.entrypoints", "lan", "traefik.http.services.a.loadbalancer.server.port", "80")]
+    [InlineData("its skep.edge.* labels need a route", "skep.edge.sticky", "true")]
+    [InlineData("Traefik router a is disabled: its middleware login: users: the password of 'ann' is not hashed", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.middlewares", "login", "traefik.http.middlewares.login.basicauth.users", "ann:secret", "traefik.http.services.a.loadbalancer.server.port", "80")]
+    [InlineData("Traefik router a is disabled: its middleware sso: address: there is no routed service sso", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.middlewares", "sso", "traefik.http.middlewares.sso.forwardauth.address", "http://sso:9091/verify", "traefik.http.services.a.loadbalancer.server.port", "80")]
+    [InlineData("Traefik router a is disabled: no label defines the middleware sso@file: add traefik.http.middlewares.sso.… to any service", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.middlewares", "sso@file", "traefik.http.services.a.loadbalancer.server.port", "80")]
+    [InlineData("Traefik router a is disabled: its port is not known: add the label traefik.http.services.a.loadbalancer.server.port=8000", "traefik.http.routers.a.rule", "Host(`a`)")]
+    [InlineData("Traefik router a is disabled: unknown entry point lan", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.entrypoints", "lan", "traefik.http.services.a.loadbalancer.server.port", "80")]
     [InlineData("traefik.frontend.rule is a label of Traefik 1", "traefik.frontend.rule", "Host:a")]
-    [InlineData("Caddy's site a.example stays closed: respond: this is not understood here", "caddy", "a.example", "caddy.reverse_proxy", "{{upstreams}}", "caddy.respond", "/x 403")]
-    [InlineData("Caddy's site a.example stays closed: reverse_proxy: it leads to something else than its service", "caddy", "a.example", "caddy.reverse_proxy", "localhost:9090")]
-    [InlineData("Caddy's site a.example stays closed: it leads to no service", "caddy", "a.example")]
+    [InlineData("Caddy site a.example is disabled: respond: this directive is not supported", "caddy", "a.example", "caddy.reverse_proxy", "{{upstreams}}", "caddy.respond", "/x 403")]
+    [InlineData("Caddy site a.example is disabled: reverse_proxy: it can only proxy to its own service", "caddy", "a.example", "caddy.reverse_proxy", "localhost:9090")]
+    [InlineData("Caddy site a.example is disabled: it routes to no service", "caddy", "a.example")]
     public void What_is_not_understood_opens_nothing_and_is_named(string fault, params string[] labels)
     {
         var table = new RouteTable([new("web", Labels(labels))]);

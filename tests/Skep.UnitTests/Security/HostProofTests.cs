@@ -27,7 +27,7 @@ public sealed class HostProofTests
             Assert.Equal(StatusCode.PermissionDenied, refused.StatusCode);
         }
         Assert.Equal("", cluster.Store.Read(state => state.Managers[id].NodeId));
-        await cluster.Log.ExpectAsync("Warning", "has not shown that it stands beside the engine", host.Identity.NodeId);
+        await cluster.Log.ExpectAsync("Warning", "has not proved that it runs on the host", host.Identity.NodeId);
 
         await ReportAsync(channel, host.Identity.NodeId, HostProof.Make(KeyOf(host), id, host.Identity.NodeId));
         Assert.Equal((host.Identity.NodeId, true), cluster.Store.Read(state => (state.Managers[id].NodeId, state.Managers[id].HostProven)));

@@ -136,9 +136,9 @@ public sealed class BackupFileTests : IDisposable
         Assert.NotEqual(-1, Written(autolock: false).AsSpan().IndexOf("marker-of-the-cluster"u8));
         Written(autolock: true);
         var backup = BackupFile.Open(FilePath);
-        Assert.Contains("sealed with the unlock key", Assert.Throws<InvalidBackupException>(() => backup.Read(default)).Message, StringComparison.Ordinal);
+        Assert.Contains("encrypted with the cluster's unlock key", Assert.Throws<InvalidBackupException>(() => backup.Read(default)).Message, StringComparison.Ordinal);
         var other = UnlockKey.Reverse().ToArray();
-        Assert.Contains("does not open with this unlock key", Assert.Throws<InvalidBackupException>(() => backup.Read(other)).Message, StringComparison.Ordinal);
+        Assert.Contains("wrong unlock key", Assert.Throws<InvalidBackupException>(() => backup.Read(other)).Message, StringComparison.Ordinal);
     }
 
     private void AssertRefused(byte[] bytes)

@@ -56,7 +56,7 @@ public sealed class AddressesTests
     public void What_is_not_understood_or_not_reached_is_told()
     {
         var addresses = new Addresses([new("s", "web", new Dictionary<string, string> { ["skep.ports"] = "app.example.com:8000 what" }, IsReachable: false, 1, 1)], [], Now);
-        Assert.Equal(["web has a route error: 'what' is no address: give NAME:PORT/https, as in app.example.com:8000/https.", "The proxy cannot reach web, which is not attached to the proxy's network."], addresses.Troubles.Select(trouble => trouble.Text));
+        Assert.Equal(["web has a route error: invalid route 'what': use HOSTNAME:PORT/https, such as app.example.com:8000/https.", "The proxy cannot reach web, which is not attached to the proxy's network."], addresses.Troubles.Select(trouble => trouble.Text));
         Assert.Equal("The proxy cannot reach web, which is not attached to the proxy's network.", Assert.Single(addresses.Rows).Trouble);
     }
 

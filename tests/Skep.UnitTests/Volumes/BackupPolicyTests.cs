@@ -61,7 +61,7 @@ public sealed class BackupPolicyTests
     [InlineData(".keep=0", "no number of backups")]
     [InlineData(".keep.days=7", "daily")]
     [InlineData(".stop=maybe", "neither true nor false")]
-    [InlineData(".to=/etc", "skep volume up")]
+    [InlineData(".to=/etc", "skep volume enable-backups")]
     [InlineData(".befor=x", "no such key")]
     public void What_is_not_understood_is_named(string labels, string why) => Assert.Contains(why, Assert.Throws<CommandException>(() => Policy(labels)).Message, StringComparison.Ordinal);
 

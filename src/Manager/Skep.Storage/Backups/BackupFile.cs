@@ -161,7 +161,7 @@ public sealed class BackupFile
             catch (CryptographicException)
             {
                 throw new InvalidBackupException(
-                    $"wrong unlock key for {path}: use the one that the cluster had when the backup was made");
+                    $"{path}: wrong unlock key. Use the one that the cluster had when the backup was made");
             }
         }
     }

@@ -89,7 +89,7 @@ public sealed class AskerTests : IAsyncLifetime
     {
         using var stock = new FakeEngine(In("stock.sock"), (_, stream) => FakeEngine.JsonAsync(stream, "{}"));
         using var api = DockerApi.Connect($"unix://{In("stock.sock")}", permit: Permit.Parse("admin@red"));
-        Assert.Contains("has no namespaces", (await Assert.ThrowsAsync<CommandException>(() => api.DeleteAsync("/services/web", CancellationToken.None))).Message);
+        Assert.Contains("does not support namespaces", (await Assert.ThrowsAsync<CommandException>(() => api.DeleteAsync("/services/web", CancellationToken.None))).Message);
     }
 
     [Fact]

@@ -21,8 +21,8 @@ public sealed class WriteGuardTests : IAsyncLifetime
         Assert.Equal("red", (string?)(await _teams.As("admin").GetAsync("/nodes/beta"))["Spec"]!["Labels"]!["skep.namespace"]);
         foreach (var permit in (string[])["operator", "operator@red"])
         {
-            Assert.Contains("only admins promote", await UpdateAsync(permit, "/nodes/beta", spec => spec["Role"] = "manager"));
-            Assert.Contains("only admins change the label skep.namespace", await UpdateAsync(permit, "/nodes/beta", spec => spec["Labels"]!["skep.namespace"] = "blue"));
+            Assert.Contains("only admins can promote", await UpdateAsync(permit, "/nodes/beta", spec => spec["Role"] = "manager"));
+            Assert.Contains("only admins can change the label skep.namespace", await UpdateAsync(permit, "/nodes/beta", spec => spec["Labels"]!["skep.namespace"] = "blue"));
         }
     }
 
@@ -30,8 +30,8 @@ public sealed class WriteGuardTests : IAsyncLifetime
     public async Task An_operator_uses_a_secret_only_in_its_stack()
     {
         await _teams.As("operator").PostAsync("/services/create", Given.Service("other"), HttpStatusCode.Created);
-        Assert.Contains("only admins use the secret of-nobody elsewhere", await UpdateAsync("operator", "/services/other", spec => Use(spec, "")));
-        Assert.Contains("only admins use the secret of-red@red elsewhere", await UpdateAsync("operator", "/services/of-nobody", spec => Use(spec, "red")));
+        Assert.Contains("only admins can use the secret of-nobody in this service", await UpdateAsync("operator", "/services/other", spec => Use(spec, "")));
+        Assert.Contains("only admins can use the secret of-red@red in this service", await UpdateAsync("operator", "/services/of-nobody", spec => Use(spec, "red")));
         Assert.Contains("another stack", await UpdateAsync("operator", "/secrets/of-nobody", spec => spec["Labels"] = null));
         Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", spec => Use(spec, "")));
     }
@@ -46,7 +46,7 @@ public sealed class WriteGuardTests : IAsyncLifetime
         Assert.Contains("only admins", await UpdateAsync("operator", "/services/of-nobody", spec => spec["TaskTemplate"]!["ContainerSpec"]!["Image"] = "mine"));
         Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", _ => { }, "&rollback=previous"));
         Assert.Equal("", await UpdateAsync("admin", "/services/of-nobody", spec => spec["TaskTemplate"]!["ContainerSpec"]!["Mounts"] = null));
-        Assert.Contains("only admins roll a service back to the mount of /", await UpdateAsync("operator", "/services/of-nobody", _ => { }, "&rollback=previous"));
+        Assert.Contains("only admins can roll a service back to the mount of /", await UpdateAsync("operator", "/services/of-nobody", _ => { }, "&rollback=previous"));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class WriteGuardTests : IAsyncLifetime
     public async Task Only_admins_write_the_notes_of_skep_volume()
     {
         static void Note(JsonNode spec) => spec["Labels"]!["skep.volume.pause"] = "data";
-        Assert.Contains("writes for admins", await UpdateAsync("developer@red", "/services/of-red", Note));
+        Assert.Contains("is reserved for skep volume", await UpdateAsync("developer@red", "/services/of-red", Note));
         Assert.Equal("", await UpdateAsync("admin", "/services/of-red@red", Note));
         Assert.Equal("", await UpdateAsync("developer@red", "/services/of-red", spec => spec["TaskTemplate"]!["ForceUpdate"] = 1));
     }

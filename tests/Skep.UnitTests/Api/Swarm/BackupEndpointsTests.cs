@@ -27,7 +27,7 @@ public sealed class BackupEndpointsTests
             throw new IOException("something broke");
         };
         var failure = await Assert.ThrowsAsync<CommandException>(() => DownloadAsync(host));
-        Assert.Contains("ended its answer early", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("was cut short", failure.Message, StringComparison.Ordinal);
         host.Backup = output => output.Write("all of it"u8);
         Assert.Equal("all of it"u8.ToArray(), await DownloadAsync(host));
     }
@@ -45,7 +45,7 @@ public sealed class BackupEndpointsTests
         };
         var first = DownloadAsync(host);
         Assert.True(await begun.WaitAsync(TimeSpan.FromSeconds(20)));
-        Assert.Equal("a backup is being made at this moment: try again when it is done", await host.RefusedAsync(HttpStatusCode.ServiceUnavailable, "GET", "/skep/backup"));
+        Assert.Equal("another backup is in progress: try again when it has finished", await host.RefusedAsync(HttpStatusCode.ServiceUnavailable, "GET", "/skep/backup"));
         go.Set();
         Assert.Empty(await first);
     }

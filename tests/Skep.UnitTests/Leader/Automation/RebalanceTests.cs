@@ -39,7 +39,7 @@ public sealed class RebalanceTests
     [InlineData("fails", "a4", "could not be moved")]
     [InlineData("paused", "a4", "rebalancing was paused")]
     [InlineData("scaled", "a3", "the service was changed")]
-    [InlineData("target lost", "a4", "the node takes it no more")]
+    [InlineData("target lost", "a4", "the node can no longer run it")]
     [InlineData("source lost", "b4", "b was empty")]
     [InlineData("new leader", "a2 b2", "b was empty")]
     public void Whatever_happens_during_a_move_leaves_one_task_in_each_slot(string what, string places, string told)

@@ -27,13 +27,13 @@ public sealed class ScalingTests
 
     [Theory]
     [InlineData("cpu=70%", "skep.scale.max is missing")]
-    [InlineData("max=3", "nothing says")]
+    [InlineData("max=3", "needs a metric")]
     [InlineData("max=3;cpu=70", "70%")]
     [InlineData("max=3;memory=70%", "reserves")]
     [InlineData("max=3;min=4;cpu=1", "at least 4")]
     [InlineData("max=3;min=0;cpu=1", "1 or more")]
     [InlineData("max=3;requests=NaN", "skep.scale.requests")]
-    [InlineData("max=3;target=1;queue=jobs", "an address")]
+    [InlineData("max=3;target=1;queue=jobs", "a URL")]
     [InlineData("max=3;target=1;queue=http://queue.invalid", "namespace", "web@team")]
     public void Wrong_labels_are_named(string labels, string says, string name = "web") => Assert.Contains(says, Assert.Throws<FormatException>(() => PolicyOf(labels, name)).Message);
 

@@ -37,10 +37,10 @@ public sealed class ScheduleTests
         Assert.Equal(DateTimeOffset.Parse(next, CultureInfo.InvariantCulture), new CronTimes(cron, zone).After(DateTimeOffset.Parse(now, CultureInfo.InvariantCulture)));
 
     [Theory]
-    [InlineData("skep.schedule=", "not understood")]
-    [InlineData("skep.schedule=61 * * * *", "not understood")]
-    [InlineData("skep.schedule=H * * * *", "not understood")]
-    [InlineData("skep.schedule=0 0 30 2 *", "never comes")]
+    [InlineData("skep.schedule=", "invalid schedule")]
+    [InlineData("skep.schedule=61 * * * *", "invalid schedule")]
+    [InlineData("skep.schedule=H * * * *", "invalid schedule")]
+    [InlineData("skep.schedule=0 0 30 2 *", "never matches a date")]
     [InlineData("skep.schedule=@daily;skep.schedule.timezone=Mars/Base", "time zone")]
     [InlineData("skep.schedule=@daily;skep.schedule.timezone=Europe", "time zone")]
     [InlineData("skep.schedule=@daily;skep.schedule.zone=UTC", "timezone")]
@@ -77,7 +77,7 @@ public sealed class ScheduleTests
         _cluster.ChangeLeader();
         _cluster.Settle();
         Assert.Equal(runs, Started);
-        Assert.Contains("service job missed runs: no manager led at 2026-01-01 01:00:00 and until 2026-01-01 03:30:00", _cluster.History());
+        Assert.Contains("service job missed runs: there was no leader from 2026-01-01 01:00:00 until 2026-01-01 03:30:00", _cluster.History());
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class ScheduleTests
         _cluster.Pause(false);
         _cluster.Advance(Hour * 2);
         Assert.Equal(1, Started);
-        Assert.Equal(["schedules are paused", "the last run has not ended"], _cluster.History().Select(line => line.Split(", but ")).Where(parts => parts.Length > 1).Select(parts => parts[1]));
+        Assert.Equal(["cron jobs are paused", "the previous run has not finished"], _cluster.History().Select(line => line.Split(", but ")).Where(parts => parts.Length > 1).Select(parts => parts[1]));
     }
 
     [Theory]

@@ -43,7 +43,7 @@ public sealed class NodeControlTests
         var spec = SpecOf("node0001");
         spec.DesiredRole = Wire.NodeRole.Manager;
         ServiceControlTests.Refused(ControlError.FailedPrecondition,
-            "node node0001 can't be promoted: no skepd stands beside its engine; install skepd there and let it join: 'docker -H unix:///run/skep.sock swarm join'",
+            "node node0001 can't be promoted: skepd does not run on its host; install it there and join with 'docker -H unix:///run/skep.sock swarm join'",
             () => Update("node0001", spec));
     }
 
@@ -59,7 +59,7 @@ public sealed class NodeControlTests
     {
         _harness.Call(new AddManager(new Skep.State.Manager { Id = "standby", Standby = true, Addr = "10.0.0.2:2377", NodeId = "node0002" }));
         ServiceControlTests.Refused(ControlError.FailedPrecondition,
-            "node node0002 can't be promoted: the skepd at 10.0.0.2:2377 has not shown that it stands beside its engine; its log says why", () => SetRole("node0002", Wire.NodeRole.Manager));
+            "node node0002 can't be promoted: the skepd at 10.0.0.2:2377 has not proved that it runs on the node's host; see its log", () => SetRole("node0002", Wire.NodeRole.Manager));
         _harness.Call(new ManagerReport("standby", "node0002", "", "", 0));
         SetRole("node0002", Wire.NodeRole.Manager);
         var first = _harness.State.Managers["standby"];
@@ -137,7 +137,7 @@ public sealed class NodeControlTests
         _harness.Call(new HostWithoutEngine("manager", "host", "10.0.0.1"));
         var spec = SpecOf("manager");
         spec.Availability = Wire.NodeSpec.Types.Availability.Active;
-        ServiceControlTests.Refused(ControlError.FailedPrecondition, "node manager has no engine that could run tasks: its availability stays drain", () => Update("manager", spec));
+        ServiceControlTests.Refused(ControlError.FailedPrecondition, "node host has no engine that could run tasks: its availability stays drain", () => Update("manager", spec));
     }
 
     [Fact]

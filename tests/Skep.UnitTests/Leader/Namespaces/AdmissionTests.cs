@@ -89,10 +89,10 @@ public sealed class AdmissionTests
         _cluster.Scale(old, 1);
         var id = Create(spec => spec.Task.Resources = new() { Limits = new() { NanoCpus = 500_000_000, MemoryBytes = 256 << 20 } });
         _cluster.Scale(id, 4);
-        Assert.Equal("namespace a may have 2 processors: web@a asks for 2.5, and the other services have 0", Refusal(() => _cluster.Scale(id, 5)));
-        Assert.StartsWith("namespace a may have 8 tasks", Refusal(() => _cluster.Scale(id, long.MaxValue)));
-        Assert.StartsWith("namespace a may have 1024 MiB", Refusal(() => _cluster.UpdateService(id, spec => spec.Task.Resources.Limits.MemoryBytes = 1L << 62)));
-        Assert.StartsWith("namespace a may have 2 processors", Refusal(() => _cluster.UpdateService(id, spec => (spec.Annotations.Labels["skep.scale.max"], spec.Annotations.Labels["skep.scale.cpu"]) = ("5", "70%"))));
+        Assert.Equal("namespace a has a quota of 2 CPUs: web@a requests 2.5, and the other services use 0", Refusal(() => _cluster.Scale(id, 5)));
+        Assert.StartsWith("namespace a has a quota of 8 tasks", Refusal(() => _cluster.Scale(id, long.MaxValue)));
+        Assert.StartsWith("namespace a has a quota of 1024 MiB", Refusal(() => _cluster.UpdateService(id, spec => spec.Task.Resources.Limits.MemoryBytes = 1L << 62)));
+        Assert.StartsWith("namespace a has a quota of 2 CPUs", Refusal(() => _cluster.UpdateService(id, spec => (spec.Annotations.Labels["skep.scale.max"], spec.Annotations.Labels["skep.scale.cpu"]) = ("5", "70%"))));
         _cluster.PutNamespace("a", rules => rules.Tasks = 1);
         _cluster.Scale(id, 3);
     }

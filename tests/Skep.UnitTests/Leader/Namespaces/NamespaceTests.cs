@@ -96,7 +96,7 @@ public sealed class NamespaceTests
         Assert.Equal("namespace b cannot be removed while it has service web@b", Refusal(Remove));
         Assert.Contains("cannot change", Refusal(() => _cluster.PutNamespace("b", spec => spec.OwnNodes = false)));
         _cluster.RemoveService(web);
-        Assert.Contains("ending tasks of web@b", Refusal(Remove));
+        Assert.Contains("stopping tasks of web@b", Refusal(Remove));
         _cluster.Settle();
         Remove();
         _cluster.Advance(Long);
@@ -129,7 +129,7 @@ public sealed class NamespaceTests
         var read = StateSnapshot.Read(file);
         Assert.Equal(_cluster.State.Namespaces.Values, read.Namespaces.Values);
         Assert.Equal("a", read.Nodes["a1"].Owner);
-        Assert.StartsWith("Stock cannot keep namespaces (a, b, s)", Assert.Single(ManagerContent.ObstaclesOf(read)));
+        Assert.StartsWith("Stock managers do not support namespaces (a, b, s)", Assert.Single(ManagerContent.ObstaclesOf(read)));
         _cluster.Call(new AddManager(new() { Id = "older", RaftId = 2, Addr = "10.0.0.2:2377", Run = "one", FormatRun = "one", Format = 3 }));
         Assert.EndsWith("upgrade all managers first", Refusal(() => _cluster.PutNamespace("new", _ => { })));
     }
