@@ -79,7 +79,7 @@ public sealed class BackupTests : IAsyncLifetime
         }
         await File.WriteAllBytesAsync(Backup, bytes);
         await _skepd.KillAsync();
-        await SkepTool.Refuses("no manager answers", "-H", _skepd.Socket, "backup", Backup);
+        await SkepTool.Refuses("cannot connect to a manager", "-H", _skepd.Socket, "backup", Backup);
         Assert.Equal(bytes, await File.ReadAllBytesAsync(Backup));
         Assert.Equal([Backup], Directory.EnumerateFiles(_folder));
     }
@@ -131,7 +131,7 @@ public sealed class BackupTests : IAsyncLifetime
         var key = await _skepd.UnlockKeyAsync();
         var made = JsonNode.Parse((await SkepTool.Run("-H", _skepd.Socket, "backup", Backup, "--json")).Out)!;
         Assert.True(made["sealed"]!.GetValue<bool>());
-        await SkepTool.Refuses("locked with the cluster's unlock key", "restore", Backup, "--data-dir", _restored.DataDirectory);
+        await SkepTool.Refuses("the cluster's unlock key is required", "restore", Backup, "--data-dir", _restored.DataDirectory);
         var wrong = await SkepTool.TryWith("SWMKEY-1-abcd\n", "restore", Backup, "--data-dir", _restored.DataDirectory);
         Assert.Equal(1, wrong.ExitCode);
         Assert.Contains("wrong unlock key", wrong.Err, StringComparison.Ordinal);

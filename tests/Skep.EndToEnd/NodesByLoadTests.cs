@@ -12,7 +12,7 @@ public sealed class NodesByLoadTests
     {
         await using var cloud = await SimulatedCloud.UpAsync(hosts: 0);
         await File.WriteAllTextAsync(cloud.File, "name: shop\nrebalance: true\nmax-cost: 3.5\nmanagers: {driver: digitalocean, count: 1, availability: drain}\nworkers: {driver: digitalocean, count: 1, max: 9, cost: 1, idle: 15s}\n");
-        Assert.Contains("switch rebalancing on", (await cloud.Skep("apply --yes")).OrFail().Out);
+        Assert.Contains("turn automatic rebalancing on", (await cloud.Skep("apply --yes")).OrFail().Out);
         using var watch = cloud.Start(SkepTool.Program, "apply --watch --yes");
         using var create = cloud.Start(Cluster.DockerCli, $"{Cluster.Create} --name web --replicas 5 --replicas-max-per-node 1 box:1");
         await SaysAsync("would exceed max-cost");

@@ -28,7 +28,7 @@ public sealed class TeamHostsTests
         Assert.Contains("Nothing would change", (await machines.Skep("apply --dry-run")).OrFail().Out);
 
         await machines.Docker($"{Alice("m1")} {Cluster.Create} --name web --replicas 0 box:1");
-        Assert.Contains("may have 3 tasks", (await machines.Operator(Cluster.DockerCli, $"{Alice("m1")} service scale -d web=4")).Err);
+        Assert.Contains("has a quota of 3 tasks", (await machines.Operator(Cluster.DockerCli, $"{Alice("m1")} service scale -d web=4")).Err);
         Assert.Contains("certificate", (await machines.Operator(Cluster.DockerCli, $"{Alice("m2")} ps")).Err);
         Assert.Equal(["web@team-a"], (await CarolAsync($"{Cluster.DockerCli} service ls --format {{{{.Name}}}}")).OrFail().Lines);
         Assert.Contains("carol is viewer", (await CarolAsync($"{Cluster.DockerCli} service rm web@team-a")).Err);

@@ -11,7 +11,8 @@ internal static partial class LogMessages
     [LoggerMessage(LogLevel.Warning, "node {NodeId} is down: no heartbeat")] public static partial void NodeSilent(this ILogger logger, string nodeId);
     [LoggerMessage(LogLevel.Warning, "a report about a node is repeated ({Input}): {Reason}")] public static partial void ReportRepeated(this ILogger logger, object input, string reason);
     [LoggerMessage(LogLevel.Information,
-        "{Count} nodes are connected to this manager, more than its share of {Share:0}: moving some to other managers")] public static partial void MoreThanItsShare(this ILogger logger, int count, double share);
+        "{Count} nodes are connected to this manager, more than its share of {Share:0}: moving some to other managers")]
+    public static partial void MoreThanItsShare(this ILogger logger, int count, double share);
     [LoggerMessage(LogLevel.Error, "the leader cannot take the status {State} of task {TaskId} on node {NodeId}, and it is given up after {Tries} tries: {Reason}")] public static partial void StatusGivenUp(this ILogger logger, Wire.TaskState state, string taskId, string nodeId, int tries, string reason);
     [LoggerMessage(LogLevel.Warning, "task statuses of {Count} nodes wait for a leader: {Reason}")] public static partial void StatusesWait(this ILogger logger, int count, string reason);
 }

@@ -44,8 +44,14 @@ internal sealed class ChangeReader
                 SecretChange secret => OfObject("secret", secret, secret.Either.Spec?.Annotations, at),
                 ConfigChange config => OfObject("config", config, config.Either.Spec?.Annotations, at),
                 ClusterChange { Old: var old, New: var cluster } when old.IsPaused() != cluster.IsPaused() =>
-                    new HistoryEntry { At = at, Kind = "swarm", What = cluster.IsPaused() ? "paused" : "resumed", Why =
-                        "rebalancing, cron jobs, autoscaling and GitOps" },
+                    new HistoryEntry
+                    {
+                        At = at,
+                        Kind = "swarm",
+                        What = cluster.IsPaused() ? "paused" : "resumed",
+                        Why =
+                        "rebalancing, cron jobs, autoscaling and GitOps"
+                    },
                 ClusterChange { Old: { } old, New: var cluster } when !Equals(old.Spec, cluster.Spec) => new HistoryEntry { At = at, Kind = "swarm", What = "updated" },
                 _ => null,
             };

@@ -53,8 +53,12 @@ public sealed class ClusterHistory : IAsyncDisposable
             // These run on the thread that applies the log.
             _subscription = store.Subscribe(
                 changes => Note(new News(store.Read(state => state.Time)) { Changes = changes }),
-                () => Note(new News(_time.GetUtcNow()) { Nodes = NodesOf(store), Entry = Gap(
-                    "this manager was offline; the other managers have the history of that time") }));
+                () => Note(new News(_time.GetUtcNow())
+                {
+                    Nodes = NodesOf(store),
+                    Entry = Gap(
+                    "this manager was offline; the other managers have the history of that time")
+                }));
             Note(new News(_time.GetUtcNow()) { Nodes = NodesOf(store) });
         }
     }

@@ -4,5 +4,6 @@ namespace Skep.History;
 internal static partial class LogMessages
 {
     [LoggerMessage(LogLevel.Warning,
-        "cannot write the history: {Reason}; the cluster keeps working, but skep history will have a gap")] public static partial void HistoryNotWritten(this ILogger logger, string reason);
+        "cannot write the history: {Reason}; the cluster keeps working, but skep history will have a gap")]
+    public static partial void HistoryNotWritten(this ILogger logger, string reason);
 }

@@ -13,8 +13,10 @@ internal static partial class LogMessages
     [LoggerMessage(LogLevel.Error, "the manager on this host did not end as it should: {Reason}")] public static partial void ManagerNotEnded(this ILogger logger, Exception fault, string reason);
     [LoggerMessage(LogLevel.Information, "this host is demoted to worker")] public static partial void Demoted(this ILogger logger);
     [LoggerMessage(LogLevel.Error,
-        "this host is no longer a manager, but cannot record that: {Reason}; skepd checks again at its next start")] public static partial void DemotionNotNoted(this ILogger logger, string reason);
+        "this host is no longer a manager, but cannot record that: {Reason}; skepd checks again at its next start")]
+    public static partial void DemotionNotNoted(this ILogger logger, string reason);
     [LoggerMessage(LogLevel.Error,
-        "this host was removed from the cluster ({Reason}): run 'docker swarm leave --force', and join again")] public static partial void Removed(this ILogger logger, string reason);
+        "this host was removed from the cluster ({Reason}): run 'docker swarm leave --force', and join again")]
+    public static partial void Removed(this ILogger logger, string reason);
     [LoggerMessage(LogLevel.Debug, "the watch of the manager at {Address} failed: {Reason}")] public static partial void WatchFailed(this ILogger logger, string address, string reason);
 }

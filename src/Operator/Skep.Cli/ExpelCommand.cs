@@ -31,9 +31,9 @@ internal static class ExpelCommand
               skep node expel db3         demote and remove the node db3, then change everything
               skep node expel             it was removed already: change everything
             """) { node, json, dryRun };
-            command.Does((arguments, cancellation) => arguments.GetValue(dryRun)
-                ? PreviewAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation)
-                : RunAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation));
+        command.Does((arguments, cancellation) => arguments.GetValue(dryRun)
+            ? PreviewAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation)
+            : RunAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation));
         return command;
     }
 

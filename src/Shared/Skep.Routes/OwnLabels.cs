@@ -80,8 +80,11 @@ internal static partial class OwnLabels
     private static EdgeSettings Read(string service, EdgeSettings settings, string name, string value) => name.Split('.', 2) switch
     {
         ["login"] => settings with { Steps = [new Login(PasswordHashes.Read(value), service), .. settings.Steps] },
-        ["redirect"] => settings with { Redirected = [.. LabelValue.List(value).Select(host => HostText().IsMatch(host) ? host : throw new FormatException(
-            $"invalid hostname '{host}': use one such as www.example.com"))] },
+        ["redirect"] => settings with
+        {
+            Redirected = [.. LabelValue.List(value).Select(host => HostText().IsMatch(host) ? host : throw new FormatException(
+            $"invalid hostname '{host}': use one such as www.example.com"))]
+        },
         ["strip-path"] => settings with { HidesPath = LabelValue.Flag(value) },
         ["sticky"] => settings with { Session = LabelValue.Flag(value) ? CookieOf(service) : null },
         ["max-body"] => settings with { Steps = [.. settings.Steps, new BodyLimit(LabelValue.Size(value))] },

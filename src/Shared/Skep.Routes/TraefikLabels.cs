@@ -134,8 +134,11 @@ internal sealed partial class TraefikLabels
                     route = route with { Port = LabelValue.Port(value) };
                     break;
                 case "loadbalancer.server.scheme":
-                    route = route with { Protocol = Enum.TryParse<TaskProtocol>(value, ignoreCase: true, out var protocol) && !char.IsAsciiDigit(value[0]) ? protocol : throw new FormatException(
-                        $"invalid service scheme '{value}': use http, https or h2c") };
+                    route = route with
+                    {
+                        Protocol = Enum.TryParse<TaskProtocol>(value, ignoreCase: true, out var protocol) && !char.IsAsciiDigit(value[0]) ? protocol : throw new FormatException(
+                        $"invalid service scheme '{value}': use http, https or h2c")
+                    };
                     break;
                 case "loadbalancer.passhostheader" when !LabelValue.Flag(value):
                     throw new FormatException(

@@ -105,7 +105,8 @@ public sealed partial class Addresses
                 $"{names} {(isOne ? "has" : "have")} no certificate. Wildcard certificates need a DNS-01 challenge.", $"`skep edge certificate order '{findings[0].Name}' --dns COMMAND`");
         if (standing == Standing.Missing)
             return About(service, "warning",
-                $"{names} {(isOne ? "has" : "have")} no certificate, so HTTPS does not work: {cause}.", retry) with { Since = since, Cause = $"certificate {findings[0].Name}" };
+                $"{names} {(isOne ? "has" : "have")} no certificate, so HTTPS does not work: {cause}.", retry) with
+            { Since = since, Cause = $"certificate {findings[0].Name}" };
         var end = standing == Standing.Ended ? isOne ? "has expired" : "have expired" : $"{(isOne ? "expires" : "expire")} in {Remaining(findings.Min(finding => finding.Until) - _now)}";
         var why = cause switch
         {
@@ -123,7 +124,8 @@ public sealed partial class Addresses
             _ => retry,
         };
         return About(service, standing == Standing.EndsSoon ? "warning" : "critical",
-            $"The certificate{(isOne ? "" : "s")} for {names} {end}{why}", remedy) with { Cause = $"certificate {findings[0].Name}" };
+            $"The certificate{(isOne ? "" : "s")} for {names} {end}{why}", remedy) with
+        { Cause = $"certificate {findings[0].Name}" };
     }
 
     /// <summary>Whether labels are about addresses, be it those of another service.</summary>

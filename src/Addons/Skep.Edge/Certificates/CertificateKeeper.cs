@@ -134,7 +134,8 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
     {
         if (authority.IsPublic && !await HasAddressAsync(host, cancellation))
             throw new AcmeException(
-                $"{host} has no DNS record, so no certificate was requested from {authority.Directory.Host}") { IsFromHere = true };
+                $"{host} has no DNS record, so no certificate was requested from {authority.Directory.Host}")
+            { IsFromHere = true };
         var (first, second) = tries % 2 == 0 ? (AcmeClient.ByHttp, AcmeClient.ByTls) : (AcmeClient.ByTls, AcmeClient.ByHttp);
         try
         {

@@ -43,7 +43,8 @@ internal static class CloudCommand
     private static readonly Option<string[]> Off = new("--off")
     {
         Description = "Power off these hosts of the running cloud",
-        HelpName = "host", AllowMultipleArgumentsPerToken = true,
+        HelpName = "host",
+        AllowMultipleArgumentsPerToken = true,
     };
     private static readonly Option<string[]> On = new("--on") { Description = "Power on these hosts", HelpName = "host", AllowMultipleArgumentsPerToken = true };
 

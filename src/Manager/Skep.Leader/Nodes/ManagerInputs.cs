@@ -116,8 +116,15 @@ internal static class ManagerInputs
             Forget(turn, other);
             // A host without an engine has nothing left that could ever report.
             if (other.HostNodeId == other.Id && turn.State.Nodes.ContainsKey(other.Id))
-                turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = other.Id, State = Wire.NodeStatus.Types.State.Down,
-                    Message = "its manager was removed by --force-new-cluster" } });
+                turn.Emit(new Mutation
+                {
+                    SetNodeStatus = new SetNodeStatus
+                    {
+                        NodeId = other.Id,
+                        State = Wire.NodeStatus.Types.State.Down,
+                        Message = "its manager was removed by --force-new-cluster"
+                    }
+                });
         }
         // This term may end before the cluster port opens, so the next one must know.
         Put(turn, new(self) { AwaitsNodesUntil = others.Count == 0 ? 0 : SwarmTime.ToLog(turn.Now + Heartbeats.TimeToReturn(turn.State, others.Count)) });

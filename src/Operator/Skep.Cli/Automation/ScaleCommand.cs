@@ -20,7 +20,8 @@ internal static class ScaleCommand
         var since = new Option<string>("--since")
         {
             Description = "With --dry-run: how far back, up to 7d",
-            DefaultValueFactory = _ => "24h", HelpName = CommonOptions.DurationValue,
+            DefaultValueFactory = _ => "24h",
+            HelpName = CommonOptions.DurationValue,
         };
         var prometheus = new Option<string?>("--prometheus")
         {

@@ -17,7 +17,8 @@ internal static class LeaderCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         return new Command("follow",
-            "Check or deploy a Git repository. The leader runs this; use skep deploy --follow instead.") { Arguments = { commit }, Hidden = true }.Does(async (arguments, cancellation) =>
+            "Check or deploy a Git repository. The leader runs this; use skep deploy --follow instead.")
+        { Arguments = { commit }, Hidden = true }.Does(async (arguments, cancellation) =>
         {
             var settings = Read(Console.IsInputRedirected ? await Console.In.ReadToEndAsync(cancellation) : "") ?? throw new CommandException(
                 "invalid settings on stdin. To set up GitOps: skep deploy --follow URL");

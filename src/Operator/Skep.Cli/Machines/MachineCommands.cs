@@ -38,40 +38,40 @@ internal static partial class MachineCommands
             """) { size, names, region, image, options.Yes, options.DryRun }.Does(async (arguments, cancellation) =>
             {
                 using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
-            var tag = fleet.Spec().MachineTag!;
-            var present = (await fleet.OwnAsync(cancellation)).Select(machine => machine.Name).ToHashSet();
-            var missing = Fleet.Names(arguments.GetValue(names)!).Where(name => !present.Contains(name)).ToList();
-            if (missing.Count > 0)
-            {
-                var kind = arguments.GetValue(size)!;
-                var price = await fleet.Driver.PriceAsync(kind, cancellation);
-                Console.Error.WriteLine(
-                    $"This creates {missing.Count} machine{(missing.Count == 1 ? "" : "s")} of size "
-                    + $"{kind}{(price is null ? "" : $", {price} per hour each")}: "
-                    + $"{missing[0]}{(missing.Count > 1 ? $" to {missing[^1]}" : "")}");
-                if (fleet.IsDryRun)
+                var tag = fleet.Spec().MachineTag!;
+                var present = (await fleet.OwnAsync(cancellation)).Select(machine => machine.Name).ToHashSet();
+                var missing = Fleet.Names(arguments.GetValue(names)!).Where(name => !present.Contains(name)).ToList();
+                if (missing.Count > 0)
                 {
-                    Confirmation.ReportDryRun();
-                    return;
+                    var kind = arguments.GetValue(size)!;
+                    var price = await fleet.Driver.PriceAsync(kind, cancellation);
+                    Console.Error.WriteLine(
+                        $"This creates {missing.Count} machine{(missing.Count == 1 ? "" : "s")} of size "
+                        + $"{kind}{(price is null ? "" : $", {price} per hour each")}: "
+                        + $"{missing[0]}{(missing.Count > 1 ? $" to {missing[^1]}" : "")}");
+                    if (fleet.IsDryRun)
+                    {
+                        Confirmation.ReportDryRun();
+                        return;
+                    }
+                    options.Confirm(arguments);
+                    var refused = new Dictionary<string, string>();
+                    foreach (var order in missing.GroupBy(name => arguments.GetValue(region) ?? (Region().Match(name) is { Success: true } prefix ? prefix.Groups[1].Value : null)))
+                    {
+                        foreach (var (name, reason) in await fleet.Driver.CreateAsync(new MachineOrder([.. order], tag) { Size = kind, Region = order.Key, Image = arguments.GetValue(image) }, cancellation))
+                            refused[name] = reason;
+                    }
+                    foreach (var (name, reason) in refused)
+                        Console.Error.WriteLine($"{name}: {reason}");
+                    if (refused.Count > 0)
+                        throw new CommandException(
+                            $"{refused.Count} of {missing.Count} machines were not created; see the errors above. To "
+                            + "retry, run the same command");
                 }
-                options.Confirm(arguments);
-                var refused = new Dictionary<string, string>();
-                foreach (var order in missing.GroupBy(name => arguments.GetValue(region) ?? (Region().Match(name) is { Success: true } prefix ? prefix.Groups[1].Value : null)))
-                {
-                    foreach (var (name, reason) in await fleet.Driver.CreateAsync(new MachineOrder([.. order], tag) { Size = kind, Region = order.Key, Image = arguments.GetValue(image) }, cancellation))
-                        refused[name] = reason;
-                }
-                foreach (var (name, reason) in refused)
-                    Console.Error.WriteLine($"{name}: {reason}");
-                if (refused.Count > 0)
-                    throw new CommandException(
-                        $"{refused.Count} of {missing.Count} machines were not created; see the errors above. To "
-                        + "retry, run the same command");
-            }
-            Console.WriteLine(
-                $"{missing.Count} ordered, {present.Count + missing.Count} in total. To wait for them: skep status "
-                + $"--wait active={present.Count + missing.Count}");
-        });
+                Console.WriteLine(
+                    $"{missing.Count} ordered, {present.Count + missing.Count} in total. To wait for them: skep status "
+                    + $"--wait active={present.Count + missing.Count}");
+            });
     }
 
     public static Command List()

@@ -18,7 +18,8 @@ internal static class DashboardCommand
         var listen = new Option<string>("--listen")
         {
             Description = "Local address to listen on",
-            DefaultValueFactory = _ => "127.0.0.1:0", HelpName = "IP:PORT",
+            DefaultValueFactory = _ => "127.0.0.1:0",
+            HelpName = "IP:PORT",
         };
         var write = new Option<bool>("--write")
         {

@@ -37,7 +37,8 @@ internal static class HistoryCommand
         var limit = new Option<int>("--limit", "-n")
         {
             Description = "Maximum number of entries",
-            DefaultValueFactory = _ => 200, HelpName = "lines",
+            DefaultValueFactory = _ => 200,
+            HelpName = "lines",
         };
         var json = CommonOptions.Json();
         return new Command("history", """

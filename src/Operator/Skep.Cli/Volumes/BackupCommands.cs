@@ -108,7 +108,8 @@ internal static class BackupCommands
         var before = new Option<DateTime?>("--before")
         {
             Description = "Use the latest backup before this time: a duration ago such as 2h, or a UTC time such as 2026-12-24T03:00",
-            HelpName = "time", CustomParser = ParseTime,
+            HelpName = "time",
+            CustomParser = ParseTime,
         };
         return new VolumeOptions(host).Does(new("restore", """
             Restore a volume from its backup. Other volumes of the same services are restored with it. If the services
