@@ -17,7 +17,7 @@ public sealed class HistoryTests(Cluster cluster) : ClusterTest(cluster)
             return;
         var lines = await Eventually.SeeAsync("the removal in the history", 10, () => HistoryAsync(name), lines => lines.Any(line => line.EndsWith($"service {name} removed", StringComparison.Ordinal)));
         Assert.Contains(lines, line => line.EndsWith($"root: create service {name}: done", StringComparison.Ordinal));
-        Assert.Contains(lines, line => line.EndsWith($"service {name} created: image box:1, 1 replicas", StringComparison.Ordinal));
+        Assert.Contains(lines, line => line.EndsWith($"service {name} created: image box:1, 1 replica", StringComparison.Ordinal));
         Assert.Contains(lines, line => line.EndsWith($"root: remove service {name}: done", StringComparison.Ordinal));
     }
 

@@ -34,7 +34,7 @@ internal static class ServiceDifference
         return differences.Count > 0 ? string.Join(", ", differences) : "other settings";
     }
 
-    public static string Describe(Wire.ServiceSpec spec) => $"image {ImageOf(spec)}, {ReplicasOf(spec)}{(spec.Replicated is null ? "" : " replicas")}";
+    public static string Describe(Wire.ServiceSpec spec) => $"image {ImageOf(spec)}, {ReplicasOf(spec)}{(spec.Replicated is null ? "" : spec.Replicated.Replicas == 1 ? " replica" : " replicas")}";
 
     /// <summary>The image with its tag, and without its digest if there is a tag.</summary>
     private static string ImageOf(Wire.ServiceSpec spec)

@@ -81,7 +81,7 @@ internal static class BackupCommand
         var isReadable = !backup.Manifest.IsSealed || !key.IsEmpty;
         if (isReadable)
             backup.Read(key).Dispose();
-        BackupReport.Print("sound:", path, backup, isWhole: isReadable, asJson);
+        BackupReport.Print("valid backup", path, backup, isWhole: isReadable, asJson);
         return Task.CompletedTask;
     }
 

@@ -26,7 +26,7 @@ internal static class BackupReport
         Console.WriteLine($"{what} {path}: {backup.Length} bytes{isSealed}");
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"cluster {manifest.ClusterId} as of {manifest.CreatedAt:u}, by manager {manifest.ManagerId} at {manifest.ManagerAddr} (skepd {manifest.SkepVersion})"));
+            $"cluster {manifest.ClusterId} as of {manifest.CreatedAt:u}, by the manager at {manifest.ManagerAddr} (skepd {manifest.SkepVersion})"));
         Console.WriteLine(Amounts.OfCluster(manifest.Services, manifest.Tasks, manifest.Nodes, manifest.Secrets, manifest.Configs, manifest.Networks));
     }
 

@@ -147,7 +147,7 @@ internal static class ExchangeCommands
             $"{direction.NewManager} takes over at the same address. The cluster has no manager for about "
             + $"{plan.ExpectedSeconds:0} s. Containers keep running."));
         foreach (var text in plan.Losses)
-            Console.WriteLine($"not migrated: {text}");
+            Console.WriteLine($"note: {text}");
         foreach (var text in ObstaclesOf(plan, direction))
             Console.WriteLine($"to do first: {text}");
     }

@@ -23,7 +23,7 @@ internal static class NameCommand
         colour.AcceptOnlyFromAmong([.. ClusterName.Colours]);
         var json = CommonOptions.Json();
         return new Command("name", """
-            Show or set the cluster's name and color. The dashboard and 'skep top' display them, so that you can tell
+            Show or set the cluster's display name and color. The dashboard and 'skep top' show them, so that you can tell
             production from test.
 
             Examples:
@@ -42,7 +42,7 @@ internal static class NameCommand
                 Console.WriteLine(new JsonObject { ["name"] = present.Text, ["colour"] = present.Colour }.ToJsonString());
                 return;
             }
-            Console.WriteLine(present.Text.Length == 0 ? "The cluster has no name." : present.Colour.Length == 0 ? present.Text : $"{present.Text} ({present.Colour})");
+            Console.WriteLine(present.Text.Length == 0 ? "The cluster has no display name. To set one: skep cluster name NAME" : present.Colour.Length == 0 ? present.Text : $"{present.Text} ({present.Colour})");
         });
     }
 }

@@ -141,7 +141,7 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
     {
         tell($"cluster {plan.ClusterID}: {Amounts.Say((plan.Services, "service"), (plan.Tasks, "task"), (plan.Nodes, "node"))}");
         foreach (var text in plan.Losses)
-            tell($"not migrated: {text}");
+            tell($"note: {text}");
         if (plan.Obstacles.Count > 0)
             throw new CommandException($"nothing was changed. {string.Join(' ', plan.Obstacles)}");
         return !isTrial;

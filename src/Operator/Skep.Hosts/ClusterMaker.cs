@@ -66,7 +66,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         var seen = await SeeClusterAsync(cancellation);
         var changes = ClusterPlan.Changes(spec, seen, scope);
         CheckPackages(changes);
-        await PrepareAsync(changes, cancellation);
+        await PrepareAsync(changes, isDryRun: true, cancellation);
         await HostLoop.AskAsync(changes.Where(change => change is HostChange.Configure && _facts[change.Host.Target].SkepVersion is not null), change => change.Host.Target,
             (change, stop) => new HostWork(spec, ssh, packages).CheckSettingsAsync(change.Host, _facts[change.Host.Target], stop), Fail, cancellation);
         return [.. changes.Concat(WhenJoined(seen, scope)).Where(change => !_failures.ContainsKey(change.Host.Target))];
@@ -97,7 +97,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             var plan = ClusterPlan.Changes(spec, seen, scope);
             CheckPackages(plan);
             AskFor(plan.Concat(WhenJoined(seen, scope)).Where(change => ClusterPlan.IsLoss(spec, change)));
-            await PrepareAsync(plan, cancellation);
+            await PrepareAsync(plan, isDryRun: false, cancellation);
             if (ClusterId is not null && !isSettled && !_isStopped)
             {
                 isSettled = true;
@@ -168,13 +168,14 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     }
 
     /// <summary>Lets all hosts fetch the packages for their upgrades. If one of them cannot have its version, no host is drained.</summary>
-    private async Task PrepareAsync(IReadOnlyList<HostChange> changes, CancellationToken cancellation)
+    /// <param name="isDryRun">Only check that the hosts' package sources have the version.</param>
+    private async Task PrepareAsync(IReadOnlyList<HostChange> changes, bool isDryRun, CancellationToken cancellation)
     {
         var upgrades = changes.OfType<HostChange.UpgradeEngine>().Where(upgrade => !_failures.ContainsKey(upgrade.Host.Target) && _prepared.Add(upgrade.Host.Target)).ToList();
         if (upgrades.Count > 0)
-            tell(null, $"downloading Docker Engine {upgrades[0].To} on {Amounts.Say((upgrades.Count, "host"))}");
+            tell(null, $"{(isDryRun ? "looking up" : "downloading")} Docker Engine {upgrades[0].To} on {Amounts.Say((upgrades.Count, "host"))}");
         var work = new HostWork(spec, ssh, packages);
-        await HostLoop.AskAsync(upgrades, upgrade => upgrade.Host.Target, work.PrepareAsync, (host, reason) =>
+        await HostLoop.AskAsync(upgrades, upgrade => upgrade.Host.Target, (upgrade, stop) => work.PrepareAsync(upgrade, isDryRun, stop), (host, reason) =>
         {
             _isStopped = true;
             Fail(host, reason);

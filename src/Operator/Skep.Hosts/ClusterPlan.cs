@@ -36,7 +36,23 @@ public static class ClusterPlan
             changes.AddRange(FirstManager(spec, seen));
         changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
         changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
+        CheckAccessIsKept(spec, seen, changes);
         return [.. changes.OrderBy(change => change.Phase)];
+    }
+
+    /// <summary>A new cluster.yaml for an existing cluster knows nothing of its users, and must not lock them out.</summary>
+    private static void CheckAccessIsKept(ClusterSpec spec, Observation seen, List<HostChange> changes)
+    {
+        if (spec.ClusterId is not null || spec.Access is not null || seen.ClusterId is null)
+            return;
+        var closing = changes.Find(change => change is HostChange.ChangeEngineTls { IsServed: false }
+            || (change is HostChange.Configure && seen.Hosts[change.Host.Target].SkepdTls is not null));
+        if (closing is null)
+            return;
+        throw new CommandException(
+            $"{closing.Host.Target} serves the Docker API over TLS, and this would lock its users out. Nothing was changed. "
+            + "Run skep in the directory with the cluster's cluster.yaml, or pass that file with -f. If it is lost, write one "
+            + $"with the cluster's name and hosts, 'cluster: {seen.ClusterId}' and 'tls: managers'");
     }
 
     /// <summary>The hosts that are no longer in the file and stay for now, because others of the file, which may be meant to take their place, have not joined.</summary>

@@ -107,7 +107,10 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
             .Select(label => label.Key == DockerLabels.Namespace
                 ? $"drain the node and move it to {(label.Value is null ? "the shared nodes" : $"namespace {label.Value}")}" : $"label {label.Key}={label.Value}")
-            .Concat(Availability is null ? [] : [$"availability {Availability}"]));
+            .Concat(Availability is null ? [] : [$"set availability to {Availability}{DrainReason}"]));
+
+        private string DrainReason =>
+            Availability == "drain" && Host.Availability is null ? " (by default, managers run no tasks once there are enough workers)" : "";
     }
 
     public sealed record ChangeRole(HostSpec Host, NodeFacts Node) : HostChange(Host.Role == HostRole.Manager ? Phase.Promotion : Phase.Demotion, Host)

@@ -25,11 +25,12 @@ internal static class HostScripts
         if command -v apt-get >/dev/null; then
             export DEBIAN_FRONTEND=noninteractive
             # A run that was cut off may have left packages half installed.
-            dpkg --configure -a >/dev/null 2>&1 || true
+            [ "$step" = check ] || dpkg --configure -a >/dev/null 2>&1 || true
             apt update || lists="; and apt-get update failed: $(reason)"
             package=docker.io
             ! dpkg -s docker-ce >/dev/null 2>&1 || package=docker-ce
             [ -z "$wanted" ] || version="=$(apt-cache madison $package | awk '{ print $3 }' | fitting)"
+            [ "$step" != check ] || exit 0
             apt install -y --allow-downgrades ${step:+--download-only} -o Dpkg::Options::=--force-confold "$package$version" || fail "apt-get install $package failed: $(reason)$lists"
             # From Debian 13 on, the command is a package of its own.
             [ -n "$step" ] || command -v docker >/dev/null || apt install -y docker-cli
@@ -40,10 +41,12 @@ internal static class HostScripts
             done
             [ -n "$versions" ] || fail "dnf found no Docker Engine. Install it by hand: https://docs.docker.com/engine/install/"
             [ -z "$wanted" ] || version="-$(echo "$versions" | fitting)"
+            [ "$step" != check ] || exit 0
             log=$(dnf install -y -q ${step:+--downloadonly} "$package$version" 2>&1) || fail "dnf could not install $package$version: $(echo "$log" | tail -n 1)"
         elif command -v zypper >/dev/null; then
             package=docker
             [ -z "$wanted" ] || version="=$(zypper -n -q search -s --match-exact docker | awk -F ' *[|] *' '$4 ~ /^[0-9]/ { print $4 }' | fitting)"
+            [ "$step" != check ] || exit 0
             log=$(zypper -n -q install --oldpackage ${step:+--download-only} "docker$version" 2>&1) || fail "zypper could not install docker$version: $(echo "$log" | tail -n 1)"
         else
             fail "this distribution's package manager is not supported. Install Docker Engine by hand: https://docs.docker.com/engine/install/"

@@ -221,7 +221,8 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
 
     /// <summary>Lets a host fetch the packages for its upgrade, which disturbs nobody.</summary>
     /// <exception cref="CommandException">It cannot have that version.</exception>
-    public Task PrepareAsync(HostChange.UpgradeEngine upgrade, CancellationToken cancellation) => ssh.RunAsync(upgrade.Host.Target, HostScripts.InstallEngine, [upgrade.To, "download"], cancellation: cancellation);
+    public Task PrepareAsync(HostChange.UpgradeEngine upgrade, bool isDryRun, CancellationToken cancellation) =>
+        ssh.RunAsync(upgrade.Host.Target, HostScripts.InstallEngine, [upgrade.To, isDryRun ? "check" : "download"], cancellation: cancellation);
 
     /// <summary>Drains a node, does what restarts its engine, and uses the node again when it is back.</summary>
     private static async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)

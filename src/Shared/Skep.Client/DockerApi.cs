@@ -312,10 +312,23 @@ public sealed class DockerApi : IDisposable
             if (cause is SshException ssh)
                 return ssh;
         }
+        // For a missing socket file, .NET reports "Cannot assign requested address".
+        var reason = failure.GetBaseException() switch
+        {
+            SocketException { SocketErrorCode: SocketError.AddressNotAvailable } when _host.StartsWith("unix://", StringComparison.Ordinal) =>
+                "no such socket",
+            _ when _host.StartsWith("tcp://", StringComparison.Ordinal) && WasCutOff(failure) =>
+                $"{failure.GetBaseException().Message.TrimEnd('.')}; with TLS, your certificate may have expired or been revoked",
+            SocketException socket => new SocketException((int)socket.SocketErrorCode).Message,
+            _ => failure.Message,
+        };
         return new CommandException(
-            $"cannot connect to a manager at {_host} ({failure.Message}). Check that skepd is running and that the "
-            + "host (-H) is correct");
+            $"cannot connect to a manager at {_host} ({reason}). Check that it is running, and that -H, DOCKER_HOST or "
+            + "the Docker context points to it");
     }
+
+    private static bool WasCutOff(Exception? failure) =>
+        failure is System.Security.Authentication.AuthenticationException or IOException || (failure is not null && WasCutOff(failure.InnerException));
 
     private CommandException Refusal(HttpResponseMessage answer, string text) =>
         new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message

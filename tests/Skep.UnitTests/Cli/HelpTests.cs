@@ -83,6 +83,13 @@ public sealed partial class HelpTests
     [InlineData("machine frobnicate", "unknown command 'frobnicate'", "skep machine")]
     [InlineData("status --jsno", "unknown option '--jsno'. Did you mean '--json'?", "skep status")]
     [InlineData("rollback shop blog", "unexpected argument 'blog'", "skep rollback")]
+    [InlineData("secret ls", "unknown command 'secret'. Use 'docker secret'", "skep")]
+    [InlineData("node ls", "unknown command 'ls'. Use 'docker node ls'", "skep node")]
+    [InlineData("machine rm node3 --dry-rn", "unknown option '--dry-rn'. Did you mean '--dry-run'?", "skep machine rm")]
+    [InlineData("up --dryrun root@m1", "unknown option '--dryrun'. Did you mean '--dry-run'?", "skep up")]
+    [InlineData("logs --tail x web", "invalid value 'x' for --tail", "skep logs")]
+    [InlineData("cluster rebalance --auto maybe", "invalid value 'maybe' for --auto: use one of off, on", "skep cluster rebalance")]
+    [InlineData("upgrade engines", "missing option --to", "skep upgrade engines")]
     [InlineData("rollback", "missing argument PROJECT", "skep rollback")]
     [InlineData("deploy --timeout soon", "invalid duration 'soon' for --timeout: use a value such as 90s, 5m or 1h30m", "skep deploy")]
     public void A_usage_error_is_one_line_and_points_to_the_help(string words, string message, string call)
@@ -96,7 +103,15 @@ public sealed partial class HelpTests
     [InlineData("")]
     [InlineData("machine")]
     [InlineData("rollback --help")]
+    [InlineData("machine rm --al --help")]
     public void A_request_for_help_is_no_usage_error(string words) =>
+        Assert.False(UsageError.Report(CommandTree.Parse(words), TextWriter.Null));
+
+    [Theory]
+    [InlineData("exec web ls --color")]
+    [InlineData("service cp - web:/tmp")]
+    [InlineData("cluster backup -- --odd-name")]
+    public void Arguments_may_begin_with_a_dash_where_that_is_meant(string words) =>
         Assert.False(UsageError.Report(CommandTree.Parse(words), TextWriter.Null));
 
     [Fact]

@@ -33,6 +33,16 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void Only_the_file_of_a_cluster_turns_its_tls_off()
+    {
+        var spec = Spec("m1");
+        var seen = Cluster(spec);
+        seen = seen with { Hosts = seen.Hosts.ToDictionary(host => host.Key, host => host.Value with { SkepdTls = "certificate" }) };
+        Assert.Contains("would lock its users out", Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, seen)).Message, StringComparison.Ordinal);
+        Assert.IsType<HostChange.Configure>(Assert.Single(ClusterPlan.Changes(spec with { ClusterId = "abc" }, seen)));
+    }
+
+    [Fact]
     public void Managers_are_drained_when_there_are_enough_workers()
     {
         var spec = Spec("m1", "w1");

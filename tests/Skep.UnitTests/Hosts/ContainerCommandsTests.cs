@@ -35,6 +35,12 @@ public sealed class ContainerCommandsTests
     [InlineData("web.2.aaa1", "web has no task 'web.2.aaa1'")]
     public void What_does_not_run_says_why(string name, string why) => Assert.StartsWith(why, Assert.Throws<CommandException>(() => Choose(name).Running()).Message);
 
+    [Theory]
+    [InlineData("web.2", "no such service or task: web.2. Did you mean blog_web or shop_web?")]
+    [InlineData("eb", "no such service or task: eb. See: docker service ls")]
+    public void A_compose_name_points_to_the_services_of_that_name(string name, string message) =>
+        Assert.Equal(message, TaskChoice.NotFound(name, ["shop_web", "shop_db", "blog_web"]).Message);
+
     [Fact]
     public void A_service_without_tasks_says_how_to_get_one() =>
         Assert.Contains("docker service scale web=1", Assert.Throws<CommandException>(() => TaskChoice.From("web", "s", "web", []).Running()).Message);

@@ -33,7 +33,11 @@ internal static partial class Rights
     /// <returns>Null if it is allowed.</returns>
     public static ApiException? RefusalOf(Asker asker, string call) => s_least.GetValueOrDefault(call, Role.Admin) is var least && asker.Permit.Role >= least
         ? null
-        : Refusal(asker, $"this needs the role {Permit.NameOf(least)}");
+        : Refusal(asker, $"this needs the role {Permit.NameOf(Grantable(least, asker))}");
+
+    /// <summary>Developers exist only in namespaces.</summary>
+    private static Role Grantable(Role least, Asker asker) =>
+        least == Role.Developer && asker.Permit.Namespace.Length == 0 ? Role.Operator : least;
 
     /// <summary>Whether a call may go to the manager's own engine. Who can start a container there is an admin.</summary>
     /// <param name="isOpen">Whether the asker's namespace allows the engine.</param>

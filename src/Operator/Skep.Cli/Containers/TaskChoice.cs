@@ -17,7 +17,7 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
             return From(name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)));
         var tasks = parts.Length == 1 ? await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name)) : [];
         if (tasks.Count == 0)
-            throw new CommandException($"no such service or task: {name}. See: docker service ls");
+            throw NotFound(name, (await api.ListAsync<Types.Service>("/services", cancellation)).Select(other => other.Spec.Name));
         if (tasks.Count > 1)
             throw new CommandException($"the ID prefix '{name}' matches {tasks.Count} tasks. Use a longer one");
         var owner = tasks[0].ServiceID;
@@ -33,6 +33,15 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
             && await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{DockerLabels.Stack}={name}")) is { Count: > 0 } services)
             return await Task.WhenAll(services.Select(async service => From(service.Spec.Name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
         return [await FindAsync(api, name, cancellation)];
+    }
+
+    /// <summary>People type the name from their Compose file, and the service has the project's name in front of it.</summary>
+    internal static CommandException NotFound(string name, IEnumerable<string> services)
+    {
+        var suffix = $"_{name.Split('.')[0]}";
+        var meant = services.Where(service => service.EndsWith(suffix, StringComparison.Ordinal)).Order(StringComparer.Ordinal).Take(3).ToList();
+        var advice = meant.Count > 0 ? $"Did you mean {string.Join(" or ", meant)}?" : "See: docker service ls";
+        return new($"no such service or task: {name}. {advice}");
     }
 
     internal static TaskChoice From(string name, string serviceId, string serviceName, IEnumerable<Types.Task> tasks)

@@ -83,6 +83,8 @@ internal static class DeployCommand
                 await images.SweepAsync(output, cancellation);
                 output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{project.Name} runs, after {clock.Elapsed.TotalSeconds:0} s"));
             }
+            if (arguments.GetValue(plan))
+                Confirmation.ReportDryRun();
             if (arguments.GetValue(json))
                 Console.WriteLine(ToJson(deployment, changes).ToJsonString());
         }));

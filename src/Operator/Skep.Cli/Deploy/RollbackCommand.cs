@@ -35,7 +35,7 @@ internal static class RollbackCommand
                 throw new CommandException("nothing to roll back: the last deployment updated no existing service");
             var output = arguments.GetValue(json) ? Console.Error : Console.Out;
             foreach (var service in former)
-                output.WriteLine($"roll back  {service.Spec.Name}");
+                output.WriteLine($"roll back  {service.Spec.Name}  to its previous spec (image {ImageOf(service.PreviousSpec!)})");
             foreach (var service in changed.Except(former))
                 output.WriteLine($"note: {service.Spec.Name} was added by the last deployment, and is not removed");
             if (confirmation.Proceed(arguments))
@@ -56,6 +56,8 @@ internal static class RollbackCommand
         ["project"] = project,
         ["services"] = new JsonArray([.. services.Select(service => new JsonObject { ["name"] = service.Spec.Name, ["change"] = "update" })]),
     };
+
+    private static string ImageOf(ServiceSpec spec) => View.ImageName.Short(spec.TaskTemplate.ContainerSpec?.Image ?? "");
 
     private static long DeployedAt(Service service) => long.TryParse(service.Spec.Labels?.GetValueOrDefault(Labels.Deployed), NumberStyles.None, CultureInfo.InvariantCulture, out var time) ? time : 0;
 }

@@ -30,7 +30,7 @@ internal static class AccessCommand
         var host = new Option<string?>("--address")
         {
             Description =
-                "Hostname or IP address at which the user reaches the managers (default: that of the first manager)",
+                "Hostname or IP address at which the user reaches the managers (default: that of a manager)",
             HelpName = "host",
         };
         var pem = new Option<string?>("--pem")
@@ -73,7 +73,7 @@ internal static class AccessCommand
                     + "cluster adopt");
             if (arguments.GetValue(options.DryRun))
             {
-                var enablesTls = spec.Tls == TlsPlaces.None ? $", and the managers would serve TLS on port {HostAccess.Port}" : "";
+                var enablesTls = spec.Tls == TlsPlaces.None ? $", and the managers would be restarted one at a time to serve TLS on port {HostAccess.Port}" : "";
                 return Preview($"{person} would get access as {permit} for {Amounts.Say((arguments.GetValue(days), "day"))}{enablesTls}.");
             }
             if (spec.Tls == TlsPlaces.None)
@@ -120,12 +120,15 @@ internal static class AccessCommand
         return Runnable(command, (arguments, options, text, _) =>
         {
             var spec = ClusterFile.Parse(text, options.ExistingFile(arguments), Environment.GetEnvironmentVariable);
-            var (folder, person) = (AccessFolder.Open(AccessFolder.PathOf(spec.Name)), arguments.GetValue(name)!);
+            var (path, person) = (AccessFolder.PathOf(spec.Name), arguments.GetValue(name)!);
+            if (spec.Tls == TlsPlaces.None && !Directory.Exists(path))
+                throw new CommandException($"'{person}' has no access: no user has been granted access to this cluster");
+            var folder = AccessFolder.Open(path);
             if (arguments.GetValue(options.DryRun))
             {
                 return folder.People.Any(known => known.Name == person)
                     ? Preview($"The access of {person} would be revoked.")
-                    : throw new CommandException($"'{person}' has no access. See: skep access ls");
+                    : throw new CommandException($"no such user: '{person}'. See: skep access ls");
             }
             folder.Revoke(person);
             return (text, _ => Task.FromResult($"Revoked the access of {arguments.GetValue(name)}."));

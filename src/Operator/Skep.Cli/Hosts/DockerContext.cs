@@ -32,8 +32,8 @@ internal static class DockerContext
         var configure = identity is null ? ""
             : "\nFor docker to find the key, add to ~/.ssh/config: Host "
             + $"{string.Join(' ', managers.Select(manager => manager.Host))}, IdentityFile {Path.GetFullPath(identity)}";
-        return "docker now connects to this cluster; try 'docker node ls'. To switch back: docker context use "
-            + $"default{configure}";
+        return "docker now connects to this cluster; try 'docker node ls'. To switch to another context: "
+            + $"docker context use NAME{configure}";
     }
 
     /// <summary>Points the context to another manager if it leads to one of those that are about to stop.</summary>

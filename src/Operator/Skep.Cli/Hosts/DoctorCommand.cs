@@ -85,8 +85,8 @@ internal static class DoctorCommand
         AnsiConsole.Profile.Width = short.MaxValue;
         foreach (var severity in findings.GroupBy(finding => finding.Severity))
         {
-            var (title, color) = severity.Key == Severity.Trouble ? ("trouble", "red") : ("advice", "yellow");
-            AnsiConsole.MarkupLine($"[bold {color}]{severity.Count()} {title}{(severity.Count() > 1 && severity.Key == Severity.Trouble ? "s" : "")}[/]");
+            var (title, color) = severity.Key == Severity.Trouble ? ("problem", "red") : ("suggestion", "yellow");
+            AnsiConsole.MarkupLine($"[bold {color}]{Amounts.Say((severity.Count(), title))}[/]");
             foreach (var finding in severity)
             {
                 AnsiConsole.MarkupLineInterpolated($"  [bold]{finding.Where}[/]: {finding.Problem.TrimEnd('.')}{(finding.Problem.EndsWith('?') ? "" : ".")}");

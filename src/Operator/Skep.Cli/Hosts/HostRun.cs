@@ -179,7 +179,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
             _output.WriteLine("This creates:\n  " + string.Join("\n  ", lines));
         if (surplus.Count > 0)
             _output.WriteLine(
-                $"This destroys {Amounts.Say((surplus.Count, "machine"))} and all data on them: "
+                $"This destroys {Amounts.Say((surplus.Count, "machine"))} and all their data: "
                 + $"{string.Join(", ", surplus.Take(20))}{(surplus.Count > 20 ? ", …" : "")}");
         if (lines.Count + surplus.Count > 0)
             options.Confirm(arguments);
@@ -254,7 +254,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         Phase.JoinWorker => "workers",
         Phase.Node => "labels",
         Phase.Promotion or Phase.Demotion => "roles",
-        Phase.Manager or Phase.Worker => "upgrades",
+        Phase.Manager or Phase.Worker => "upgrades and restarts",
         _ => "removals",
     };
 }

@@ -11,7 +11,7 @@ internal static class UpCommand
 
     public static Command Create()
     {
-        var hosts = new Argument<string[]>("HOST") { Description = "USER@HOST[:PORT], or a range such as root@node[1:40]", Arity = ArgumentArity.OneOrMore };
+        var hosts = new Argument<string[]>("HOST") { Description = "[USER@]HOST[:PORT], or a range such as root@node[1:40]", Arity = ArgumentArity.OneOrMore };
         var managers = new Option<int?>("--managers")
         {
             Description =

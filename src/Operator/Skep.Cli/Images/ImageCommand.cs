@@ -103,6 +103,8 @@ internal static class ImageCommand
                 .Concat(arguments.GetValue(unused) ? images.Where(image => users.Of(image).Count == 0) : []).Distinct().ToList();
             foreach (var image in chosen)
                 Console.Error.WriteLine($"remove  {image.Title}{(users.Of(image).Count > 0 ? $"  (used by {string.Join(", ", users.Of(image))}; other nodes could no longer pull it)" : "")}");
+            if (chosen.Count == 0 && !arguments.GetValue(json))
+                Console.WriteLine("There is nothing to remove.");
             if (confirmation.Proceed(arguments, asks: chosen.Count > 0))
             {
                 foreach (var image in chosen)
@@ -110,8 +112,6 @@ internal static class ImageCommand
             }
             if (arguments.GetValue(json))
                 Console.WriteLine(new JsonArray([.. chosen.Select(image => ToJson(image, users))]).ToJsonString());
-            else if (chosen.Count == 0)
-                Console.WriteLine("There is nothing to remove.");
         }));
         return command;
     }

@@ -68,7 +68,7 @@ internal static class ClusterCommand
         {
             var cluster = arguments.GetValue(name)!;
             // The name is checked as that of a docker context, which it becomes.
-            ClusterFile.Parse($"name: \"{cluster}\"", "--name", _ => null);
+            ClusterFile.Parse($"name: \"{cluster}\"", "NAME", _ => null);
             if (File.Exists(ClusterHome.Here.ConfigOf(cluster)))
                 throw new CommandException(
                     $"template '{cluster}' already exists. To change it: skep machine template use {cluster} && skep "

@@ -48,7 +48,7 @@ internal static partial class MachineCommands
                     Console.Error.WriteLine(
                         $"This creates {missing.Count} machine{(missing.Count == 1 ? "" : "s")} of size "
                         + $"{kind}{(price is null ? "" : $", {price} per hour each")}: "
-                        + $"{missing[0]}{(missing.Count > 1 ? $" to {missing[^1]}" : "")}");
+                        + Fleet.Shorten(missing));
                     if (fleet.IsDryRun)
                     {
                         Confirmation.ReportDryRun();
@@ -144,7 +144,7 @@ internal static partial class MachineCommands
             var others = isEnd ? spec.Hosts.Select(host => host.Target).Except(targets).ToList() : [];
             if (found.Count > 0)
                 Console.Error.WriteLine(
-                    $"This destroys {Amounts.Say((found.Count, "machine"))} and all data on them: "
+                    $"This destroys {Amounts.Say((found.Count, "machine"))} and all their data: "
                     + $"{Fleet.Shorten([.. found.Select(machine => machine.Name).Order(StringComparer.Ordinal)])}");
             if (others.Count > 0)
                 Console.Error.WriteLine(

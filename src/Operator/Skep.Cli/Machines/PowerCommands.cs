@@ -12,7 +12,8 @@ internal static class PowerCommands
     public static Command Start() => Power("start", "Start machines. Example: skep machine start mg1", (fleet, machine, cancellation) => fleet.Driver.PowerAsync(machine, on: true, cancellation), mayTakeQuorum: false);
 
     public static Command Stop() => Power("stop", """
-        Shut machines down. Managers are only stopped if the others keep the quorum.
+        Shut machines down. In a cluster with several managers, it refuses to break the quorum. If you stop the only
+        manager, containers keep running, but nothing can be changed until you start it again.
 
         Example:
           skep machine stop mg1
@@ -52,8 +53,14 @@ internal static class PowerCommands
             {
                 if (!arguments.GetValue(force))
                     await Quorum.CheckAsync(fleet, machines, oneByOne: size is not null, cancellation);
+                var newSize = size is null ? null : arguments.GetValue(size);
+                var price = newSize is null ? null : await fleet.Driver.PriceAsync(newSize, cancellation);
                 foreach (var machine in machines)
-                    Console.WriteLine($"{name}  {machine.Name}{(size is null ? "" : $"  to {arguments.GetValue(size)}")}");
+                {
+                    var restart = machine.State == MachineState.Off ? "" : ", with a restart";
+                    var details = newSize is null ? "" : $"  to {newSize}{(price is null ? "" : $" ({price} per hour)")}{restart}";
+                    Console.WriteLine($"{name}  {machine.Name}{details}");
+                }
                 Confirmation.ReportDryRun();
                 return;
             }

@@ -117,8 +117,9 @@ internal static class MonitorCommand
             using var api = DockerApi.Connect(arguments.GetValue(host));
             if (arguments.GetValue(dryRun))
             {
-                foreach (var (service, _) in await new MonitorStack(api, Console.WriteLine).StatusAsync(cancellation))
-                    Console.WriteLine($"remove  {service}");
+                var services = await new MonitorStack(api, Console.WriteLine).StatusAsync(cancellation);
+                foreach (var line in services.Select(service => $"remove  {service.Service}").DefaultIfEmpty("There is nothing to remove."))
+                    Console.WriteLine(line);
                 Confirmation.ReportDryRun();
                 return;
             }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Hosts.Namespaces;
@@ -47,6 +48,8 @@ internal sealed class NamespaceCommand(Option<string?> host)
             """) { _name, names, label, _limit, _confirmation.DryRun, _confirmation.Yes }), async (arguments, api, spaces, cancellation) =>
         {
             var spec = _rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! });
+            if (!Docker.Access.Permit.IsNamespaceName(spec.Name) || spec.Name is "common" or ['-', ..] or [.., '-'])
+                throw new CommandException($"invalid namespace name '{spec.Name}': use up to 24 lowercase letters, digits and inner dashes, and not 'common'");
             if ((await spaces.ListAsync(cancellation)).Any(space => space.ID == spec.Name))
                 throw new CommandException(
                     $"namespace {spec.Name} already exists. To change it, use 'skep namespace update' or 'skep "
@@ -143,7 +146,8 @@ internal sealed class NamespaceCommand(Option<string?> host)
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var spaces = new ClusterNamespaces(api);
             await work(arguments, api, spaces, cancellation);
-            if (arguments.GetValue(_json))
+            var isDryRun = command.Options.Contains(_confirmation.DryRun) && _confirmation.IsDryRun(arguments);
+            if (arguments.GetValue(_json) && !isDryRun)
                 NamespaceTable.Write(await spaces.ListAsync(cancellation), asJson: true);
         });
     }
@@ -157,6 +161,12 @@ internal sealed class NamespaceCommand(Option<string?> host)
             Output(arguments).WriteLine(change);
         foreach (var loss in losses)
             Output(arguments).WriteLine(loss);
+        if (_confirmation.IsDryRun(arguments) && arguments.GetValue(_json))
+        {
+            var changes = new JsonArray(new JsonObject { ["change"] = change });
+            var warnings = new JsonArray([.. losses.Select(loss => (JsonNode)loss)]);
+            Console.WriteLine(new JsonObject { ["changes"] = changes, ["warnings"] = warnings }.ToJsonString());
+        }
         return _confirmation.Proceed(arguments, asks: losses.Count > 0);
     }
 

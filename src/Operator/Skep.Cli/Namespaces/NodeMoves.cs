@@ -48,7 +48,8 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
         [
             .. Of(service => running.Contains(service.ID), names =>
                 $"Tasks of {names} stop on {Names(Elsewhere)}, and are rescheduled if another node can take them."),
-            .. Of(service => running.Contains(service.ID) && service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Any(mount => mount is { Type: "volume", Source.Length: > 0 }) == true,
+            .. Of(service => running.Contains(service.ID) && !VolumeLabels.IsSkeps(service.Spec.Labels)
+                && service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Any(mount => mount is { Type: "volume", Source.Length: > 0 }) == true,
                 names => $"The data of {names} stays behind. Move it first: skep node empty {Elsewhere.First().Description.Hostname}"),
             .. Of(service => Wire.FullName.NamespaceOf(service.Spec.Name) is var home && former.Contains(sharing.Contains(home) ? "" : home) && service.Spec.EndpointSpec?.Ports?.Any(port => port.PublishMode != "host") == true,
                 names => $"The published ports of {names} will no longer be reachable on {Names(Elsewhere)}."),

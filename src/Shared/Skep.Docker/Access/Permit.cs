@@ -33,6 +33,8 @@ public sealed partial record Permit
     /// <summary>Empty for the whole cluster.</summary>
     public string Namespace { get; }
 
+    public static bool IsNamespaceName(string name) => Name().IsMatch(name);
+
     public static string NameOf(Role role) => s_roles[(int)role];
 
     /// <param name="role">Null for a developer of the namespace, or without one for an admin.</param>
@@ -44,7 +46,7 @@ public sealed partial record Permit
             throw new FormatException($"there is no role '{role}'. The roles are {RoleNames}");
         if (space is not null && !Name().IsMatch(space))
             throw new FormatException($"invalid namespace name '{space}'");
-        return found == Role.Developer && space is null ? throw new FormatException("a developer needs a namespace") : new(found, space ?? "");
+        return found == Role.Developer && space is null ? throw new FormatException("a developer needs a namespace (--namespace)") : new(found, space ?? "");
     }
 
     /// <inheritdoc cref="Of"/>

@@ -26,7 +26,8 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
         }
         catch (Exception e)
         {
-            var words = e.Message.ReplaceLineEndings(" ");
+            // The leader's own error lacks the gRPC prefix that the API adds.
+            var words = (e.GetBaseException() is Leader.ControlException refusal ? refusal.Message : e.Message).ReplaceLineEndings(" ");
             history.Add(entry with { Why = $"refused: {(words.Length > MaxWords ? words[..MaxWords] : words)}" });
             throw;
         }
