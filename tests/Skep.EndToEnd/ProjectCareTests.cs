@@ -78,6 +78,7 @@ public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(s
         finally
         {
             await Cluster.TryDocker("stack rm site skep-edge skep-volumes skep-images");
+            await Cluster.TryDocker("config rm skep-images_key");
             foreach (var (host, _) in sockets)
                 await Hosts.Exec(host, "rm", "/run/docker.sock");
         }

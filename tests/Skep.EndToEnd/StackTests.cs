@@ -26,6 +26,8 @@ public sealed class StackTests(SecondCluster second) : SecondClusterTest(second)
             configs: { site: { file: ./site } }
             secrets: { key: { file: ./key } }
             """);
+        // Other tests share this cluster.
+        var configsBefore = (await Cluster.Docker("config ls -q")).Lines;
         try
         {
             foreach (var (site, key) in new[] { ("one", "secret one"), ("two", "secret two") })
@@ -40,7 +42,7 @@ public sealed class StackTests(SecondCluster second) : SecondClusterTest(second)
         {
             await Cluster.Docker("stack rm shop");
         }
-        Assert.Empty((await Cluster.Docker("config ls -q")).Out);
+        Assert.Empty((await Cluster.Docker("config ls -q")).Lines.Except(configsBefore));
     }
 
     private void Write(string file, string text) => File.WriteAllText(Path.Combine(_folder.FullName, file), text);
