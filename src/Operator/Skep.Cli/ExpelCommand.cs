@@ -28,8 +28,8 @@ internal static class ExpelCommand
             yourself, such as secrets, is listed at the end.
 
             Examples:
-              skep node expel db3         demote and remove the node db3, then change everything
-              skep node expel             it was removed already: change everything
+              skep node expel db3         demote and remove db3, then rotate the keys
+              skep node expel             rotate the keys after a node was removed
             """) { node, json, dryRun };
         command.Does((arguments, cancellation) => arguments.GetValue(dryRun)
             ? PreviewAsync(arguments.GetValue(host), arguments.GetValue(node), arguments.GetValue(json), cancellation)
@@ -44,6 +44,8 @@ internal static class ExpelCommand
         if (name is not null)
         {
             var node = await api.ReadAsync<Types.Node>($"/nodes/{Uri.EscapeDataString(name)}", cancellation);
+            if (node.ManagerStatus is not null && (await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"))).All(manager => manager.ID == node.ID))
+                throw new CommandException($"cannot expel {node.Description.Hostname}, the only manager. Promote another node first: docker node promote NODE");
             changes.Add($"{(node.ManagerStatus is null ? "remove" : "demote and remove")} node {node.Description.Hostname}");
         }
         changes.Add("rotate the root CA and both join tokens");

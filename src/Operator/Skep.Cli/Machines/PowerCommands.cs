@@ -56,15 +56,11 @@ internal static class PowerCommands
                 var newSize = size is null ? null : arguments.GetValue(size);
                 var price = newSize is null ? null : await fleet.Driver.PriceAsync(newSize, cancellation);
                 foreach (var machine in machines)
-                {
-                    var restart = machine.State == MachineState.Off ? "" : ", with a restart";
-                    var details = newSize is null ? "" : $"  to {newSize}{(price is null ? "" : $" ({price} per hour)")}{restart}";
-                    Console.WriteLine($"{name}  {machine.Name}{details}");
-                }
+                    Console.WriteLine($"{name}  {machine.Name}{(newSize is null ? "" : ResizeDetails(machine, newSize, price))}");
                 Confirmation.ReportDryRun();
                 return;
             }
-            var changes = size is null ? work! : await ResizeAsync(fleet, machines.Count, arguments.GetValue(size)!, options, arguments, cancellation);
+            var changes = size is null ? work! : await ResizeAsync(fleet, machines, arguments.GetValue(size)!, options, arguments, cancellation);
             if (mayTakeQuorum && !arguments.GetValue(force))
                 await Quorum.CheckAsync(fleet, machines, oneByOne: size is not null, cancellation);
             if (mayTakeQuorum && size is null)
@@ -80,10 +76,14 @@ internal static class PowerCommands
         });
     }
 
-    private static async Task<Func<Fleet, Machine, CancellationToken, Task>> ResizeAsync(Fleet fleet, int count, string size, HostOptions options, ParseResult arguments, CancellationToken cancellation)
+    private static string ResizeDetails(Machine machine, string size, string? price) =>
+        $"  to {size}{(price is null ? "" : $" ({price} per hour)")}{(machine.State == MachineState.Off ? "" : ", with a restart")}";
+
+    private static async Task<Func<Fleet, Machine, CancellationToken, Task>> ResizeAsync(Fleet fleet, IReadOnlyList<Machine> machines, string size, HostOptions options, ParseResult arguments, CancellationToken cancellation)
     {
         var price = await fleet.Driver.PriceAsync(size, cancellation);
-        Console.Error.WriteLine($"{count} machine{(count == 1 ? " gets" : "s get")} the size {size}{(price is null ? "" : $", {price} per hour each")}");
+        foreach (var machine in machines)
+            Console.Error.WriteLine($"resize  {machine.Name}{ResizeDetails(machine, size, price)}");
         options.Confirm(arguments);
         return async (_, machine, stop) =>
         {
