@@ -65,9 +65,9 @@ internal static class PortForwardCommand
                 relays.Add(relay);
                 try
                 {
-                    Console.WriteLine(
-                        $"Forwarding {relay.Listen(new IPEndPoint(IPAddress.Loopback, local))} to port {port} of "
-                        + $"{container.Title}");
+                    // The address comes first: scripts that ask for port 0 read it from there.
+                    var listening = relay.Listen(new IPEndPoint(IPAddress.Loopback, local));
+                    Console.WriteLine($"{listening} forwards to port {port} of {container.Title}");
                 }
                 catch (SocketException e)
                 {
