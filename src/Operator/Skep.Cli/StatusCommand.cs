@@ -92,7 +92,7 @@ internal static class StatusCommand
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         if (status.IsPaused)
-            AnsiConsole.MarkupLine($"  [yellow]{PauseCommands.Paused}[/]");
+            AnsiConsole.MarkupLine($"  [yellow]{PauseCommands.PausedUntil}[/]\n    {PauseCommands.ResumeCommand}");
         foreach (var followed in status.Followed)
             Console.WriteLine($"  {followed.Describe()}");
         foreach (var errand in status.Errands.Where(errand => errand.Failures > 0))

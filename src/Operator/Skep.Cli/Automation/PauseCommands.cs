@@ -6,7 +6,9 @@ namespace Skep.Cli.Automation;
 /// <summary>skep pause and skep resume: the one switch for all that the cluster does by itself.</summary>
 internal static class PauseCommands
 {
-    public const string Paused = "Rebalancing, cron jobs, autoscaling and GitOps are paused until you run: skep cluster resume";
+    public const string PausedUntil = "Rebalancing, cron jobs, autoscaling and GitOps are paused until you run:";
+    public const string ResumeCommand = "skep cluster resume";
+    public const string Paused = $"{PausedUntil} {ResumeCommand}";
 
     public static Command Pause(Option<string?> host) => Switch(host, isPaused: true, new("pause", """
         Pause rebalancing, cron jobs, autoscaling and GitOps. Failed tasks are still replaced, and your own commands
