@@ -51,8 +51,7 @@ internal static class ExpelCommand
         changes.Add("rotate the root CA and both join tokens");
         if ((await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.EncryptionConfig.AutoLockManagers)
             changes.Add("rotate the unlock key");
-        var list = new JsonArray([.. changes.Select(change => new JsonObject { ["change"] = change })]);
-        Console.WriteLine(asJson ? new JsonObject { ["changes"] = list }.ToJsonString() : string.Join('\n', changes));
+        Console.WriteLine(asJson ? ChangeList.ToJson(changes) : string.Join('\n', changes));
         Confirmation.ReportDryRun();
     }
 

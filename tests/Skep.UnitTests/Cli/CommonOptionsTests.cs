@@ -39,6 +39,12 @@ public sealed class CommonOptionsTests
         select entry.Path);
 
     [Fact]
+    public void A_command_with_a_dry_run_has_json() => Assert.Empty(
+        from entry in Commands
+        where Has(entry.Command, "--dry-run") && !Has(entry.Command, "--json")
+        select entry.Path);
+
+    [Fact]
     public void A_command_that_lists_or_reports_has_json()
     {
         string[] verbs = ["List ", "Show ", "Print ", "Explain ", "Check ", "Estimate "];

@@ -81,17 +81,21 @@ internal static class EdgeCommand
     private static Command CreateDown(Option<string?> host)
     {
         var confirmation = new Confirmation();
+        var json = CommonOptions.Json();
         var command = new Command("down", """
             Stop the reverse proxy on all nodes. Certificates are kept.
-            """) { confirmation.DryRun, confirmation.Yes };
+            """) { confirmation.DryRun, confirmation.Yes, json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            Console.WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
-            if (!confirmation.Proceed(arguments))
-                return;
-            using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
-            await new EdgeStack(api, cluster).DownAsync(cancellation);
+            ChangeList.TextOutput(arguments.GetValue(json)).WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
+            if (confirmation.Proceed(arguments))
+            {
+                using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
+                await new EdgeStack(api, cluster).DownAsync(cancellation);
+            }
+            if (arguments.GetValue(json))
+                Console.WriteLine(ChangeList.ToJson(["stop the reverse proxy"]));
         }));
         return command;
     }

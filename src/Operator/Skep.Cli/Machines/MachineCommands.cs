@@ -35,12 +35,14 @@ internal static partial class MachineCommands
             Examples:
               skep machine create s-4vcpu-8gb mg[0:2]
               skep machine create s-2vcpu-4gb nyc3-node[1:250] ams3-node[1:250] --yes
-            """) { size, names, region, image, options.Yes, options.DryRun }.Does(async (arguments, cancellation) =>
+            """) { size, names, region, image, options.Yes, options.DryRun, options.Json }.Does(async (arguments, cancellation) =>
             {
                 using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
                 var tag = fleet.Spec().MachineTag!;
                 var present = (await fleet.OwnAsync(cancellation)).Select(machine => machine.Name).ToHashSet();
                 var missing = Fleet.Names(arguments.GetValue(names)!).Where(name => !present.Contains(name)).ToList();
+                var asJson = arguments.GetValue(options.Json);
+                var changes = ChangeList.ToJson(missing.Select(name => $"create {name}"));
                 if (missing.Count > 0)
                 {
                     var kind = arguments.GetValue(size)!;
@@ -51,6 +53,8 @@ internal static partial class MachineCommands
                         + Fleet.Shorten(missing));
                     if (fleet.IsDryRun)
                     {
+                        if (asJson)
+                            Console.WriteLine(changes);
                         Confirmation.ReportDryRun();
                         return;
                     }
@@ -68,7 +72,9 @@ internal static partial class MachineCommands
                             $"{refused.Count} of {missing.Count} machines were not created; see the errors above. To "
                             + "retry, run the same command");
                 }
-                Console.WriteLine(
+                if (asJson)
+                    Console.WriteLine(changes);
+                ChangeList.TextOutput(asJson).WriteLine(
                     $"{missing.Count} ordered, {present.Count + missing.Count} in total. To wait for them: skep status "
                     + $"--wait active={present.Count + missing.Count}");
             });

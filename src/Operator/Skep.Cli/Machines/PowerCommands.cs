@@ -43,21 +43,29 @@ internal static class PowerCommands
             command.Add(force);
         if (size is not null)
             command.Add(options.Yes);
-        if (mayTakeQuorum)
-            command.Add(options.DryRun);
+        command.Add(options.DryRun);
+        command.Add(options.Json);
         return command.Does(async (arguments, cancellation) =>
         {
-            using var fleet = Fleet.Open(mayTakeQuorum && arguments.GetValue(options.DryRun));
+            using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var machines = await fleet.FindAsync(arguments.GetValue(names)!, cancellation);
+            var output = ChangeList.TextOutput(arguments.GetValue(options.Json));
+            void PrintJson()
+            {
+                if (arguments.GetValue(options.Json))
+                    Console.WriteLine(ChangeList.ToJson(machines.Select(machine => $"{name} {machine.Name}")));
+            }
+
             if (fleet.IsDryRun)
             {
-                if (!arguments.GetValue(force))
+                if (mayTakeQuorum && !arguments.GetValue(force))
                     await Quorum.CheckAsync(fleet, machines, oneByOne: size is not null, cancellation);
                 var newSize = size is null ? null : arguments.GetValue(size);
                 var price = newSize is null ? null : await fleet.Driver.PriceAsync(newSize, cancellation);
                 foreach (var machine in machines)
-                    Console.WriteLine($"{name}  {machine.Name}{(newSize is null ? "" : ResizeDetails(machine, newSize, price))}");
+                    output.WriteLine($"{name}  {machine.Name}{(newSize is null ? "" : ResizeDetails(machine, newSize, price))}");
                 Confirmation.ReportDryRun();
+                PrintJson();
                 return;
             }
             var changes = size is null ? work! : await ResizeAsync(fleet, machines, arguments.GetValue(size)!, options, arguments, cancellation);
@@ -68,11 +76,12 @@ internal static class PowerCommands
             await Parallel.ForEachAsync(machines, new ParallelOptions { MaxDegreeOfParallelism = size is null ? AtOnce : 1, CancellationToken = cancellation }, async (machine, stop) =>
             {
                 await changes(fleet, machine, stop);
-                Console.WriteLine(machine.Name);
+                output.WriteLine(machine.Name);
                 // The next manager may go only when this one is back. One that was off stays off.
                 if (size is not null && machine.State != MachineState.Off && !arguments.GetValue(force))
                     await Quorum.WaitAsync(fleet, stop);
             });
+            PrintJson();
         });
     }
 

@@ -110,21 +110,29 @@ internal static class MonitorCommand
     private static Command CreateDown(Option<string?> host)
     {
         var dryRun = CommonOptions.DryRun();
+        var json = CommonOptions.Json();
         return new Command("down", """
             Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes.
-            """) { dryRun }.Does(async (arguments, cancellation) =>
+            """) { dryRun, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
+            var output = ChangeList.TextOutput(arguments.GetValue(json));
+            var stack = new MonitorStack(api, output.WriteLine);
+            IReadOnlyList<string> removed;
             if (arguments.GetValue(dryRun))
             {
-                var services = await new MonitorStack(api, Console.WriteLine).StatusAsync(cancellation);
-                foreach (var line in services.Select(service => $"remove  {service.Service}").DefaultIfEmpty("There is nothing to remove."))
-                    Console.WriteLine(line);
+                removed = [.. (await stack.StatusAsync(cancellation)).Select(service => service.Service)];
+                foreach (var line in removed.Select(name => $"remove  {name}").DefaultIfEmpty("There is nothing to remove."))
+                    output.WriteLine(line);
                 Confirmation.ReportDryRun();
-                return;
             }
-            var removed = await new MonitorStack(api, Console.WriteLine).DownAsync(cancellation);
-            Console.WriteLine(removed.Count == 0 ? "There was nothing to remove." : $"Removed: {string.Join(", ", removed)}");
+            else
+            {
+                removed = await stack.DownAsync(cancellation);
+                output.WriteLine(removed.Count == 0 ? "There was nothing to remove." : $"Removed: {string.Join(", ", removed)}");
+            }
+            if (arguments.GetValue(json))
+                Console.WriteLine(ChangeList.ToJson(removed.Select(name => $"remove {name}")));
         });
     }
 

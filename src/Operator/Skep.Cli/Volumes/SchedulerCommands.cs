@@ -57,15 +57,17 @@ internal static class SchedulerCommands
     public static Command CreateDown(Option<string?> host)
     {
         var confirmation = new Confirmation();
+        var json = CommonOptions.Json();
         return new Command("disable-backups", """
             Disable scheduled backups. Existing backups can still be restored.
-            """) { confirmation.DryRun, confirmation.Yes }.Does(async (arguments, cancellation) =>
+            """) { confirmation.DryRun, confirmation.Yes, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            Console.WriteLine("This disables all scheduled backups.");
-            if (!confirmation.Proceed(arguments))
-                return;
-            await new SchedulerService(api).DownAsync(cancellation);
+            ChangeList.TextOutput(arguments.GetValue(json)).WriteLine("This disables all scheduled backups.");
+            if (confirmation.Proceed(arguments))
+                await new SchedulerService(api).DownAsync(cancellation);
+            if (arguments.GetValue(json))
+                Console.WriteLine(ChangeList.ToJson(["disable scheduled backups"]));
         });
     }
 
