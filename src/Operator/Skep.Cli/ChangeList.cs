@@ -7,7 +7,4 @@ internal static class ChangeList
 {
     public static string ToJson(IEnumerable<string> changes) =>
         new JsonObject { ["changes"] = new JsonArray([.. changes.Select(change => new JsonObject { ["change"] = change })]) }.ToJsonString();
-
-    /// <summary>With --json, text goes to stderr.</summary>
-    public static TextWriter TextOutput(bool asJson) => asJson ? Console.Error : Console.Out;
 }

@@ -21,6 +21,9 @@ internal static class CommonOptions
     /// <summary>With it, stdout carries only JSON. Progress goes to stderr.</summary>
     public static Option<bool> Json() => new("--json") { Description = "Print the result as JSON" };
 
+    /// <summary>Where a command with --json prints its text.</summary>
+    public static TextWriter TextOutput(bool asJson) => asJson ? Console.Error : Console.Out;
+
     /// <summary>A duration, rounded up to whole seconds. A bare number is seconds.</summary>
     public static Option<int> Seconds(string name, string description, int defaultSeconds) => new(name)
     {

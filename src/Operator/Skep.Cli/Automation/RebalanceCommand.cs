@@ -32,7 +32,7 @@ internal static class RebalanceCommand
               skep cluster rebalance --auto on
             """) { services, plan, auto, yes, json }.Does(async (arguments, cancellation) =>
         {
-            var (names, output) = (arguments.GetValue(services) ?? [], arguments.GetValue(json) ? Console.Error : Console.Out);
+            var (names, output) = (arguments.GetValue(services) ?? [], CommonOptions.TextOutput(arguments.GetValue(json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
             await SkepManagers.RequireAsync(api, cancellation);
             if (arguments.GetValue(auto) is { } wanted)

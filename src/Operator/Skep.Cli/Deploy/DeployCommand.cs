@@ -42,7 +42,7 @@ internal static class DeployCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             var clock = Stopwatch.StartNew();
-            var output = arguments.GetValue(json) ? Console.Error : Console.Out;
+            var output = CommonOptions.TextOutput(arguments.GetValue(json));
             string[] options =
             [
                 .. (arguments.GetValue(files) ?? []).SelectMany(file => new[] { "-f", file }), .. (arguments.GetValue(variables) ?? []).SelectMany(file => new[] { "--env-file", file }),

@@ -33,7 +33,7 @@ internal static class RollbackCommand
             var former = changed.Where(service => service.PreviousSpec is not null).ToList();
             if (former.Count == 0)
                 throw new CommandException("nothing to roll back: the last deployment updated no existing service");
-            var output = arguments.GetValue(json) ? Console.Error : Console.Out;
+            var output = CommonOptions.TextOutput(arguments.GetValue(json));
             foreach (var service in former)
                 output.WriteLine($"roll back  {service.Spec.Name}  to its previous spec (image {ImageOf(service.PreviousSpec!)})");
             foreach (var service in changed.Except(former))

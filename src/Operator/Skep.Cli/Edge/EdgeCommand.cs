@@ -88,7 +88,7 @@ internal static class EdgeCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            ChangeList.TextOutput(arguments.GetValue(json)).WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
+            CommonOptions.TextOutput(arguments.GetValue(json)).WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
             if (confirmation.Proceed(arguments))
             {
                 using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);

@@ -37,7 +37,7 @@ internal sealed class FollowOptions
     {
         using var api = DockerApi.Connect(wishes.Host);
         await SkepManagers.RequireAsync(api, cancellation);
-        var (all, output) = (await ListAsync(api, cancellation), wishes.IsJson ? Console.Error : Console.Out);
+        var (all, output) = (await ListAsync(api, cancellation), CommonOptions.TextOutput(wishes.IsJson));
         if (arguments.GetValue(_unfollow) is { } gone)
         {
             if (all.All(other => other.Name != gone))

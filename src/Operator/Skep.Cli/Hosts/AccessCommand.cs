@@ -168,7 +168,7 @@ internal static class AccessCommand
             {
                 var preview = await finish([]);
                 Console.WriteLine(arguments.GetValue(options.Json)
-                    ? new JsonObject { ["changes"] = new JsonArray(new JsonObject { ["change"] = preview }) }.ToJsonString()
+                    ? ChangeList.ToJson([preview])
                     : preview);
                 Confirmation.ReportDryRun();
                 return;
@@ -176,7 +176,7 @@ internal static class AccessCommand
             var spec = ClusterFile.Parse(text, file, Environment.GetEnvironmentVariable);
             var run = new HostRun(arguments, options, spec, file);
             await run.MakeAsync(all => all.Tls == TlsPlaces.All ? all.Hosts : all.Managers, cancellation);
-            (arguments.GetValue(options.Json) ? Console.Error : Console.Out).WriteLine("\n" + await finish(run.Reachable));
+            CommonOptions.TextOutput(arguments.GetValue(options.Json)).WriteLine("\n" + await finish(run.Reachable));
         });
     }
 

@@ -19,7 +19,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     private const int FewHosts = 50;
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly TextWriter _output = arguments.GetValue(options.Json) ? Console.Error : Console.Out;
+    private readonly TextWriter _output = CommonOptions.TextOutput(arguments.GetValue(options.Json));
 
     /// <summary>The file with the private key, for hosts whose provider names one.</summary>
     public string? Identity { get; init; }

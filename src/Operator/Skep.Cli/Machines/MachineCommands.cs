@@ -74,7 +74,7 @@ internal static partial class MachineCommands
                 }
                 if (asJson)
                     Console.WriteLine(changes);
-                ChangeList.TextOutput(asJson).WriteLine(
+                CommonOptions.TextOutput(asJson).WriteLine(
                     $"{missing.Count} ordered, {present.Count + missing.Count} in total. To wait for them: skep status "
                     + $"--wait active={present.Count + missing.Count}");
             });
@@ -193,7 +193,7 @@ internal static partial class MachineCommands
                 AccessFolder.Delete(AccessFolder.PathOf(fleet.Cluster));
             }
             var isJson = arguments.GetValue(options.Json);
-            (isJson ? Console.Error : Console.Out).WriteLine($"{Amounts.Say((found.Count, "machine"))} destroyed");
+            CommonOptions.TextOutput(isJson).WriteLine($"{Amounts.Say((found.Count, "machine"))} destroyed");
             if (isJson && !hasReported)
                 Console.WriteLine(new JsonObject { ["destroyed"] = new JsonArray([.. found.Select(machine => (JsonNode)machine.Name)]) }.ToJsonString());
         });

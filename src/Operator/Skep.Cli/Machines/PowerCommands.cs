@@ -49,7 +49,7 @@ internal static class PowerCommands
         {
             using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var machines = await fleet.FindAsync(arguments.GetValue(names)!, cancellation);
-            var output = ChangeList.TextOutput(arguments.GetValue(options.Json));
+            var output = CommonOptions.TextOutput(arguments.GetValue(options.Json));
             void PrintJson()
             {
                 if (arguments.GetValue(options.Json))

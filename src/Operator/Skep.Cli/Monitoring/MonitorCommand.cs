@@ -116,7 +116,7 @@ internal static class MonitorCommand
             """) { dryRun, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var output = ChangeList.TextOutput(arguments.GetValue(json));
+            var output = CommonOptions.TextOutput(arguments.GetValue(json));
             var stack = new MonitorStack(api, output.WriteLine);
             IReadOnlyList<string> removed;
             if (arguments.GetValue(dryRun))

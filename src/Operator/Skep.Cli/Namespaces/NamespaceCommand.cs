@@ -170,5 +170,5 @@ internal sealed class NamespaceCommand(Option<string?> host)
         return _confirmation.Proceed(arguments, asks: losses.Count > 0);
     }
 
-    private TextWriter Output(ParseResult arguments) => arguments.GetValue(_json) ? Console.Error : Console.Out;
+    private TextWriter Output(ParseResult arguments) => CommonOptions.TextOutput(arguments.GetValue(_json));
 }

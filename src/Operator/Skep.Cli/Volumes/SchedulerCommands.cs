@@ -63,7 +63,7 @@ internal static class SchedulerCommands
             """) { confirmation.DryRun, confirmation.Yes, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            ChangeList.TextOutput(arguments.GetValue(json)).WriteLine("This disables all scheduled backups.");
+            CommonOptions.TextOutput(arguments.GetValue(json)).WriteLine("This disables all scheduled backups.");
             if (confirmation.Proceed(arguments))
                 await new SchedulerService(api).DownAsync(cancellation);
             if (arguments.GetValue(json))

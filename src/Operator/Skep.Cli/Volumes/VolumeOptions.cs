@@ -28,7 +28,7 @@ internal sealed class VolumeOptions(Option<string?> host)
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var work = new VolumeWork(api, arguments.GetValue(host), TimeSpan.FromSeconds(arguments.GetValue(_limit)), arguments.GetValue(_json) ? Console.Error : Console.Out)
+            var work = new VolumeWork(api, arguments.GetValue(host), TimeSpan.FromSeconds(arguments.GetValue(_limit)), CommonOptions.TextOutput(arguments.GetValue(_json)))
             {
                 Image = arguments.GetValue(_image),
                 Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,
