@@ -18,7 +18,7 @@ public sealed partial class DashboardTests(SecondCluster second) : SecondCluster
 
         await Cluster.Docker("network create -d overlay --subnet 10.77.0.0/29 tiny");
         await Task.WhenAll(
-            Cluster.Docker($"{Create} --name lost --restart-condition none gone.invalid/app:7 sleep 1d"),
+            Cluster.Docker($"{Create} --name lost --restart-condition none --constraint node.hostname==h1 gone.invalid/app:7 sleep 1d"),
             Cluster.Docker($"{Create} --name picky --constraint node.labels.disk==ssd box:1 sleep 1d"),
             Cluster.Docker($"{Create} --name crowded --network tiny --replicas 12 box:1 sleep 1d"),
             Cluster.Docker($"{Create} --name flaps --restart-delay 1s box:1 sh -c 'echo the disk is full; exit 3'"));
