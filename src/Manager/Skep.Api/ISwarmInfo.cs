@@ -23,8 +23,9 @@ public interface ISwarmInfo
     bool AllowsEngine(string space) => false;
 
     /// <summary>Tells that somebody's role did not allow a change.</summary>
-    /// <param name="request">Its method and its endpoint.</param>
-    void NoteRefusal(History.Asker asker, string request)
+    /// <param name="endpoint">The method and the route's template.</param>
+    /// <param name="term">The value of the template's parameter; null if it has none.</param>
+    void NoteRefusal(History.Asker asker, string endpoint, string? term)
     {
     }
 

@@ -52,7 +52,8 @@ internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo 
         void ThrowIfRefused(ApiException? refusal)
         {
             if (refusal is null) return;
-            if (http.Request.Method is "POST" or "PUT" or "DELETE") swarm.NoteRefusal(asker, $"{http.Request.Method} {CallTrace.Of(http).Endpoint}");
+            if (http.Request.Method is "POST" or "PUT" or "DELETE")
+                swarm.NoteRefusal(asker, $"{http.Request.Method} {CallTrace.Of(http).Endpoint}", match?.Values.Values.FirstOrDefault());
             throw refusal;
         }
     }

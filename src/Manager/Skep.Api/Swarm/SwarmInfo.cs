@@ -28,7 +28,8 @@ internal sealed class SwarmInfo(SwarmAccess swarm) : ISwarmInfo
 
     public bool AllowsEngine(string space) => swarm.Store?.Read(state => state.Namespaces.GetValueOrDefault(space))?.Spec.Allow.Contains(Wire.Reach.Engine) == true;
 
-    public void NoteRefusal(History.Asker asker, string request) => swarm.Requests.KeepRefusal(asker, request);
+    public void NoteRefusal(History.Asker asker, string endpoint, string? term) =>
+        swarm.Requests.KeepRefusal(asker, () => Requests.RefusedCall.Describe(swarm, asker.Permit.Namespace, endpoint, term));
 
     public ValueTask<JsonObject> GetInfoAsync(string space, CancellationToken cancellationToken)
     {

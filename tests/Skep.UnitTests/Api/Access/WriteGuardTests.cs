@@ -86,6 +86,30 @@ public sealed class WriteGuardTests : IAsyncLifetime
         Assert.Equal(["service of-red", "network of-red", "secret of-red", "config of-red"], own.Select(entry => $"{entry!["kind"]} {entry["name"]}"));
     }
 
+    [Theory]
+    [InlineData("viewer@red", "DELETE", "/services/of-red", "DELETE /services/of-red")]
+    [InlineData("viewer@red", "POST", "/services/RED/update", "POST /services/of-red/update")]
+    [InlineData("viewer", "DELETE", "/services/RED", "DELETE /services/of-red@red")]
+    [InlineData("viewer@blue", "DELETE", "/services/RED", "DELETE /services/RED")]
+    [InlineData("viewer@blue", "DELETE", "/secrets/a%1Bb@red", "DELETE /secrets/a%1Bb%40red")]
+    [InlineData("viewer", "PUT", "/volumes/LONG", "PUT /volumes/LONG...")]
+    public async Task A_refused_request_names_its_object(string permit, string method, string path, string expected)
+    {
+        var id = (string)(await _teams.As("admin").GetAsync("/services/of-red@red"))["ID"]!;
+        string Fill(string text, int length) => text.Replace("RED", id).Replace("LONG", new string('x', length));
+        await _teams.As(permit).RefusedAsync(HttpStatusCode.Forbidden, method, Fill(path, 2000));
+
+        async Task<List<string>> RefusalsAsync(string reader) =>
+        [
+            .. (await _teams.As(reader).GetAsync("/skep/history?filter=refused")).AsArray()
+                .Select(entry => (string)entry!["name"]!),
+        ];
+        var seen = await Eventually.SeeAsync("the refusal", 10, () => RefusalsAsync("admin"), names => names.Count > 0);
+        Assert.Equal([Fill(expected, 100)], seen);
+        Assert.Empty(await RefusalsAsync("viewer@red"));
+        Assert.Empty(await RefusalsAsync("viewer@blue"));
+    }
+
     [Fact]
     public async Task A_namespace_that_is_not_there_permits_nothing()
     {

@@ -23,9 +23,18 @@ internal static class NamespacePast
     {
         var began = part.Namespaces[space].Meta.CreatedAt.ToDateTimeOffset();
         var nodes = part.Nodes.Values.Select(node => node.Description?.Hostname).ToHashSet();
-        return entry => entry.At >= began && (entry.Kind == "node" ? nodes.Contains(entry.Name) : entry.Kind == "namespace" ? entry.Name == space : FullName.IsIn(entry.Service ?? entry.Name, space))
+        return entry => entry.At >= began && IsVisible(entry)
             ? entry with { Name = Narrow(entry.Name)!, Service = Narrow(entry.Service), Why = Narrow(entry.Why) }
             : null;
+
+        bool IsVisible(HistoryEntry entry) => entry.Kind switch
+        {
+            "node" => nodes.Contains(entry.Name),
+            "namespace" => entry.Name == space,
+            // A refused call can name an object of this namespace, and come from a user outside it.
+            HistoryQuery.Requests => false,
+            _ => FullName.IsIn(entry.Service ?? entry.Name, space),
+        };
 
         string? Narrow(string? text) => text is null ? null : InnerNames.Narrow(text, space);
     }

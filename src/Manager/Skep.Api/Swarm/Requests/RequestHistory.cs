@@ -34,11 +34,12 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
     }
 
     /// <summary>Adds a request that was refused before it was read. One a second is kept of each role, so that nobody pushes the past out of the history.</summary>
-    public void KeepRefusal(Asker asker, string request)
+    /// <param name="describe">Called only for a request that is kept.</param>
+    public void KeepRefusal(Asker asker, Func<string> describe)
     {
         var now = time.GetUtcNow();
         if (Interlocked.Exchange(ref _lastRefusals[(int)asker.Permit.Role], now.ToUnixTimeSeconds()) != now.ToUnixTimeSeconds())
-            history?.Add(new HistoryEntry { At = now, Kind = "request", Name = request, What = "send", By = asker.By, From = asker.From, Why = $"refused: not for {asker.Permit}" });
+            history?.Add(new HistoryEntry { At = now, Kind = HistoryQuery.Requests, Name = describe(), What = "send", By = asker.By, From = asker.From, Why = $"refused: not for {asker.Permit}" });
     }
 
     /// <param name="store">The state before the request, which has the names of what is removed.</param>
