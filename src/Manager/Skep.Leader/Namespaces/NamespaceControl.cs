@@ -1,11 +1,10 @@
-using System.Text.RegularExpressions;
 using Skep.Leader.Allocation;
 using Skep.Leader.Control;
 
 namespace Skep.Leader.Namespaces;
 
 /// <summary>skep namespace create, update, rm.</summary>
-internal static partial class NamespaceControl
+internal static class NamespaceControl
 {
     private const int MostNamespaces = 1000;
     private const int MostNamed = 5;
@@ -48,7 +47,7 @@ internal static partial class NamespaceControl
 
     private static void Validate(string name, Wire.NamespaceSpec spec)
     {
-        if (!Name().IsMatch(name) || name == "common")
+        if (!Docker.Access.NamespaceName.IsValid(name))
             throw Refusals.InvalidArgument(
                 "a namespace name must have up to 24 lowercase letters, digits and inner dashes, and cannot be 'common'");
         if (spec.NanoCpus < 0 || spec.MemoryBytes < 0 || spec.Tasks < 0)
@@ -77,7 +76,4 @@ internal static partial class NamespaceControl
         if (objects.ToList() is { Count: > 0 } left)
             throw Refusals.FailedPrecondition($"{refusal} while it has {string.Join(", ", left.Take(MostNamed))}{(left.Count > MostNamed ? $" and {left.Count - MostNamed} more" : "")}");
     }
-
-    [GeneratedRegex(@"^[a-z0-9](?:[a-z0-9-]{0,22}[a-z0-9])?\z", RegexOptions.CultureInvariant)]
-    private static partial Regex Name();
 }

@@ -48,7 +48,7 @@ internal sealed class NamespaceCommand(Option<string?> host)
             """) { _name, names, label, _limit, _confirmation.DryRun, _confirmation.Yes }), async (arguments, api, spaces, cancellation) =>
         {
             var spec = _rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! });
-            if (!Docker.Access.Permit.IsNamespaceName(spec.Name) || spec.Name is "common" or ['-', ..] or [.., '-'])
+            if (!Docker.Access.NamespaceName.IsValid(spec.Name))
                 throw new CommandException($"invalid namespace name '{spec.Name}': use up to 24 lowercase letters, digits and inner dashes, and not 'common'");
             if ((await spaces.ListAsync(cancellation)).Any(space => space.ID == spec.Name))
                 throw new CommandException(

@@ -33,8 +33,6 @@ public sealed partial record Permit
     /// <summary>Empty for the whole cluster.</summary>
     public string Namespace { get; }
 
-    public static bool IsNamespaceName(string name) => Name().IsMatch(name);
-
     public static string NameOf(Role role) => s_roles[(int)role];
 
     /// <param name="role">Null for a developer of the namespace, or without one for an admin.</param>
