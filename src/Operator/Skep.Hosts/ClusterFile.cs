@@ -63,8 +63,8 @@ public static partial class ClusterFile
             Groups = [.. Groups("managers", HostRole.Manager), .. Groups("workers", HostRole.Worker)],
             Hosts = root.GetValueOrDefault("hosts") is { } hosts ? [.. reader.List(hosts).SelectMany(host => HostsOf(host, reader))] : [],
         };
-        if (!ContextName().IsMatch(spec.Name))
-            throw reader.Wrong(root["name"], $"the name '{spec.Name}' {(spec.Name.Length == 1 ? "is too short: a Docker context name needs at least two characters" : "is invalid: use the letters a to z, digits, dots, dashes and underscores, and start with a letter or digit")}");
+        if (ValidateName(spec.Name) is { } error)
+            throw reader.Wrong(root["name"], error);
         if (spec is { Rebalances: true, HasStockManagers: true })
             throw reader.Wrong(root["rebalance"], "stock managers do not support rebalancing");
         var twice = spec.Hosts.GroupBy(host => host.Target).FirstOrDefault(group => group.Count() > 1);
@@ -73,6 +73,17 @@ public static partial class ClusterFile
                 $"{name}: two machine groups are named '{same.Name}'. Rename one of them, for example name: db");
         return twice is null ? spec with { Namespaces = NamespacesOf(root.GetValueOrDefault("namespaces"), spec, reader) } : throw reader.Wrong(root["hosts"],
             $"the host {twice.Key} is listed twice");
+    }
+
+    /// <returns>Why a cluster cannot have this name; null if it can.</returns>
+    public static string? ValidateName(string name)
+    {
+        if (ContextName().IsMatch(name))
+            return null;
+        return name is { Length: 1 }
+            ? $"the name '{name}' is too short: a Docker context name needs at least two characters"
+            : $"the name '{name}' is invalid: use the letters a to z, digits, dots, dashes and underscores, and start "
+                + "with a letter or digit";
     }
 
     /// <summary>A mark for the machines of a cluster. Providers take small letters, digits, dashes and underscores.</summary>

@@ -29,7 +29,7 @@ public partial class CommandException(string message) : Exception(message)
         }
         catch (OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync("skep: interrupted");
+            await Console.Error.WriteLineAsync("skep: the command was interrupted before it finished");
             return 1;
         }
         catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException || isExpected?.Invoke(e) == true)

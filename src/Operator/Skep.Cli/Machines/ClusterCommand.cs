@@ -68,7 +68,8 @@ internal static class ClusterCommand
         {
             var cluster = arguments.GetValue(name)!;
             // The name is checked as that of a docker context, which it becomes.
-            ClusterFile.Parse($"name: \"{cluster}\"", "NAME", _ => null);
+            if (ClusterFile.ValidateName(cluster) is { } error)
+                throw new CommandException(error);
             if (File.Exists(ClusterHome.Here.ConfigOf(cluster)))
                 throw new CommandException(
                     $"template '{cluster}' already exists. To change it: skep machine template use {cluster} && skep "
