@@ -52,9 +52,10 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
         }
         finally
         {
-            (await SkepTool.Run("-H", socket, "edge", "down", "--yes")).OrFail();
+            var down = await SkepTool.Run("-H", socket, "edge", "down", "--yes", "--json");
             await Cluster.Docker("service rm web");
             await Cluster.TryDocker("stack rm skep-edge");
+            Assert.Equal(["stop the reverse proxy"], SkepTool.Changes(down));
         }
     }
 

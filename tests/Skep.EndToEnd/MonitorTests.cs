@@ -18,6 +18,7 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
         var image = await LoadImagesAsync();
         await LeaveImageToRegistryAsync(image);
         await Cluster.Docker($"{Create} --name busy --replicas 2 --limit-memory 64M --placement-pref spread=node.hostname box:1 sh -c 'while :; do :; done'");
+        CommandResult down;
         try
         {
             // Each engine has a data folder of its own.
@@ -33,10 +34,12 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
         }
         finally
         {
-            await SkepTool.Run("-H", Socket, "monitor", "down");
+            down = await SkepTool.Run("-H", Socket, "monitor", "down", "--json");
             await Cluster.Docker("stack rm skep-images");
             await Cluster.Docker("config rm skep-images_key");
         }
+        Assert.Contains("remove skep-monitor_prometheus", SkepTool.Changes(down));
+        Assert.All(SkepTool.Changes(down), change => Assert.StartsWith("remove skep-monitor", change, StringComparison.Ordinal));
         Assert.Empty((await Cluster.Docker("service ls -q --filter label=com.docker.stack.namespace=skep-monitor")).Lines);
         Assert.Empty((await Cluster.Docker("config ls -q --filter label=com.docker.stack.namespace=skep-monitor")).Lines);
         await Eventually.SeeAsync("the networks to go", 20, async () => (await Cluster.Docker("network ls --format '{{.Name}}'")).Lines, names => !names.Any(name => name.StartsWith("skep-monitor", StringComparison.Ordinal)));

@@ -22,6 +22,16 @@ public sealed class NodeTests(Cluster cluster) : ClusterTest(cluster)
     }
 
     [Fact]
+    public async Task A_dry_run_of_expel_lists_its_changes_and_refuses_the_only_manager()
+    {
+        string[] expel = ["-H", Cluster.Peer.Socket(Cluster.Hosts), "node", "expel", "--dry-run", "--json"];
+        await SkepTool.Refuses("cannot expel h1, the only manager", [.. expel, "h1"]);
+        Assert.Equal(
+            ["remove node h2", "rotate the root CA and both join tokens"],
+            SkepTool.Changes(await SkepTool.Run([.. expel, "h2"])));
+    }
+
+    [Fact]
     public async Task Info_shows_an_active_manager()
     {
         var info = (await Cluster.Docker("info --format '{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}} {{.Swarm.Nodes}} {{.Swarm.Managers}} {{.Swarm.NodeAddr}}'")).Out.Trim();

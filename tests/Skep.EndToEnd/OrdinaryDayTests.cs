@@ -62,6 +62,8 @@ public sealed class OrdinaryDayTests
     public async Task Machines_leave_the_cluster_before_they_are_destroyed()
     {
         await using var cloud = await SimulatedCloud.UpAsync(0);
+        var misnamed = await cloud.Skep("machine template create a/b --driver digitalocean");
+        Assert.StartsWith("skep: the name 'a/b' is invalid", misnamed.Err, StringComparison.Ordinal);
         (await cloud.Skep("cluster new day --driver digitalocean --define size=s-2vcpu-4gb")).OrFail();
         var file = Path.Combine(Path.GetDirectoryName(cloud.File)!, ".skep/day/cluster.yaml");
         await File.WriteAllTextAsync(file, "name: day\nworkers: {driver: digitalocean, count: 2}\n");
@@ -77,6 +79,14 @@ public sealed class OrdinaryDayTests
         var status = JsonNode.Parse((await cloud.Skep("status --json")).OrFail().Out)!;
         Assert.Equal((3, 3, 1, "day-manager1"), (status["nodes"]!.GetValue<int>(), status["nodes_ready"]!.GetValue<int>(), status["managers"]!.GetValue<int>(), status["leader"]!.GetValue<string>()));
         Assert.Equal(0, (await cloud.Skep("doctor")).ExitCode);
+
+        async Task<IReadOnlyList<string>> ChangesAsync(string line) => SkepTool.Changes(await cloud.Skep($"{line} --json"));
+        Assert.Equal(["stop day-worker1"], await ChangesAsync("machine stop day-worker1"));
+        Assert.Equal(["resize day-worker1"], await ChangesAsync("machine resize s-4vcpu-8gb day-worker1 --yes"));
+        Assert.Equal(["start day-worker1"], await ChangesAsync("machine start day-worker1"));
+        Assert.Equal(["stop day-worker1", "stop day-worker2"], await ChangesAsync("machine stop day-worker[1:2] --dry-run"));
+        Assert.Equal(["create extra"], await ChangesAsync("machine create s-2vcpu-4gb day-worker1 extra --dry-run"));
+        Assert.Equal(["create extra"], await ChangesAsync("machine create s-2vcpu-4gb day-worker1 extra --yes"));
     }
 
     private static async Task<IReadOnlyList<string>> NodesAsync(SimulatedCloud cloud, int manager) =>

@@ -40,6 +40,9 @@ public sealed class ScheduledBackupTests(SecondCluster second) : SecondClusterTe
         var container = Assert.Single(await Cluster.Containers("h1", "notes_app"));
         Assert.Equal("backed up", (await Cluster.Engine("h1", $"exec {container} cat /data/note")).Out);
 
+        var disabled = await SkepTool.Run("-H", Socket, "volume", "disable-backups", "--yes", "--json");
+        Assert.Equal(["disable scheduled backups"], SkepTool.Changes(disabled));
+
         // The next test needs h2, and a cluster without a backup key.
         await Cluster.MakeAnew();
     }

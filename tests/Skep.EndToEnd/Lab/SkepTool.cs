@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Xunit;
 
 namespace Skep.EndToEnd.Lab;
@@ -22,6 +23,10 @@ public static class SkepTool
         Assert.SkipUnless(File.Exists(Program), $"{Program} is not there; run ./build first");
         return Command.Run(Program, arguments, Limit, input);
     }
+
+    /// <summary>The changes that a successful command lists with --json. Its output must hold nothing else.</summary>
+    public static IReadOnlyList<string> Changes(CommandResult result) =>
+        [.. JsonNode.Parse(result.OrFail().Out)!["changes"]!.AsArray().Select(change => (string)change!["change"]!)];
 
     /// <summary>It failed as a command should: exit code 1, nothing on standard output, one line on standard error that says this.</summary>
     public static async Task Refuses(string says, params string[] arguments)
