@@ -84,6 +84,8 @@ public sealed class OrdinaryDayTests
         Assert.Equal(["stop day-worker1"], await ChangesAsync("machine stop day-worker1"));
         Assert.Equal(["resize day-worker1"], await ChangesAsync("machine resize s-4vcpu-8gb day-worker1 --yes"));
         Assert.Equal(["start day-worker1"], await ChangesAsync("machine start day-worker1"));
+        Assert.Contains("day-worker1 was not resized, and is running again", (await cloud.Skep("machine resize bogus day-worker1 --yes")).Err, StringComparison.Ordinal);
+        Assert.DoesNotContain(" off ", (await cloud.Skep("machine ls")).OrFail().Out, StringComparison.Ordinal);
         Assert.Equal(["stop day-worker1", "stop day-worker2"], await ChangesAsync("machine stop day-worker[1:2] --dry-run"));
         Assert.Equal(["create extra"], await ChangesAsync("machine create s-2vcpu-4gb day-worker1 extra --dry-run"));
         Assert.Equal(["create extra"], await ChangesAsync("machine create s-2vcpu-4gb day-worker1 extra --yes"));

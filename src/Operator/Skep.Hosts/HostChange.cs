@@ -141,7 +141,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public bool IsStale { get; init; }
 
         public override string Text => IsStale ? "remove the stale node entry from before the host rejoined"
-            : Node.IsReady ? "drain the node and remove it from the cluster"
-            : "remove the node, which is down, from the cluster";
+            : Node.IsReady ? $"drain the node {Node.Hostname} and remove it from the cluster"
+            : $"remove the node {Node.Hostname}, which is down, from the cluster";
     }
 }

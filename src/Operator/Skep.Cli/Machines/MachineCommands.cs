@@ -152,6 +152,9 @@ internal static partial class MachineCommands
                 Console.Error.WriteLine(
                     $"This destroys {Amounts.Say((found.Count, "machine"))} and all their data: "
                     + $"{Fleet.Shorten([.. found.Select(machine => machine.Name).Order(StringComparer.Ordinal)])}");
+            var managers = isEnd ? [] : fleet.Managers(spec, own).ToList();
+            if (managers.Count(targets.Contains) is > 0 and var lost)
+                Console.Error.WriteLine($"This removes {lost} of the cluster's {managers.Count} managers.");
             if (others.Count > 0)
                 Console.Error.WriteLine(
                     "These hosts were not created by skep. They leave the cluster, and are not destroyed: "

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Cli.Hosts;
+using Skep.Client;
 using Skep.Machines;
 
 namespace Skep.Cli.Machines;
@@ -101,7 +102,15 @@ internal static class PowerCommands
                 await LeadAwayAsync(fleet, [machine], stop);
                 await fleet.Driver.PowerAsync(machine, on: false, stop);
             }
-            await fleet.Driver.ResizeAsync(machine, size, stop);
+            try
+            {
+                await fleet.Driver.ResizeAsync(machine, size, stop);
+            }
+            catch (CommandException e) when (machine.State != MachineState.Off)
+            {
+                await fleet.Driver.PowerAsync(machine, on: true, stop);
+                throw new CommandException($"{machine.Name} was not resized, and is running again. {e.Message}");
+            }
             if (machine.State != MachineState.Off)
                 await fleet.Driver.PowerAsync(machine, on: true, stop);
         };

@@ -65,7 +65,7 @@ internal static class HistoryCommand
             if (arguments.GetValue(json))
                 Console.WriteLine(JsonSerializer.Serialize(entries, HistoryJson.Default.IReadOnlyListHistoryEntry));
             else
-                await ShowAsync(api, entries, arguments.GetValue(service), arguments.GetRequiredValue(since), cancellation);
+                await ShowAsync(api, entries, query, arguments.GetRequiredValue(since), cancellation);
         });
     }
 
@@ -86,11 +86,12 @@ internal static class HistoryCommand
 
     private static DateTimeOffset TimeOf(string text) => DateTimeOffset.UnixEpoch.AddSeconds(double.Parse(LogsCommand.UnixTime(text, DateTimeOffset.UtcNow), CultureInfo.InvariantCulture));
 
-    private static async Task ShowAsync(DockerApi api, IReadOnlyList<HistoryEntry> entries, string? service, string since, CancellationToken cancellation)
+    private static async Task ShowAsync(DockerApi api, IReadOnlyList<HistoryEntry> entries, HistoryQuery query, string since, CancellationToken cancellation)
     {
+        var subject = query.Service.Length > 0 ? query.Service : query.Node.Length > 0 ? $"node {query.Node}" : "the cluster";
         if (entries.Count == 0)
-            Console.WriteLine($"No history for {service ?? "the cluster"} (--since {since}).");
-        var runs = entries.Where(entry => service is not null && entry.Run is not null).TakeLast(RunLogs.Runs).ToHashSet();
+            Console.WriteLine($"No history for {subject} (--since {since}).");
+        var runs = entries.Where(entry => query.Service.Length > 0 && entry.Run is not null).TakeLast(RunLogs.Runs).ToHashSet();
         foreach (var entry in entries)
         {
             Console.WriteLine($"{entry.At.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)}  {entry.Describe()}");

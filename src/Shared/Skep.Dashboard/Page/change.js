@@ -54,7 +54,7 @@ async function ask(action, id, value) {
 
     // Who has two clusters open must see which one he changes.
     const cluster = document.querySelector("header .cluster").cloneNode(true);
-    dialog.append(h("form", { onsubmit: change, noValidate: true }, cluster, words, field && h("label.typed", {}, typed.title, field), h("p.actions", {}, button, h("button", { type: "button", onclick: () => dialog.close() }, "Cancel"))));
+    dialog.append(h("form", { onsubmit: change, noValidate: true }, cluster, words, field && h("label.typed", {}, typed.title, field), h("p.actions", {}, button, h("button", { type: "button", autofocus: !field, onclick: () => dialog.close() }, "Cancel"))));
     document.body.append(dialog);
     await plan();
     dialog.showModal();

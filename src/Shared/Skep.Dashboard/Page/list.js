@@ -48,7 +48,7 @@ export class List {
         const { sort = "" } = this.query;
         show(this.titles, this.columns.map(column => {
             const isSorted = column.sort && sort.replace("-", "") === column.sort.replace("-", "");
-            return h("span", { role: "columnheader", "aria-sort": isSorted && (sort.startsWith("-") ? "descending" : "ascending") },
+            return h(column.kind === "uses" ? "span.usage-title" : "span", { role: "columnheader", "aria-sort": isSorted && (sort.startsWith("-") ? "descending" : "ascending") },
                 column.sort ? h("button", { type: "button", onclick: () => this.sort(column) }, column.title) : column.title);
         }));
     }
