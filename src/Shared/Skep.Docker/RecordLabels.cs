@@ -1,0 +1,41 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Skep.Docker;
+
+/// <summary>
+/// Releases, volume records and leases are configs with these labels. They have no stack label, so docker stack rm leaves
+/// them. The labels do not begin with "skep.", which managers of 0.2.0 refuse in a namespace.
+/// </summary>
+public static class RecordLabels
+{
+    public const string Prefix = "io.skep.";
+
+    /// <summary>Its value is <see cref="Release"/>, <see cref="Volume"/> or <see cref="Lease"/>.</summary>
+    public const string Kind = $"{Prefix}record";
+
+    /// <summary>The project that a release or a volume belongs to.</summary>
+    public const string Project = $"{Prefix}project";
+
+    public const string Release = "release";
+    public const string Volume = "volume";
+    public const string Lease = "lease";
+
+    private const int MaxNameLength = 64;
+    private const int HashLength = 8;
+
+    /// <summary>The config's name. Config names are short and ignore case, so other subjects get a hash.</summary>
+    public static string NameOf(string subject, string suffix)
+    {
+        ArgumentNullException.ThrowIfNull(subject);
+        ArgumentNullException.ThrowIfNull(suffix);
+        var plain = string.Concat(subject.Where(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' or '.'))
+            .TrimStart('_', '-', '.')
+            .ToLowerInvariant();
+        var room = MaxNameLength - suffix.Length - 1;
+        if (plain == subject && plain.Length <= room)
+            return $"{plain}.{suffix}";
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(subject)))[..HashLength];
+        return $"{plain[..Math.Min(plain.Length, room - HashLength - 1)]}-{hash}.{suffix}".TrimStart('-');
+    }
+}

@@ -1,0 +1,13 @@
+namespace Skep.Docker;
+
+/// <summary>Managers that skep has drained because no service needs them. See <see cref="DockerLabels.Drained"/>.</summary>
+public static class SpareManagers
+{
+    /// <summary>On a node that skep has drained for an upgrade. No deployment may end that drain.</summary>
+    public const string MaintenanceLabel = "skep.maintenance";
+
+    public static bool IsSpare(Types.Node node) =>
+        node?.Spec is { Role: "manager", Availability: "drain", Labels: { } labels }
+        && labels.GetValueOrDefault(DockerLabels.Drained) == "active"
+        && !labels.ContainsKey(MaintenanceLabel);
+}

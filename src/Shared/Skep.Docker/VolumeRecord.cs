@@ -1,0 +1,43 @@
+namespace Skep.Docker;
+
+/// <summary>Says which node has the current copy of a local volume. It outlives services and nodes.</summary>
+/// <param name="Volume">The volume's name. In a namespace it has no prefix.</param>
+/// <param name="Id">Stays the same when the data moves. A volume that starts empty again gets a new one.</param>
+/// <param name="Hostname">Finds the host again when it rejoins under another node ID.</param>
+public sealed record VolumeRecord(string Volume, string Id, string NodeId, string Hostname)
+{
+    private const string VolumeLabel = $"{RecordLabels.Prefix}volume";
+    private const string IdLabel = $"{VolumeLabel}.id";
+    private const string NodeLabel = $"{VolumeLabel}.node";
+    private const string HostnameLabel = $"{VolumeLabel}.hostname";
+
+    /// <summary>Managers accept no empty config. The record itself is in the labels, because only those can change.</summary>
+    public static ReadOnlySpan<byte> Content => "The labels say where a volume's data is. See: skep volume ls\n"u8;
+
+    public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
+
+    /// <returns>Null if the labels are those of another config.</returns>
+    public static VolumeRecord? Parse(IReadOnlyDictionary<string, string>? labels) =>
+        labels?.GetValueOrDefault(RecordLabels.Kind) == RecordLabels.Volume
+        && labels.TryGetValue(VolumeLabel, out var volume)
+        && labels.TryGetValue(NodeLabel, out var node)
+            ? new(volume, labels.GetValueOrDefault(IdLabel, ""), node, labels.GetValueOrDefault(HostnameLabel, node))
+            : null;
+
+    /// <summary>Whether a mount can have a record: a named volume on the node's own disk, shared by all tasks.</summary>
+    public static bool AppliesTo(string source, string? driver, int driverOptions) =>
+        source is { Length: > 0 } && !source.Contains("{{", StringComparison.Ordinal)
+        && driver is null or "" or "local" && driverOptions == 0;
+
+    public static bool AppliesTo(Types.Mount mount) => mount is { Type: "volume" }
+        && AppliesTo(mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options?.Count ?? 0);
+
+    public Dictionary<string, string> ToLabels() => new()
+    {
+        [RecordLabels.Kind] = RecordLabels.Volume,
+        [VolumeLabel] = Volume,
+        [IdLabel] = Id,
+        [NodeLabel] = NodeId,
+        [HostnameLabel] = Hostname,
+    };
+}
