@@ -31,7 +31,7 @@ internal static class LoginCommand
             """) { registry, user, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var name = arguments.GetValue(registry)!;
+            var name = ImageName.CanonicalRegistry(arguments.GetValue(registry)!);
             var credentials = arguments.GetValue(user) is { } given ? new RegistryCredentials(name, given, HiddenInput.Ask("Password: ") ?? throw new CommandException("no password on stdin"))
                 : await RegistryCredentials.FindAsync(name, cancellation) ?? throw new CommandException(
                     $"no credentials for {name} on this machine. Run 'docker login {name}' first, or use -u");

@@ -15,6 +15,9 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
     /// <summary>The name under which docker keeps the credentials for Docker Hub.</summary>
     private const string HubAddress = "https://index.docker.io/v1/";
 
+    /// <summary>Helpers exit with 1 for every failure. Only this output means that they have no credentials.</summary>
+    private const string NotFound = "credentials not found in native keychain";
+
     /// <summary>The value of the header X-Registry-Auth, with which a service is created or updated.</summary>
     public string Header => Convert.ToBase64String(JsonSerializer.SerializeToUtf8Bytes(Message, GoJson.TypeOf<Types.AuthConfig>())).Replace('+', '-').Replace('/', '_');
 
@@ -25,7 +28,8 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
     public DateTimeOffset? Ends => RegistryToken.EndOf(Password);
 
     /// <summary>The credentials that 'docker login' left on this machine; null if there are none.</summary>
-    /// <exception cref="CommandException">Docker's settings are damaged, or its credential helper fails.</exception>
+    /// <exception cref="CredentialHelperException">The credential helper is missing or fails.</exception>
+    /// <exception cref="CommandException">Docker's settings are damaged.</exception>
     public static Task<RegistryCredentials?> FindAsync(string registry, CancellationToken cancellation) =>
         FindAsync(registry, DockerSettings.Folder, Environment.GetEnvironmentVariable(Variable), cancellation);
 
@@ -35,6 +39,7 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
     /// <param name="cancellation">Ends the search.</param>
     internal static async Task<RegistryCredentials?> FindAsync(string registry, string settings, string? variable, CancellationToken cancellation)
     {
+        registry = ImageName.CanonicalRegistry(registry);
         if (variable is { Length: > 0 } && Stored(registry, DockerSettings.Parse<Types.CommandConfig>(variable, Variable), Variable) is { } given)
             return given;
         var file = Path.Combine(settings, DockerSettings.ConfigFile);
@@ -53,6 +58,8 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
             return null;
         if (stored.IdentityToken.Length > 0)
             return new RegistryCredentials(registry, "", stored.IdentityToken, IsToken: true);
+        if (stored is { Auth.Length: 0, Username.Length: > 0 })
+            return new RegistryCredentials(registry, stored.Username, stored.Password);
         try
         {
             var both = Encoding.UTF8.GetString(Convert.FromBase64String(stored.Auth)).Split(':', 2);
@@ -74,15 +81,26 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            throw new CommandException(
+            throw new CredentialHelperException(
                 $"Docker's credential helper docker-credential-{helper} is not installed on this machine");
         }
-        await process.StandardInput.WriteAsync(address.AsMemory(), cancellation);
-        process.StandardInput.Close();
+        try
+        {
+            await process.StandardInput.WriteAsync(address.AsMemory(), cancellation);
+            process.StandardInput.Close();
+        }
+        catch (IOException)
+        {
+            // The helper has exited without reading. Its output and its exit code say why.
+        }
         var said = await ProcessText.ReadAsync(process, process.StandardOutput, cancellation);
         await process.WaitForExitAsync(cancellation);
         if (process.ExitCode != 0)
-            return null;
+        {
+            var reason = said.Trim() is { Length: > 0 } words ? words : $"exit code {process.ExitCode}";
+            return reason == NotFound ? null : throw new CredentialHelperException(
+                $"Docker's credential helper docker-credential-{helper} failed for {registry}: {reason}");
+        }
         // Helpers mark an identity token by this name.
         return DockerSettings.Parse<Types.HelperAnswer>(said, $"the output of docker-credential-{helper}") is { Secret.Length: > 0 } found
             ? new RegistryCredentials(registry, found.Username, found.Secret, IsToken: found.Username == "<token>")

@@ -20,6 +20,9 @@ public static class ImageName
         ArgumentNullException.ThrowIfNull(image);
         var slash = image.IndexOf('/', StringComparison.Ordinal);
         var first = slash < 0 ? "" : image[..slash];
-        return first == "localhost" || first.AsSpan().ContainsAny('.', ':') ? first : Hub;
+        return first == "localhost" || first.AsSpan().ContainsAny('.', ':') ? CanonicalRegistry(first) : Hub;
     }
+
+    /// <summary>Docker Hub has a second, older host name.</summary>
+    public static string CanonicalRegistry(string host) => host == "index.docker.io" ? Hub : host;
 }

@@ -13,6 +13,7 @@ public sealed class RegistryCredentialsTests : IDisposable
     [Theory]
     [InlineData("nginx:1", "docker.io")]
     [InlineData("library/nginx", "docker.io")]
+    [InlineData("index.docker.io/team/app", "docker.io")]
     [InlineData("localhost/web", "localhost")]
     [InlineData("registry.example.com/team/web@sha256:00", "registry.example.com")]
     [InlineData("10.0.0.1:5000/web", "10.0.0.1:5000")]
@@ -43,6 +44,53 @@ public sealed class RegistryCredentialsTests : IDisposable
         Assert.Null(await Find("example.com"));
         _variable = $$$"""{"auths": {"{{{key}}}": {"auth": "{{{Base64("ci:b")}}}"} } }""";
         Assert.Equal(new RegistryCredentials(registry, "ci", "b"), await Find(registry));
+    }
+
+    [Fact]
+    public async Task A_username_and_a_password_count_unless_there_is_an_auth_field()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_settings.FullName, "config.json"), $$$"""
+            {"auths": {
+                "plain": {"username": "ann", "password": "a"},
+                "both": {"username": "ann", "password": "a", "auth": "{{{Base64("bob:b")}}}"}
+            }}
+            """);
+        Assert.Equal(new RegistryCredentials("plain", "ann", "a"), await Find("plain"));
+        Assert.Equal(new RegistryCredentials("both", "bob", "b"), await Find("both"));
+    }
+
+    [Fact]
+    [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
+    public async Task A_helper_that_fails_is_not_taken_for_one_without_credentials()
+    {
+        var helper = Path.Combine(_settings.FullName, "docker-credential-skep-test");
+        await File.WriteAllTextAsync(helper, """
+            #!/bin/sh
+            case $(cat) in
+                https://index.docker.io/v1/) echo '{"Username":"ann","Secret":"a"}' ;;
+                locked) echo 'the keyring is locked'; exit 1 ;;
+                silent) exit 3 ;;
+                *) echo 'credentials not found in native keychain'; exit 1 ;;
+            esac
+            """);
+        File.SetUnixFileMode(helper, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        await File.WriteAllTextAsync(Path.Combine(_settings.FullName, "config.json"), """{"credsStore": "skep-test"}""");
+        var path = Environment.GetEnvironmentVariable("PATH");
+        Environment.SetEnvironmentVariable("PATH", $"{path}:{_settings.FullName}");
+        try
+        {
+            Assert.Null(await Find("other"));
+            Assert.EndsWith("for locked: the keyring is locked", await FailureAsync("locked"));
+            Assert.EndsWith("for silent: exit code 3", await FailureAsync("silent"));
+            Assert.Equal(new RegistryCredentials("docker.io", "ann", "a"), await Find("index.docker.io"));
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("PATH", path);
+        }
+
+        async Task<string> FailureAsync(string registry) =>
+            (await Assert.ThrowsAsync<CredentialHelperException>(() => Find(registry))).Message;
     }
 
     [Fact]

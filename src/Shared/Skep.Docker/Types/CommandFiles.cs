@@ -21,6 +21,10 @@ public sealed class StoredAuth
     /// <summary>The name and the password in Base64, with a colon between.</summary>
     public string Auth { get; set; } = "";
 
+    /// <summary>With <see cref="Password"/>, it counts only if <see cref="Auth"/> is empty.</summary>
+    public string Username { get; set; } = "";
+
+    public string Password { get; set; } = "";
     public string IdentityToken { get; set; } = "";
 }
 
