@@ -221,6 +221,7 @@ public static class ClusterPlan
         var drained = availability != "drain" || host.Availability is not null ? null : node.Availability == "drain" ? node.Formerly : node.Availability;
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])
+            .Append(KeyValuePair.Create(SpareManagers.MaintenanceLabel, (string?)null))
             .Concat(host.Machine is { } machine ? [KeyValuePair.Create(NodeFacts.MachineLabel, (string?)machine)] : [])
             .Concat(!host.Labels.ContainsKey(DockerLabels.Namespace) && spec.Namespaces.Any(space => space.Name == node.Labels.GetValueOrDefault(DockerLabels.Namespace)) ? [KeyValuePair.Create(DockerLabels.Namespace, (string?)null)] : [])
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();

@@ -265,22 +265,22 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     /// <param name="isForGood">Whether the node is not to be used afterwards.</param>
     private static async Task WithoutTasksAsync(NodeFacts node, ManagerLink managers, Func<Task> work, bool isForGood, CancellationToken cancellation)
     {
-        var isDrained = await managers.DrainAsync(node.Id, cancellation);
+        var isDrained = await managers.BeginMaintenanceAsync(node.Id, cancellation);
         try
         {
             await HostLoop.UntilAsync("timed out waiting for its tasks to move to other nodes", async () => await managers.TasksOnAsync(node.Id, cancellation) == 0, cancellation);
             await work();
         }
-        catch when (isDrained)
+        catch
         {
-            await GiveBackAsync(node, managers);
+            await GiveBackAsync(node, managers, isDrained);
             throw;
         }
-        if (isDrained && !isForGood)
-            await managers.UseAgainAsync(node.Id, cancellation);
+        if (!isForGood)
+            await managers.EndMaintenanceAsync(node.Id, reactivate: isDrained, cancellation);
     }
 
-    private static async Task GiveBackAsync(NodeFacts node, ManagerLink managers)
+    private static async Task GiveBackAsync(NodeFacts node, ManagerLink managers, bool reactivate)
     {
         // The user may have ended this run, and waits for the end.
         using var limit = new CancellationTokenSource(LastPatience);
@@ -288,7 +288,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         {
             await HostLoop.UntilAsync("", async () =>
             {
-                await managers.UseAgainAsync(node.Id, limit.Token);
+                await managers.EndMaintenanceAsync(node.Id, reactivate, limit.Token);
                 return true;
             }, limit.Token);
         }

@@ -87,6 +87,19 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void The_maintenance_label_of_an_interrupted_run_is_removed_from_a_manager_that_stays_drained()
+    {
+        var spec = Spec("m1", "w1", "w2");
+        var seen = Drained(Cluster(spec), "m1", "active");
+        var labels = new Dictionary<string, string>(seen.Nodes[0].Labels) { [Docker.SpareManagers.MaintenanceLabel] = "true" };
+        seen = seen with { Nodes = [seen.Nodes[0] with { Labels = labels }, .. seen.Nodes.Skip(1)] };
+
+        var update = Assert.IsType<HostChange.UpdateNode>(Assert.Single(ClusterPlan.Changes(spec, seen)));
+        Assert.Equal(new(Docker.SpareManagers.MaintenanceLabel, null), Assert.Single(update.Labels));
+        Assert.Equal((null, "end the interrupted maintenance"), (update.Availability, update.Text));
+    }
+
+    [Fact]
     public void Workers_that_have_not_joined_do_not_count_as_enough()
     {
         var spec = Spec("m1", "w1");

@@ -20,6 +20,10 @@ public sealed class DoctorTests
         ["a machine that never came up"] = (seen => seen with { LostMachines = new Dictionary<string, string> { ["swarm-worker7"] = "the machine was created but did not start. Recreate it with: skep machine rm swarm-worker7 && skep apply" } }, "swarm-worker7", "not in the cluster", "skep machine rm swarm-worker7"),
         ["no node takes tasks"] = (seen => Tasks(new[] { "w1", "w2", "w3" }.Aggregate(seen, (all, name) => Node(all, name, node => node with { Availability = "drain" })), Task("web", "") with { State = "pending", Error = "no suitable node" }), "nodes", "no node can run tasks", "docker node update --availability active w1"),
         ["an upgrade that was cut off"] = (seen => Node(seen, "w1", node => node with { Availability = "drain", Labels = new Dictionary<string, string> { [NodeFacts.HostLabel] = "w1", [NodeFacts.DrainedLabel] = "active" } }), "w1", "skep drained it", "skep apply"),
+        ["an upgrade of a manager that was cut off"] = (seen => Node(seen, "m1", node => node with
+        {
+            Labels = new Dictionary<string, string>(node.Labels) { [Docker.SpareManagers.MaintenanceLabel] = "true" },
+        }), "m1", "for maintenance", "skep apply"),
         ["a task without an address"] = (seen => Tasks(seen, Task("web", "") with { State = "new", Error = "no address left" }), "web", "no address left", "skep why web"),
         ["a single manager"] = (seen => Node(Node(seen, "m2", Worker), "m3", Worker), "managers", "there is only one", "set 'role: manager' for m2 and m3"),
         ["a working manager"] = (seen => Node(seen, "m1", node => node with { Availability = "active" }), "m1", "also runs tasks", "--availability drain m1"),

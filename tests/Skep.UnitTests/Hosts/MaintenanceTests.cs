@@ -1,0 +1,37 @@
+using Skep.Client;
+using Skep.Docker;
+using Skep.Hosts;
+using Skep.UnitTests.Api.Swarm;
+using Xunit;
+
+namespace Skep.UnitTests.Hosts;
+
+public sealed class MaintenanceTests
+{
+    private static readonly CancellationToken End = TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_deployment_ends_the_drain_of_a_manager_in_maintenance(bool wasSpare)
+    {
+        await using var host = await SwarmHost.StartAsync();
+        using var link = new ManagerLink(DockerApi.Connect($"unix://{host.SocketPath}"));
+        Task<Docker.Types.Node> ReadAsync() => link.Api.ReadAsync<Docker.Types.Node>($"/nodes/{Given.Node1}", End);
+        if (wasSpare)
+            await link.DrainAsync(Given.Node1, End);
+
+        var isDrained = await link.BeginMaintenanceAsync(Given.Node1, End);
+        Assert.False(SpareManagers.IsSpare(await ReadAsync()));
+        await DrainedNodes.UseAgainAsync(link.Api, Given.Node1, End);
+        var refusal = await Assert.ThrowsAsync<CommandException>(
+            () => DrainedNodes.NeedAsync(link.Api, $"node.id=={Given.Node1}", "the proxy", _ => { }, End));
+        Assert.Contains("drained for maintenance", refusal.Message);
+        Assert.Equal("drain", (await ReadAsync()).Spec.Availability);
+
+        await link.EndMaintenanceAsync(Given.Node1, isDrained, End);
+        var node = await ReadAsync();
+        Assert.Equal((wasSpare, wasSpare ? "drain" : "active"), (SpareManagers.IsSpare(node), node.Spec.Availability));
+        Assert.DoesNotContain(SpareManagers.MaintenanceLabel, (node.Spec.Labels ?? []).Keys);
+    }
+}
