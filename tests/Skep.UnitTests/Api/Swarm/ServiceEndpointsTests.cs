@@ -7,6 +7,27 @@ namespace Skep.UnitTests.Api.Swarm;
 
 public sealed class ServiceEndpointsTests
 {
+    [Theory]
+    [InlineData(1, 4, "", 4)]
+    [InlineData(1, 4, "\"Replicas\":1", 1)]
+    [InlineData(1, 0, "", 1)]
+    [InlineData(0, 0, "", 0)]
+    [InlineData(null, 4, "", 1)]
+    public async Task An_update_without_a_replica_count_keeps_that_of_an_autoscaled_service(int? min, int present, string sent, int expected)
+    {
+        var labels = min is null ? "" : $$"""
+            "skep.scale.min":"{{min}}","skep.scale.max":"9","skep.scale.queue":"http://127.0.0.1:1","skep.scale.target":"10"
+            """;
+        string Spec(string replicas) => $$"""
+            {"Name":"worker","Labels":{ {{labels}} },"TaskTemplate":{"ContainerSpec":{"Image":"box:1"} },"Mode":{"Replicated":{ {{replicas}} } } }
+            """;
+        await using var host = await SwarmHost.StartAsync();
+        await host.PostAsync("/services/create", Spec($"\"Replicas\":{present}"), HttpStatusCode.Created);
+        var version = (await host.GetAsync("/services/worker"))["Version"]!["Index"];
+        await host.PostAsync($"/services/worker/update?version={version}", Spec(sent));
+        Assert.Equal(expected, (int)(await host.GetAsync("/services/worker"))["Spec"]!["Mode"]!["Replicated"]!["Replicas"]!);
+    }
+
     [Fact]
     public async Task A_service_is_created_listed_scaled_and_removed()
     {

@@ -58,7 +58,7 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
 
     private async Task CreateAsync(ApiContext context)
     {
-        var (spec, warnings) = await ReadSpecAsync(context, present: null);
+        var (spec, warnings, _) = await ReadSpecAsync(context, present: null);
         var auth = RegistryAuth(context);
         if (auth.Length > 0)
             spec.Task.Container.PullOptions = new Wire.ContainerSpec.Types.PullOptions { RegistryAuth = auth };
@@ -68,7 +68,7 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
 
     private async Task UpdateAsync(ApiContext context)
     {
-        var (spec, warnings) = await ReadSpecAsync(context, ApiVersionRules.IsComplete(context.Version) ? null : PresentSpec(context, context["id"]));
+        var (spec, warnings, hasReplicas) = await ReadSpecAsync(context, ApiVersionRules.IsComplete(context.Version) ? null : PresentSpec(context, context["id"]));
         var version = context.VersionOf("service");
         var authFrom = context.Query("registryAuthFrom") ?? "";
         if (authFrom is not ("" or "spec" or "previous-spec"))
@@ -81,6 +81,8 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
         };
         var service = swarm.Read(context, state => Lookup.Service(state, context["id"]));
         spec.Task.Container.PullOptions = PullOptions(context, service, authFrom);
+        if (!hasReplicas)
+            KeepAutoscaledReplicas(service.Spec, spec);
         await swarm.CallAsync<Wire.UpdateServiceResponse>(
             new Wire.UpdateServiceRequest { ServiceId = service.Id, ServiceVersion = new Wire.Version { Index = version }, Spec = spec, Rollback = rollback },
             context);
@@ -96,7 +98,7 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
 
     /// <param name="context">The request.</param>
     /// <param name="present">What the service has already. It is needed only where the client's version of the API lacks fields.</param>
-    private async Task<(Wire.ServiceSpec Spec, List<string>? Warnings)> ReadSpecAsync(ApiContext context, Types.ServiceSpec? present)
+    private async Task<(Wire.ServiceSpec Spec, List<string>? Warnings, bool HasReplicas)> ReadSpecAsync(ApiContext context, Types.ServiceSpec? present)
     {
         _ = swarm.Manager;
         var body = await BufferedBody.ReadAsync(context);
@@ -105,7 +107,20 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
         await ServiceNetworks.ResolveAsync(swarm, context, spec);
         var wire = spec.ToWire();
         List<string> warnings = [.. UnknownFields.WarningsOf<Types.ServiceSpec>(body.Bytes), .. ServiceWarnings.Of(context.Version, wire)];
-        return (wire, warnings.Count > 0 ? warnings : null);
+        return (wire, warnings.Count > 0 ? warnings : null, spec.Mode.Replicated?.Replicas is not null);
+    }
+
+    /// <summary>
+    /// docker stack deploy sends no replica count if the file has none, which otherwise means 1. An autoscaled service
+    /// keeps its count, unless it was stopped by hand: the autoscaler would never start it again.
+    /// </summary>
+    private static void KeepAutoscaledReplicas(Wire.ServiceSpec present, Wire.ServiceSpec wanted)
+    {
+        string? Label(string key) => Wire.AutomationLabels.Label(wanted.Annotations, $"{Wire.AutomationLabels.Scale}.{key}");
+        if (Label("max") is null || wanted.Replicated is null || present.Replicated is not { Replicas: var replicas })
+            return;
+        if (replicas > 0 || Label("min") == "0")
+            wanted.Replicated.Replicas = replicas;
     }
 
     private Types.ServiceSpec? PresentSpec(ApiContext context, string service)
