@@ -19,6 +19,13 @@ public sealed class StockHistoryTests
         Assert.Equal(["task web.1 failed on h1: task: non-zero exit (1)", "task web.1 moved from h1 to h2"], StockHistory.OfTasks(tasks, services, nodes).Select(entry => entry.Describe()));
     }
 
+    [Theory]
+    [InlineData("shop.lease", "update", true)]
+    [InlineData("shop.lease", "create", false)]
+    [InlineData("shop.release", "update", false)]
+    public void Renewals_of_leases_are_left_out(string name, string action, bool isLeftOut) => Assert.Equal(isLeftOut,
+        StockHistory.IsLeaseRenewal(new() { Type = "config", Action = action, Actor = new() { Attributes = new() { ["name"] = name } } }));
+
     [Fact]
     public void Events_tell_what_changed()
     {

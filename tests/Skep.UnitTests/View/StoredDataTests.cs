@@ -29,5 +29,22 @@ public sealed class StoredDataTests
         Assert.Equal("old", Assert.Single(Find(new RowQuery(Faults: true)).Rows).Name);
     }
 
+    [Theory]
+    [InlineData("skep-edge_authority", null, "reverse proxy")]
+    [InlineData("skep-edge_shop.test_1764590400", null, "reverse proxy")]
+    [InlineData("skep-backup_shop_data", null, "volume backups")]
+    [InlineData("skep-images_key", null, "built-in registry")]
+    [InlineData("shop.release-3", "release", "release history")]
+    [InlineData("shop_data.volume", "volume", "volume location")]
+    [InlineData("shop.lease", "lease", "lock")]
+    [InlineData("shop_conf", null, null)]
+    public void Skeps_own_state_has_a_purpose_although_no_service_mounts_it(string name, string? record, string? purpose)
+    {
+        Dictionary<string, string>? labels = record is null ? null : new() { [Docker.RecordLabels.Kind] = record };
+        var rows = StoredData.Of(
+            [], [new() { Spec = new() { Name = name, Labels = labels } }], [new() { Spec = new() { Name = name, Labels = labels } }], new RowQuery());
+        Assert.Equal([purpose, purpose], rows.Rows.Select(row => row.Purpose));
+    }
+
     private static RowPage<DataRow> Find(RowQuery query) => StoredData.Of(Services, Secrets, Configs, query);
 }

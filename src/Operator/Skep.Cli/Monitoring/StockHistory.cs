@@ -27,7 +27,7 @@ internal static class StockHistory
             while (await lines.ReadLineAsync(cancellation) is { } line)
                 events.Add(JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!);
         }
-        return query.Choose(OfTasks(tasks, services, nodes).Concat(events.Select(OfEvent)).OrderByDescending(entry => entry.At).Select(entry => entry with { Position = (entry.At - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond }));
+        return query.Choose(OfTasks(tasks, services, nodes).Concat(events.Where(message => !IsLeaseRenewal(message)).Select(OfEvent)).OrderByDescending(entry => entry.At).Select(entry => entry with { Position = (entry.At - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond }));
     }
 
     /// <summary>Failures, and moves: the next task of a slot ran on another node.</summary>
@@ -52,6 +52,10 @@ internal static class StockHistory
             }
         }
     }
+
+    /// <summary>Events have no labels, so a lease is known by its name.</summary>
+    internal static bool IsLeaseRenewal(Types.EventMessage message) => message is { Type: "config", Action: "update" }
+        && message.Actor.Attributes.GetValueOrDefault("name", "").EndsWith($".{RecordLabels.Lease}", StringComparison.Ordinal);
 
     /// <summary>An event's attributes are what has changed, such as image.old and image.new.</summary>
     internal static HistoryEntry OfEvent(Types.EventMessage message)

@@ -100,10 +100,15 @@ function verified({ Backup }) {
     return Backup?.Verified ? `passed ${since(Backup.Verified)} ago` : Backup?.Saved ? "never tested" : "";
 }
 
+function usedBy({ UsedBy, Purpose }) {
+    if (UsedBy.length === 0) return Purpose ? `Skep (${Purpose})` : "no service";
+    return UsedBy.flatMap((service, i) => [i > 0 && ", ", h("a", { href: `#/services/${service.Id}` }, service.Name)]);
+}
+
 export const dataColumns = [
     { title: "Name", kind: "name", cell: data => data.Name },
     { title: "Kind", cell: data => data.IsMissing ? state("critical", "removed") : kindAndBackup(data) },
-    { title: "Used by", kind: "detail", cell: data => data.UsedBy.length === 0 ? "no service" : data.UsedBy.flatMap((service, i) => [i > 0 && ", ", h("a", { href: `#/services/${service.Id}` }, service.Name)]) },
+    { title: "Used by", kind: "detail", cell: usedBy },
     { title: "Restore test", kind: "more", cell: verified },
     { title: "Created", kind: "more", cell: data => data.Created ? `${since(data.Created)} ago` : "" },
 ];

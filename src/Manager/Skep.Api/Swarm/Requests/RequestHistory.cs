@@ -21,10 +21,11 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
         try
         {
             var answer = await change().ConfigureAwait(false);
-            history.Add(entry with { Why = "done" });
+            if (subject is not { IsLease: true, What: "update" })
+                history.Add(entry with { Why = "done" });
             return answer;
         }
-        catch (Exception e)
+        catch (Exception e) when (!(subject.IsLease && IsConflict(e)))
         {
             // The leader's own error lacks the gRPC prefix that the API adds.
             var words = (e.GetBaseException() is Leader.ControlException refusal ? refusal.Message : e.Message).ReplaceLineEndings(" ");
@@ -32,6 +33,10 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             throw;
         }
     }
+
+    /// <summary>A command that waits for a lease meets these refusals again and again.</summary>
+    private static bool IsConflict(Exception e) =>
+        e.GetBaseException() is Leader.ControlException { Error: Leader.ControlError.AlreadyExists or Leader.ControlError.OutOfSequence };
 
     /// <summary>Adds a request that was refused before it was read. One a second is kept of each role, so that nobody pushes the past out of the history.</summary>
     /// <param name="describe">Called only for a request that is kept.</param>
@@ -57,8 +62,9 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             Wire.CreateSecretRequest create => new("secret", NameIn(create.Spec?.Annotations), "create"),
             Wire.UpdateSecretRequest update => new("secret", NameIn(update.Spec?.Annotations), "update"),
             Wire.RemoveSecretRequest remove => new("secret", NameOf(state => state.Secrets.GetValueOrDefault(remove.SecretId)?.Spec?.Annotations), "remove"),
-            Wire.CreateConfigRequest create => new("config", NameIn(create.Spec?.Annotations), "create"),
-            Wire.UpdateConfigRequest update => new("config", NameIn(update.Spec?.Annotations), "update"),
+            Wire.CreateConfigRequest create => new("config", NameIn(create.Spec?.Annotations), "create", Leases.IsLease(create.Spec)),
+            Wire.UpdateConfigRequest update => new("config", NameIn(update.Spec?.Annotations), "update",
+                Leases.IsRenewal(store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId)?.Spec), update.Spec)),
             Wire.RemoveConfigRequest remove => new("config", NameOf(state => state.Configs.GetValueOrDefault(remove.ConfigId)?.Spec?.Annotations), "remove"),
             Wire.PutNamespaceRequest put => new("namespace", put.Name, put.Version is null ? "create" : "update"),
             Wire.RemoveNamespaceRequest remove => new("namespace", remove.Name, "remove"),
@@ -76,5 +82,6 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
 
     /// <param name="Kind">See <see cref="HistoryEntry.Kind"/>.</param>
     /// <param name="What">What the client asks for: create, update, remove.</param>
-    public readonly record struct Subject(string Kind, string Name, string What);
+    /// <param name="IsLease">Whether the request takes or renews a lease.</param>
+    public readonly record struct Subject(string Kind, string Name, string What, bool IsLease = false);
 }
