@@ -15,6 +15,9 @@ internal sealed record RunOptions
     /// <summary>Further nodes, which move between namespaces. Odd seeds have no namespaces, and neither has a hunt for mutants.</summary>
     public int MovingAgents => Seams == Seams.None && Seed % 2 == 0 ? 3 : 0;
 
+    /// <summary>Two seeds in three have a service whose volume has a record.</summary>
+    public bool HasVolumeRecords => Seams == Seams.None && Seed % 3 != 0;
+
     /// <summary>API clients, and the service names that they share.</summary>
     public int Clients { get; init; } = 3;
 

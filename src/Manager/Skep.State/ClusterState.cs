@@ -50,8 +50,7 @@ public sealed class ClusterState
     public ObjectTable<Wire.Secret> Secrets { get; } = new(secret => secret.Id, (old, now) => new SecretChange(old, now),
         m => m.PutSecret?.Secret, m => m.RemoveSecret?.Id, r => r.Secret, secret => new() { Secret = secret });
 
-    public ObjectTable<Wire.Config> Configs { get; } = new(config => config.Id, (old, now) => new ConfigChange(old, now),
-        m => m.PutConfig?.Config, m => m.RemoveConfig?.Id, r => r.Config, config => new() { Config = config });
+    public ConfigTable Configs { get; } = new();
 
     /// <summary>By the name of the errand.</summary>
     public ObjectTable<ErrandRecord> ErrandRecords { get; } = new(record => record.Id, (old, now) => new ErrandRecordChange(old, now),

@@ -21,7 +21,7 @@ public static class ServiceTroubles
         troubles.AddRange(service.Impossible.Select(constraint => about.Trouble(
             $"No node can satisfy the constraint {constraint} of {service.Name}: the key is unknown.", $"`docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}`")));
         if (service.Impossible.Count == 0 && WaitingTasks.Of(about) is { } waiting)
-            troubles.Add(about.LostData() is { } lost ? lost with { Since = waiting.Since } : waiting);
+            troubles.Add(waiting);
         if (troubles.Count == 0)
             troubles.AddRange(groups.Where(group => TaskStates.IsStarting(group.State) && (about.TellsAll || about.Now - group.Began >= Patience)).Select(group => Starting(about, group)));
         return troubles;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 
 namespace Skep.View;
 
@@ -26,6 +27,10 @@ internal static class WaitingTasks
         var error = groups.Select(group => group.Error).FirstOrDefault(error => error.Length > 0) ?? "";
         if (!about.TellsAll && about.Now - began < (error.Length > 0 ? Patience : PatienceWithoutReason))
             return null;
+        if (groups.Select(group => VolumeWait.Parse(group.Error)).FirstOrDefault(wait => wait is not null) is { } held)
+            return OfVolume(about, held) with { Since = began };
+        if (about.LostData() is { } lost)
+            return lost with { Since = began };
         var who = count == 1 ? $"{ServiceTroubles.Called(groups[0].Newest)} is waiting for a node" : string.Create(CultureInfo.InvariantCulture,
             $"{count} tasks of {about.Service.Name} are waiting for a node");
         var nodes = groups.All(group => group.State == "new") ? [] : about.Obstacles();
@@ -36,6 +41,29 @@ internal static class WaitingTasks
             .Select(group => $"\n    {ServiceTroubles.Names([.. group])}{(group.Count() > 1 ? ": each" : "")} {group.Key}");
         return about.Trouble(string.Create(CultureInfo.InvariantCulture,
             $"{who}. No node can run {(count == 1 ? "it" : "them")}:{string.Concat(lines)}"), RemedyFor(about, nodes), began);
+    }
+
+    /// <summary>A volume record allows only one node, so the obstacles on the others do not matter.</summary>
+    private static Trouble OfVolume(ServiceCase about, VolumeWait wait)
+    {
+        var (volume, host) = (wait.Volume, wait.Hostname);
+        var forget = $"`skep volume forget {volume}` lets it start on any node, without that data";
+        // The diagnostic of a lost node also knows the backups, but it finds the node by the service's constraints.
+        if (about.LostData() is { } lost && lost.Text.Contains($" is on {host}, ", StringComparison.Ordinal))
+            return lost with { Remedy = $"{lost.Remedy}; {forget}" };
+        var move = $"move the data with `skep volume move {volume} NODE`";
+        var obstacles = wait.Obstacle.Split(", and ");
+        var flags = obstacles.Select(FlagFor).ToList();
+        var remedy = wait.Obstacle switch
+        {
+            VolumeWait.NodeRemoved => $"join {host} to the cluster again, and deploy",
+            VolumeWait.NodeForeign => $"ask an admin to give {host} back to the namespace",
+            _ when obstacles[0] is "is down" or "is not responding" => $"start {host} again",
+            _ when !flags.Contains(null) => $"`docker node update {string.Join(' ', flags)} {host}`, or {move}",
+            _ => $"change the service so that it fits {host}, or {move}",
+        };
+        var what = about.Service.Running == 0 ? "cannot start" : "cannot start another task";
+        return about.Trouble($"{about.Service.Name} {what}: {wait}.", $"{remedy}; {forget}");
     }
 
     /// <summary>A node that can take the task after one command, the least change first. Else the service must ask for less.</summary>

@@ -51,6 +51,8 @@ internal sealed class Convergence(World world)
                     return unfinished;
                 continue;
             }
+            if (Clients.VolumeClient.MayWait(state, service))
+                continue;
             // Its tasks are not restarted.
             if (Leader.Schedules.Schedule.RunsToItsEnd(service.Spec))
                 continue;

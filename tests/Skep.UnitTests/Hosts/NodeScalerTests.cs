@@ -9,6 +9,7 @@ public sealed class NodeScalerTests
     private readonly List<string> _machines = ["w1"];
     private readonly List<Docker.Types.Task> _tasks = [TaskOn("w1")];
     private readonly List<Docker.Types.Service> _services = [];
+    private readonly HashSet<string> _dataNodes = [];
     private readonly NodeScaler _scaler = new(
         ClusterFile.Parse("max-cost: $0.45\nworkers: {driver: digitalocean, name: w, count: 1, max: 9, labels: {disk: ssd}}", "cluster.yaml", _ => null), new Dictionary<string, decimal> { ["w"] = 0.1m });
 
@@ -45,6 +46,22 @@ public sealed class NodeScalerTests
         Assert.Null(At(0) ?? At(60));
     }
 
+    [Fact]
+    public void A_machine_that_a_volume_record_names_stays()
+    {
+        _machines.Add("w2");
+        _dataNodes.Add("w2");
+        Assert.Null(At(0) ?? At(60));
+    }
+
+    [Fact]
+    public void No_machine_is_made_for_a_task_that_waits_for_the_node_with_its_data()
+    {
+        _tasks.Add(TaskOn(""));
+        _tasks[^1].Status.Err = $"no suitable node ({new Docker.VolumeWait("data", "w1", "is down")})";
+        Assert.Null(At(0) ?? At(1));
+    }
+
     private static Docker.Types.Task TaskOn(string node, int cpus = 1, string constraint = "node.role==worker") => new()
     {
         ID = $"{Guid.NewGuid()}",
@@ -59,5 +76,6 @@ public sealed class NodeScalerTests
         Spec = new() { Availability = "active" },
         Status = new() { State = "ready" },
         Description = new() { Hostname = name, Resources = new() { NanoCPUs = 2_000_000_000, MemoryBytes = 1 << 30 } },
-    })], _services, _tasks), _machines, TimeSpan.FromMinutes(minute));
+    })], _services, _tasks)
+    { DataNodes = _dataNodes }, _machines, TimeSpan.FromMinutes(minute));
 }

@@ -31,15 +31,20 @@ internal static class NamespaceControl
         return turn.State.Namespaces[name];
     }
 
-    /// <summary>Removes a namespace that holds nothing. Its nodes become common ones.</summary>
+    /// <summary>Removes a namespace that holds nothing. Its nodes become common ones, and its records go with it.</summary>
     public static Wire.ClusterNamespace Remove(Turn turn, Wire.RemoveNamespaceRequest request)
     {
         var (state, name) = (turn.State, request.Name);
         var present = state.Namespaces.GetValueOrDefault(name) ?? throw Refusals.NotFound("namespace", name);
+        var configs = state.Configs.Values.Where(config => Wire.FullName.IsIn(config.Spec.Annotations.Name, name))
+            .ToLookup(config => config.Spec.Annotations.Labels.ContainsKey(Docker.RecordLabels.Kind));
+        var (records, others) = (configs[true], configs[false]);
         RequireNone($"namespace {name} cannot be removed", Running(state, name)
             .Concat(Named("network", state.Networks.Values.Where(network => !network.Spec.Ingress).Select(network => network.Spec.Annotations), name))
             .Concat(Named("secret", state.Secrets.Values.Select(secret => secret.Spec.Annotations), name))
-            .Concat(Named("config", state.Configs.Values.Select(config => config.Spec.Annotations), name)));
+            .Concat(Named("config", others.Select(config => config.Spec.Annotations), name)));
+        foreach (var id in records.Select(config => config.Id).Order(StringComparer.Ordinal))
+            turn.Emit(new Mutation { RemoveConfig = new() { Id = id } });
         turn.Emit(new Mutation { RemoveNamespace = new() { Id = name } });
         RemoveIngress(turn, name);
         return present;

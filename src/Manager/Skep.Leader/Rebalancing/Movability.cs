@@ -26,6 +26,8 @@ public static class Movability
             return $"its label {AutomationLabels.Rebalance} turns rebalancing off";
         if (spec.Task.Restart?.Condition == RestartPolicy.Types.RestartCondition.None || Schedules.Schedule.RunsToItsEnd(spec))
             return "its tasks run only once";
+        if (Scheduling.VolumePin.Of(state, spec.Annotations, spec.Task)?.Record is { } record)
+            return $"volume {record.Volume} has its data on {record.Hostname}";
         if (spec.Annotations.Flag($"{AutomationLabels.Rebalance}.{SharedMounts}") != true && spec.Task.Container?.Mounts.FirstOrDefault(IsData) is { } data)
             return $"it has local data in {data.Target}";
         if (service.IsStoppedForData())

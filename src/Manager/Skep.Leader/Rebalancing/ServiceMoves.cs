@@ -68,7 +68,9 @@ internal sealed class ServiceMoves(Turn turn, Service service)
     {
         if (turn.State.Tasks.Find(move.TaskId) is not { } old || turn.State.Tasks.Find(move.NewTaskId) is not { } task)
             return true;
-        if (IsAlive(task) && task.State >= TaskState.Assigned && (!IsAlive(old) || HasProved(task)))
+        // A volume record can appear while a move is under way.
+        var held = Scheduling.VolumePin.Of(turn.State, old)?.Records.FirstOrDefault(record => record.NodeId != move.NodeId);
+        if (IsAlive(task) && task.State >= TaskState.Assigned && (!IsAlive(old) || (held is null && HasProved(task))))
         {
             Notes.MovedAt[task.Slot] = SwarmTime.ToLog(turn.Now);
             Notes.NextMoveAt = SwarmTime.ToLog(turn.Now + (ServiceDefaults.Positive(_config.Delay) ?? TimeSpan.Zero));
@@ -79,6 +81,8 @@ internal sealed class ServiceMoves(Turn turn, Service service)
             (Notes.RebalanceAsked, Notes.RebalanceFailure) = (false, $"its new task on {Movability.NameOf(turn.State, task.NodeId)} failed: {failure}");
             return End(task, "could not be moved", $"{failure}. The service is not rebalanced any further");
         }
+        if (held is not null)
+            return End(task, "was not moved", $"volume {held.Volume} has its data on {held.Hostname}");
         var why = WhyCalledOff ?? (!IsAlive(old) ? "it has ended" : !IsAlive(task) || task is { State: TaskState.Pending, Status.Err.Length: > 0 }
             ? "the node can no longer run it" : null);
         return why is not null && End(task, "was not moved", why);

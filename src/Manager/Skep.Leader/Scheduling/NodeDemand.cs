@@ -5,7 +5,9 @@ namespace Skep.Leader.Scheduling;
 /// commas, and missing requirements are empty, so that comparing 100,000 services with few requirements creates no garbage.
 /// </summary>
 /// <param name="Owner">Whose node it must be; null if anybody's will do.</param>
-internal readonly record struct NodeDemand(string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume, string? Owner)
+/// <param name="Pin">The records of its volumes; null if there are none.</param>
+internal readonly record struct NodeDemand(
+    string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume, string? Owner, VolumePin? Pin)
 {
     public static NodeDemand Of(ClusterState state, TaskRecord task)
     {
@@ -19,7 +21,8 @@ internal readonly record struct NodeDemand(string Constraints, string Platforms,
             spec.LogDriver?.Name is { } log && log != "none" ? log : "",
             mounts is not null && mounts.Any(m => m.Type == Wire.Mount.Types.Type.Cluster),
             // The node itself has asked for an attachment. A service's present labels count, as a change of them makes no new tasks.
-            task.IsAttachment ? null : state.NodeOwnerFor((state.TaskSpecOf(task.ServiceId) ?? task.Spec).ServiceAnnotations));
+            task.IsAttachment ? null : state.NodeOwnerFor((state.TaskSpecOf(task.ServiceId) ?? task.Spec).ServiceAnnotations),
+            VolumePin.Of(state, task));
     }
 
     private static string DriversOf(ClusterState state, IReadOnlyList<Attachment> attachments)

@@ -15,6 +15,8 @@ internal sealed class NodeFilters
     {
         var spec = task.Spec.Spec;
         OfNode = ofNode;
+        foreach (var record in ofNode.Pin?.Records.DistinctBy(record => record.NodeId) ?? [])
+            Add(Obstacle.Data, node => node.Node.Id == record.NodeId, _ => $"does not have the data of volume {record.Volume}");
         Add(Obstacle.NotReady, node => node.IsReady, node => node.WhyNotReady());
         if (ofNode.Owner is { } owner)
             Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");

@@ -11,6 +11,7 @@ public sealed class Obstacle
     public static readonly Obstacle Ports = new("ports", "host-mode port already in use");
     public static readonly Obstacle Replicas = new("replicas", "max replicas per node limit exceed", (_, words) => words);
     public static readonly Obstacle Volumes = new("volumes", "cannot fulfill requested CSI volume mounts");
+    public static readonly Obstacle Data = new("data", Docker.VolumeWait.Marker, (_, words) => $"a volume {words} another node");
 
     internal const string NoNode = "no suitable node";
 
@@ -18,7 +19,7 @@ public sealed class Obstacle
 
     private const string NoNetwork = "network";
 
-    private static readonly Obstacle[] s_all = [NotReady, Resources, Plugins, Constraints, Platform, Ports, Replicas, Volumes];
+    private static readonly Obstacle[] s_all = [Data, NotReady, Resources, Plugins, Constraints, Platform, Ports, Replicas, Volumes];
 
     private readonly string _words;
     private readonly Func<string, string, string> _say;

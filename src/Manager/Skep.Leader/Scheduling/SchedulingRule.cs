@@ -32,13 +32,16 @@ public sealed class SchedulingRule : IRule
     private readonly SharedFilters _filters = new();
     private readonly Dictionary<NodeDemand, LeastLoadedNodes> _leastLoaded = [];
     private readonly HashSet<PendingGroup> _toldTooLittle = []; // groups with a task whose explanation is out of date
+    private readonly HashSet<PendingGroup> _withVolumes = []; // groups that a volume record can affect
     private ClusterState _state = new();
+    private bool _recordsChanged;
     private bool _retry;
     private bool _isPlanned; // the present changes were already counted when they were planned
     private ulong _loads;
 
     public bool HasWork =>
-        _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0 || _changedNodes.Count > 0 || (_retry && _groups.Count > 0);
+        _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0 || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
+        || (_recordsChanged && _withVolumes.Count > 0);
 
     public DateTimeOffset? NextDue
     {
@@ -66,8 +69,9 @@ public sealed class SchedulingRule : IRule
         _stopped.Clear();
         _toldTooLittle.Clear();
         _leastLoaded.Clear();
+        _withVolumes.Clear();
         _plan.Clear();
-        _retry = false;
+        _retry = _recordsChanged = false;
         _nodes.Rebuild(state, now);
         foreach (var task in OldestFirst(state.Tasks.All))
         {
@@ -98,6 +102,7 @@ public sealed class SchedulingRule : IRule
             case TaskChange task: NoteTask(task.Old, task.New); break;
             case NodeChange node: NoteNode(node.Old, node.New); break;
             case ManagerChange manager: NoteManager(manager.Old?.NodeId); NoteManager(manager.New?.NodeId); break;
+            case ConfigChange config: _recordsChanged |= VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New); break;
         }
     }
 
@@ -189,7 +194,11 @@ public sealed class SchedulingRule : IRule
         }
         var key = GroupKey.Of(task);
         if (!_groups.TryGetValue(key, out var group))
+        {
             _groups[key] = group = new PendingGroup(key, task);
+            if (VolumePin.MayApplyTo(task.Spec.Spec))
+                _withVolumes.Add(group);
+        }
         group.Add(task);
         Queue(group);
     }
@@ -217,7 +226,15 @@ public sealed class SchedulingRule : IRule
             if (_retry || group.ExplainAgainAt <= now)
                 Queue(group);
         }
-        _retry = false;
+        if (_recordsChanged)
+        {
+            foreach (var group in _withVolumes)
+            {
+                group.Ranking = null;
+                Queue(group);
+            }
+        }
+        _retry = _recordsChanged = false;
         while (_changedNodes.TryTake(out var nodeId))
         {
             if (!_refusedByNode.Remove(nodeId, out var tasks))
@@ -270,7 +287,7 @@ public sealed class SchedulingRule : IRule
         var filters = ranking?.Filters ?? _filters.Of(_state, group.Sample);
         group.Ranking = null;
         _loads++;
-        if (ranking is null && group.IsSmall && group.Key.Spec.Spec.Placement is not { Preferences.Count: > 0 })
+        if (ranking is null && group.IsSmall && filters.OfNode.Pin is null && group.Key.Spec.Spec.Placement is not { Preferences.Count: > 0 })
         {
             var nodes = LeastLoaded(filters, ref looked);
             while (_plan.Count < limit && group.First is { } id && nodes.Find(group.Key.Spec, filters, turn.Now) is { } node)
@@ -284,14 +301,16 @@ public sealed class SchedulingRule : IRule
         {
             if (ranking is null)
             {
-                ranking = new Ranking(new SpreadTree(group.Key.Spec, filters, _nodes.Of(filters.OfNode.Owner), turn.Now), filters, _loads, turn.Now);
-                looked += _nodes.Of(filters.OfNode.Owner).Count;
+                var candidates = CandidatesFor(filters.OfNode);
+                ranking = new Ranking(new SpreadTree(group.Key.Spec, filters, candidates, turn.Now), filters, _loads, turn.Now);
+                looked += candidates.Count;
             }
             PlaceByTree(group, ranking.Tree, limit);
         }
         if (group.First is null)
         {
             _groups.Remove(group.Key);
+            _withVolumes.Remove(group);
             _toldTooLittle.Remove(group);
         }
         else if (_plan.Count < limit)
@@ -305,6 +324,13 @@ public sealed class SchedulingRule : IRule
             Queue(group);
         }
         return looked;
+    }
+
+    private IReadOnlyList<NodeLoad> CandidatesFor(NodeDemand demand)
+    {
+        if (demand.Pin is not { } pin)
+            return _nodes.Of(demand.Owner);
+        return _nodes.Find(pin.Record.NodeId) is { } node ? [node] : [];
     }
 
     private void PlaceByTree(PendingGroup group, SpreadTree tree, int limit)
@@ -344,9 +370,21 @@ public sealed class SchedulingRule : IRule
         turn.Emit(new Mutation { AssignTask = assign });
     }
 
+    private string ExplainRecord(Docker.VolumeRecord record, PendingGroup group, NodeFilters filters)
+    {
+        var node = _nodes.Find(record.NodeId);
+        string obstacle;
+        // A team writes its own records, and must learn nothing about the nodes of others through them.
+        if (group.Key.Spec.ServiceAnnotations.Namespace.Length > 0 && node?.Node.Owner != filters.OfNode.Owner)
+            obstacle = Docker.VolumeWait.NodeForeign;
+        else
+            obstacle = node is null ? Docker.VolumeWait.NodeRemoved : string.Join(", and ", filters.ObstaclesOn(node));
+        return new Docker.VolumeWait(record.Volume, record.Hostname, obstacle).ToString();
+    }
+
     private void Explain(Turn turn, PendingGroup group, NodeFilters filters)
     {
-        var reasons = filters.Explain(_nodes.Of(filters.OfNode.Owner));
+        var reasons = filters.OfNode.Pin is { } pin ? ExplainRecord(pin.Record, group, filters) : filters.Explain(_nodes.Of(filters.OfNode.Owner));
         var text = reasons.Length > 0 ? $"{Obstacle.NoNode} ({reasons})" : Obstacle.NoNode;
         var mayRepeat = group.ExplainAgainAt <= turn.Now;
         _toldTooLittle.Remove(group);

@@ -1,0 +1,67 @@
+using Skep.Docker;
+using Skep.Wire;
+
+namespace Skep.Leader.Scheduling;
+
+/// <summary>The volume records that tie a task to a node. It is a linked list so that it compares by value.</summary>
+internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
+{
+    public IEnumerable<VolumeRecord> Records
+    {
+        get
+        {
+            for (var pin = this; pin is not null; pin = pin.Next)
+                yield return pin.Record;
+        }
+    }
+
+    /// <returns>Null if no record applies. None does to global services and jobs, whose volumes are per node.</returns>
+    public static VolumePin? Of(ClusterState state, TaskRecord task) =>
+        task.Slot == 0 ? null : Of(state, task.Spec.ServiceAnnotations, task.Spec.Spec);
+
+    /// <summary>The records that apply to the tasks of a replicated service or job.</summary>
+    public static VolumePin? Of(ClusterState state, Annotations service, TaskSpec spec)
+    {
+        if (spec.Container is not { Mounts: { Count: > 0 } mounts } || CopiesVolumes(service))
+            return null;
+        VolumePin? pin = null;
+        for (var i = mounts.Count - 1; i >= 0; i--)
+        {
+            if (CanHaveRecord(mounts[i]) && Find(state, service.Namespace, mounts[i].Source) is { } record)
+                pin = new(record, pin);
+        }
+        return pin;
+    }
+
+    public static bool MayApplyTo(TaskSpec spec) => spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(CanHaveRecord);
+
+    public static bool IsRecord(Config? config) => VolumeRecord.Parse(config?.Spec?.Annotations?.Labels) is not null;
+
+    private static bool CanHaveRecord(Mount mount)
+    {
+        var driver = mount.VolumeOptions?.DriverConfig;
+        return mount.Type == Mount.Types.Type.Volume && VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options.Count ?? 0);
+    }
+
+    /// <summary>The helpers of skep volume must run beside both copies of a volume.</summary>
+    private static bool CopiesVolumes(Annotations service) =>
+        FullName.Short(service.Labels.GetValueOrDefault(DockerLabels.Stack, "")) == VolumeLabels.Stack;
+
+    /// <param name="source">The volume's name on the engines, which has a prefix if it belongs to a namespace.</param>
+    private static VolumeRecord? Find(ClusterState state, string space, string source)
+    {
+        if (space.Length == 0 && Read(state, "", source) is { } record)
+            return record;
+        // A service outside the namespaces can mount their volumes too.
+        return source.Split('.', 3) is [_, { Length: > 0 } owner, var volume] && source.StartsWith(FullName.VolumesOf(owner), StringComparison.Ordinal)
+            ? Read(state, owner, volume)
+            : null;
+    }
+
+    /// <summary>Only the config with the record's own name counts, so a volume never has two records.</summary>
+    private static VolumeRecord? Read(ClusterState state, string space, string volume)
+    {
+        var config = state.Configs.ByName(FullName.Of(RecordLabels.NameOf(volume, RecordLabels.Volume), space));
+        return VolumeRecord.Parse(config?.Spec.Annotations.Labels) is { } record && record.Volume == volume ? record : null;
+    }
+}
