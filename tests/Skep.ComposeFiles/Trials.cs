@@ -92,14 +92,14 @@ internal sealed class Trials(Lab lab, string path) : IDisposable
         Write("page", "second\n");
         using (var cut = Process.Start(new ProcessStartInfo(Skep, DeployArguments) { RedirectStandardOutput = true, Environment = { ["PATH"] = path } })!)
         {
-            while (await cut.StandardOutput.ReadLineAsync() is { } line && !line.Contains("is updated", StringComparison.Ordinal))
+            while (await cut.StandardOutput.ReadLineAsync() is { } line && !line.StartsWith("updated ", StringComparison.Ordinal))
             {
             }
             cut.Kill();
             await cut.WaitForExitAsync();
         }
         var next = (await DeployAsync()).OrFail();
-        Check(next.Out.Contains("trial runs, after", StringComparison.Ordinal), $"the next run did not go on: {next.Out}");
+        Check(next.Out.Contains("Deployed trial as release", StringComparison.Ordinal), $"the next run did not go on: {next.Out}");
         var service = (await EngineHttp.ListAsync(lab.Manager, "/services")).Single(service => service!["Spec"]!["Name"]!.GetValue<string>() == "trial_web")!;
         Check(service["UpdateStatus"]?["State"]?.GetValue<string>() == "completed", $"the update is {service["UpdateStatus"]}");
     }

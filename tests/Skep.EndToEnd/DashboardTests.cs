@@ -77,7 +77,16 @@ public sealed partial class DashboardTests(SecondCluster second) : SecondCluster
     }
 
     private static Task SeesAsync(BrowserPage page, params string[] texts) =>
-        Eventually.SeeAsync($"the page to say {string.Join(" and ", texts)}", 60, page.TextAsync, seen => texts.All(text => seen.Contains(text, StringComparison.Ordinal)));
+        Eventually.SeeAsync($"the page to say {string.Join(" and ", texts)}", 60, () => LoadedTextAsync(page), seen => texts.All(text => seen.Contains(text, StringComparison.Ordinal)));
+
+    /// <summary>Reloads a page whose scripts have not started after 15 s. Chromium aborts requests when a lab adds a network interface.</summary>
+    private static async Task<string> LoadedTextAsync(BrowserPage page)
+    {
+        var text = await page.TextAsync();
+        if (text.Trim() == "/")
+            await page.EvaluateAsync("if (performance.now() > 15000) setTimeout(() => location.reload()); 1");
+        return text;
+    }
 
     /// <summary>Clicks the button or link with these words.</summary>
     private static Task<string> ClickAsync(BrowserPage page, string words) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Skep.EndToEnd.Lab;
 using Xunit;
 
@@ -24,7 +25,7 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
             command: sh -c 'cat /etc/web/site.conf; test -e /data/migrated || exit 9; trap exit TERM; while true; do sleep 0.2; done'
             depends_on: { migrate: { condition: service_completed_successfully } }
             volumes: ["./conf:/etc/web", "data:/data:ro"]
-          other: { image: "box:1", command: "sleep 1d" }
+          other: { image: "box:1", command: "sleep 1d", network_mode: host }
         volumes: { data: {} }
         """;
 
@@ -43,38 +44,84 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
         try
         {
             var first = (await DeployAsync()).OrFail().Out;
-            Assert.Contains("shop runs, after", first, StringComparison.Ordinal);
+            Assert.Contains("Deployed shop as release 1 in", first, StringComparison.Ordinal);
             Assert.Contains("nothing to do", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
 
             var others = await TasksAsync("other");
             Write("conf/site.conf", "second\n");
             var second = (await DeployAsync()).OrFail().Out;
-            Assert.Equal(["update  shop_web"], second.Split('\n').Where(line => line.StartsWith("update", StringComparison.Ordinal)).Select(line => string.Join("  ", line.Split("  ")[..2])));
+            Assert.Equal(["update  shop_web"], second.Split('\n').Where(line => line.StartsWith("update ", StringComparison.Ordinal)).Select(line => string.Join("  ", line.Split("  ")[..2])));
             await Eventually.SeeAsync("the new file", 20, async () => (await Cluster.Docker("service logs --raw shop_web")).Out, log => log.Contains("second", StringComparison.Ordinal));
             Assert.Equal(others, await TasksAsync("other"));
 
             var version = (await Cluster.Docker("service inspect shop_web --format {{.Version.Index}}")).Out;
             var preview = await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "rollback", "shop", "--dry-run", "--json");
-            Assert.Equal("""{"project":"shop","services":[{"name":"shop_web","change":"update"}]}""", preview.OrFail().Out.Trim());
+            var planned = Assert.Single(JsonNode.Parse(preview.OrFail().Out)!["services"]!.AsArray())!;
+            Assert.Equal(("shop_web", "update", "configs./etc/web/site.conf"), ((string?)planned["name"], (string?)planned["change"], (string?)planned["fields"]![0]!["field"]));
             Assert.Equal(version, (await Cluster.Docker("service inspect shop_web --format {{.Version.Index}}")).Out);
 
             (await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "rollback", "shop", "--yes")).OrFail();
             await Eventually.SeeAsync("the first file again", 30, async () => (await Cluster.Docker("service logs --raw shop_web")).Lines.Count(line => line == "first"), count => count == 2);
-            await Eventually.SeeAsync("the end of the rollback", 60, async () => (await Cluster.Docker("service inspect shop_web --format {{.UpdateStatus.State}}")).Out.Trim(), state => state == "rollback_completed");
+            Assert.Equal("completed", (await Cluster.Docker("service inspect shop_web --format {{.UpdateStatus.State}}")).Out.Trim());
             Assert.Contains("update  shop_web", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
 
             Write("compose.yaml", Project.Replace("cat /etc/web/site.conf;", "echo the licence has ended; exit 3;", StringComparison.Ordinal));
             var broken = await DeployAsync();
             Assert.Equal(1, broken.ExitCode);
-            Assert.Contains("shop_web does not get ready", broken.Err, StringComparison.Ordinal);
+            Assert.Contains("shop_web did not become ready", broken.Err, StringComparison.Ordinal);
             Assert.Contains("the licence has ended", broken.Err, StringComparison.Ordinal);
-            await Eventually.SeeAsync("web as it was", 60, async () => (await Cluster.Docker("service ls --filter name=shop_web --format {{.Replicas}}")).Out.Trim(), replicas => replicas == "1/1");
+            Assert.Contains("Rolled back to release 4", broken.Err, StringComparison.Ordinal);
+            Assert.Equal("1/1", (await Cluster.Docker("service ls --filter name=shop_web --format {{.Replicas}}")).Out.Trim());
+            var releases = JsonNode.Parse((await SkepAsync("releases", "shop", "--json")).OrFail().Out)!.AsArray();
+            Assert.Equal(
+                ["deploy succeeded", "deploy succeeded", "rollback succeeded", "deploy succeeded", "deploy failed"],
+                releases.Select(release => $"{release!["action"]} {release["outcome"]}"));
             Write("compose.yaml", Project);
             Assert.Contains("nothing to do", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
         }
         finally
         {
             await Cluster.Docker("stack rm shop");
+        }
+    }
+
+    [Fact]
+    public async Task Data_is_found_by_its_record_or_by_asking_the_nodes_and_is_not_left_behind_unasked()
+    {
+        const string Counter = """
+            name: count
+            services:
+              db:
+                image: box:1
+                command: sh -c 'echo start >>/data/starts; echo "starts $$(wc -l </data/starts)"; trap exit TERM; while true; do sleep 0.2; done'
+                volumes: ["data:/data"]
+                deploy: { update_config: { monitor: 1s }, placement: { constraints: [WHERE] } }
+            volumes: { data: {} }
+            """;
+        _path = await TestPrograms.PathWithComposeAsync();
+        Task<CommandResult> DeployCounterAsync(string constraint, string service = "db")
+        {
+            Write("compose.yaml", Counter.Replace("WHERE", constraint, StringComparison.Ordinal).Replace("db:", $"{service}:", StringComparison.Ordinal));
+            return DeployAsync();
+        }
+        Task SeeAsync(string service, string line) =>
+            Eventually.SeeAsync(line, 20, () => Cluster.Docker($"service logs --raw count_{service}"), log => log.Lines.Contains(line));
+        try
+        {
+            Assert.Contains("count_data  is new, and will be created on h2", (await DeployCounterAsync("node.hostname==h2")).OrFail().Out, StringComparison.Ordinal);
+            Assert.Contains("--abandon-volume count_data", (await DeployCounterAsync("node.hostname==h1")).Err, StringComparison.Ordinal);
+
+            Assert.Contains("remove  count_db  (before count_pg starts)", (await DeployCounterAsync("", "pg")).OrFail().Out, StringComparison.Ordinal);
+            await SeeAsync("pg", "starts 2");
+
+            (await Cluster.Docker("stack rm count")).OrFail();
+            (await SkepAsync("volume", "forget", "count_data", "--yes")).OrFail();
+            Assert.Contains("create  count_db  on h2", (await DeployCounterAsync("")).OrFail().Out, StringComparison.Ordinal);
+            await SeeAsync("db", "starts 3");
+        }
+        finally
+        {
+            await Cluster.Docker("stack rm count");
         }
     }
 
@@ -88,6 +135,8 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
         Assert.Contains("compose.yaml:4: services.vpn.devices: a service gets no devices of its node", refused.Err, StringComparison.Ordinal);
         Assert.Empty((await Cluster.Docker("service ls -q --filter name=vpn")).Out);
     }
+
+    private Task<CommandResult> SkepAsync(params string[] arguments) => SkepTool.Run(["-H", Cluster.Peer.Socket(Cluster.Hosts), .. arguments]);
 
     private void Write(string file, string text) => File.WriteAllText(Path.Combine(_folder.FullName, file), text);
 

@@ -57,8 +57,13 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
         {
             var file = Path.Combine(_folder.FullName, "compose.yaml");
             File.WriteAllText(file, Project);
-            var deployed = await Command.Run(SkepTool.Program, ["-H", socket, "deploy", "--yes", "-f", file], TimeSpan.FromMinutes(2), environment: new Dictionary<string, string> { ["PATH"] = await TestPrograms.PathWithComposeAsync() });
-            Assert.Contains("note: site_other: Traefik router other is disabled: its port is not known: add the label traefik.http.services.other.loadbalancer.server.port=8000", deployed.OrFail().Out, StringComparison.Ordinal);
+            var path = new Dictionary<string, string> { ["PATH"] = await TestPrograms.PathWithComposeAsync() };
+            Task<CommandResult> DeployAsync() => Command.Run(SkepTool.Program, ["-H", socket, "deploy", "--yes", "-f", file], TimeSpan.FromMinutes(2), environment: path);
+            const string Fault = "services.other: Traefik router other is disabled: its port is not known: add the label traefik.http.services.other.loadbalancer.server.port=8000";
+            Assert.Contains(Fault, (await DeployAsync()).Err, StringComparison.Ordinal);
+            // The same label is only a warning once it is deployed.
+            (await Cluster.Docker($"{Create} --name site_other --label com.docker.stack.namespace=site --label 'traefik.http.routers.other.rule=Host(`other.test`)' box:1 sleep 1d")).OrFail();
+            Assert.Contains($"note: {Fault}", (await DeployAsync()).OrFail().Out, StringComparison.Ordinal);
             await Eventually.SeeAsync("the api", 60, () => AskAsync("site.test", "/api/who"), answer => answer == "200 api");
             await Eventually.SeeAsync("the site", 60, () => AskAsync("site.test", "/who", "ann:open sesame"), answer => answer == "200 web");
             Assert.Equal("401 Authentication required.", await AskAsync("site.test", "/who"));
@@ -72,6 +77,27 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
             (await SkepTool.Run("-H", socket, "edge", "down", "--yes")).OrFail();
             await Cluster.TryDocker("stack rm skep-edge");
         }
+    }
+
+    [Fact]
+    public async Task The_proxy_keeps_its_options_and_its_CA_and_survives_a_bad_update()
+    {
+        var image = await Monitoring.LoadAgentAsync(Cluster.Hosts, "h1", "h2");
+        var socket = Cluster.Peer.Socket(Cluster.Hosts);
+        Task<CommandResult> EdgeAsync(params string[] arguments) => Command.Run(SkepTool.Program, ["-H", socket, "edge", .. arguments], TimeSpan.FromMinutes(3));
+        (await EdgeAsync("up", "--image", image, "--authority", "internal", "--access-log", "--docker-socket", socket["unix://".Length..])).OrFail();
+        (await Cluster.Docker($"{Create} --name site --label skep.ports=site.test:80/https box:1 sleep 1d")).OrFail();
+        var root = await Eventually.SeeAsync("the internal CA", 30, () => EdgeAsync("certificate", "root"), answer => answer.ExitCode == 0);
+        Assert.Contains("skep-edge is up to date", (await EdgeAsync("up", "--image", image)).OrFail().Out, StringComparison.Ordinal);
+
+        Assert.Contains("no available node meets", (await EdgeAsync("up", "--image", image, "--constraint", "node.labels.edge==true")).Err, StringComparison.Ordinal);
+        Assert.Contains("Rolled back to release 1", (await EdgeAsync("up", "--image", image, "--docker-socket", "/no/such.sock")).Err, StringComparison.Ordinal);
+        Assert.Equal(["1/1", "2/2"], (await Cluster.Docker("service ls --filter name=skep-edge --format {{.Replicas}}")).Lines);
+
+        (await Cluster.Docker("stack rm skep-edge")).OrFail();
+        (await EdgeAsync("up", "--image", image)).OrFail();
+        Assert.Equal(root.Out, (await EdgeAsync("certificate", "root")).Out);
+        Assert.Contains("--access-log", (await Cluster.Docker("service inspect skep-edge_edge")).Out, StringComparison.Ordinal);
     }
 
     private async Task<string> AskAsync(string host, string path, string? login = null)

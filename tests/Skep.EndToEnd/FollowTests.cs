@@ -34,7 +34,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         using var forge = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{Cluster.Hosts.Address("h1")}:{HookPort}") };
         Assert.Equal(404, (int)(await forge.PostAsync("/follow/wrong", null, TestContext.Current.CancellationToken)).StatusCode);
         Assert.Equal(202, (int)(await forge.PostAsync(hook, null, TestContext.Current.CancellationToken)).StatusCode);
-        await SeeAsync("skep history --kind repository", "shop_web does not get ready");
+        await SeeAsync("skep history --kind repository", "shop_web did not become ready");
         await Cluster.WaitForReplicas("shop_web", "1/1");
         const string Page = "curl -s --unix-socket ${DOCKER_HOST#unix://} http://docker/skep/view";
         await SeeAsync(Page, "push a commit that fixes it");

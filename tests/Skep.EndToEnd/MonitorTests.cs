@@ -23,7 +23,8 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
         {
             // Each engine has a data folder of its own.
             var up = await SkepTool.Run("-H", Socket, "monitor", "up", "--docker-root", $"{Hosts.Folder}/{{{{.Node.Hostname}}}}/data", "--prometheus", PrometheusImage, "--publish");
-            Assert.Contains("agents run on 2 of 2 nodes", up.Out, StringComparison.Ordinal);
+            Assert.Matches(@"skep-monitor_agent +2/2", up.Out);
+            Assert.Contains("skep-monitor is up to date", (await SkepTool.Run("-H", Socket, "monitor", "up", "--dry-run")).Out, StringComparison.Ordinal);
 
             var prometheus = await Eventually.SeeAsync("the address of Prometheus", 60, async () => (await SkepTool.Run("-H", Socket, "monitor")).Lines.SingleOrDefault(line => line.StartsWith("skep-monitor_prometheus", StringComparison.Ordinal))?.Split(' ')[^1], address => address?.StartsWith("http://", StringComparison.Ordinal) == true);
             using var client = new HttpClient { BaseAddress = new Uri(prometheus!) };

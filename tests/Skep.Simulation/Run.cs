@@ -10,7 +10,7 @@ namespace Skep.Simulation;
 internal sealed class Run(RunOptions options)
 {
     private readonly World _world = new(options);
-    private readonly History _history = new();
+    private readonly Linearizability.History _history = new();
     private readonly List<ApiClient> _clients = [];
     private StackClient? _stacks;
 

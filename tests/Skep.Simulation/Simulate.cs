@@ -12,6 +12,7 @@ internal static class Simulate
         simulate: runs simulated clusters with faults, each from a seed, and checks what must always hold.
 
           ./test simulate --seeds N --minutes M [--seed S] [--managers K] [--trace FILE] [--json]
+          ./test simulate deployments --help      the simulation of an application's deployments
 
           --seeds N      so many seeds at most (default 100)
           --minutes M    so many minutes of real time at most (default 10)

@@ -1,5 +1,6 @@
 using Skep.Docker;
 using Skep.Stacks;
+using Skep.Stacks.Records;
 
 namespace Skep.Images;
 
@@ -40,9 +41,11 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     /// <summary>The image for one of Skep's own services. The system image is made available to all nodes first.</summary>
     /// <param name="given">The value of --image; null for the system image.</param>
-    public async Task<ServiceImage> EnsureImageAsync(string? given, CancellationToken cancellation)
+    /// <param name="isDryRun">Whether only its name is wanted.</param>
+    public async Task<ServiceImage> EnsureImageAsync(string? given, CancellationToken cancellation, bool isDryRun = false)
     {
-        var name = given ?? await DistributeSystemImageAsync(cancellation);
+        var name = given ?? await (isDryRun ? new SystemImageLoader(api, SystemImage.Find(), say)
+            .NameAsync(cancellation) : DistributeSystemImageAsync(cancellation));
         var isOurs = name.StartsWith($"{Registry}/", StringComparison.Ordinal);
         return new(name, isOurs ? await CredentialsAsync(cancellation) : null);
     }
@@ -59,8 +62,18 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <summary>Creates the registry, repairs it, or gives it another image.</summary>
     public Task<StoreClient> UpAsync(StoreOptions options, CancellationToken cancellation) => Setup.UpAsync(options, cancellation);
 
+    /// <summary>Shows what <see cref="UpAsync"/> would change in the registry's service.</summary>
+    public async Task<Planning.DeployPlan> PlanAsync(StoreOptions options, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return await Setup.PlanAsync(
+            (await EnsureImageAsync(options.Image, cancellation, isDryRun: true)).Name, options, cancellation);
+    }
+
     /// <summary>Who needs which image.</summary>
-    public async Task<ImageUsers> UsersAsync(CancellationToken cancellation) => new(await api.ListAsync<Types.Service>("/services", cancellation));
+    public async Task<ImageUsers> UsersAsync(CancellationToken cancellation) =>
+        new(await api.ListAsync<Types.Service>("/services", cancellation),
+            await new ReleaseStore(api).ReadAllAsync(cancellation));
 
     /// <summary>Removes the images of deployments that no service needs any more. Somebody may be about to use those that have just come.</summary>
     public async Task SweepAsync(StoreClient store, CancellationToken cancellation)

@@ -1,24 +1,20 @@
 using Skep.Docker;
+using Skep.Planning;
 using Skep.Stacks;
+using Skep.Stacks.Engine;
 
 namespace Skep.Images;
 
-/// <summary>Creates, repairs, upgrades and resizes the service of the built-in registry.</summary>
+/// <summary>
+/// Creates, repairs, upgrades and resizes the built-in registry. Its nodes pull its own image from it, so a first
+/// deployment on the manager alone comes before the real one.
+/// </summary>
 /// <param name="log">Reports progress.</param>
 internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<string> log)
 {
     private const int MaxReplicas = 3;
-    private const string Inspect = $"docker service ps --no-trunc {StoreService.FullName}";
 
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan PortTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>Tasks may be rejected for this long: a host reloads a pruned image, and a node opens the port, in seconds.</summary>
-    private static readonly TimeSpan RejectionGracePeriod = TimeSpan.FromSeconds(45);
-
-    /// <summary>A manager begins an update within this time.</summary>
-    private static readonly TimeSpan UpdateDelay = TimeSpan.FromSeconds(2);
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
     public static async Task RefuseInNamespaceAsync(DockerApi api, CancellationToken cancellation)
@@ -42,7 +38,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             system ??= await SystemImageDistribution.BeginAsync(api, log, cancellation);
         var image = options.Image ?? system!.Name;
         var key = await EnsureKeyAsync(cancellation);
-        var spec = new StoreSpec(image, (await registry.KeyConfigAsync(cancellation))!.ID, await EnsureNetworkAsync(cancellation), options);
+        var spec = new StoreSpec(image, options);
 
         if (options.IsEverywhere)
         {
@@ -60,7 +56,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             if (pin is not null)
                 await DrainedNodes.NeedAsync(api, $"node.id=={pin}", "the built-in registry", log, cancellation);
             log($"starting the built-in registry ({StoreService.FullName}){(options.IsEverywhere ? " on every node" : "")}");
-            await StartAsync(spec.ToSpec(pin), key, cancellation);
+            await DeployAsync(spec.ToSpec(pin), key, cancellation);
             if (pin is not null && !await HasIpvsAsync(image, cancellation))
             {
                 log($"the kernel of {info.Name} has no IPVS, so there is no routing mesh");
@@ -77,96 +73,66 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             using var store = await ConnectAsync(key, image, cancellation);
             await system.PushAsync(store, cancellation);
         }
-        try
-        {
-            await RollOutAsync(spec.ToSpec(), key, cancellation);
-        }
-        catch (CommandException e) when (working is not null && StoreService.ImageOf(working) != image)
-        {
-            log($"rolling the built-in registry back to {StoreService.ImageOf(working)}");
-            await RollOutAsync(working.Spec, key, cancellation);
-            throw new CommandException($"{e.Message}. It was rolled back");
-        }
+        await DeployAsync(await WithReplicasAsync(spec.ToSpec(), cancellation), key, cancellation);
         return await ConnectAsync(key, image, cancellation);
+    }
+
+    public async Task<DeployPlan> PlanAsync(string image, StoreOptions options, CancellationToken cancellation)
+    {
+        await RefuseInNamespaceAsync(api, cancellation);
+        options = options with { IsEverywhere = options.IsEverywhere || (await registry.ServiceAsync(cancellation))?.Spec.Mode.Global is not null };
+        return await StackOf(await WithReplicasAsync(new StoreSpec(image, options).ToSpec(), cancellation))
+            .DeployAsync(credentials: null, isDryRun: true, cancellation);
     }
 
     /// <summary>Fits the number of replicas to the nodes that there are now.</summary>
     public async Task ResizeAsync(Types.Service service, CancellationToken cancellation)
     {
-        if (service.Spec.Mode.Replicated is { } replicated && replicated.Replicas != await ReplicasAsync(service.Spec, cancellation))
-            await RollOutAsync(service.Spec, await EnsureKeyAsync(cancellation), cancellation);
-    }
-
-    /// <summary>Creates or updates the service, and waits for its first task.</summary>
-    /// <exception cref="CommandException">No task starts.</exception>
-    private async Task StartAsync(Types.ServiceSpec spec, StoreKey key, CancellationToken cancellation)
-    {
-        await PutAsync(spec, key, cancellation);
-        if (await WaitAsync(replicas: 1, awaitsUpdate: false, cancellation) is { } reason)
-            throw new CommandException($"the built-in registry does not start: {reason}");
-    }
-
-    /// <summary>Updates the service, and waits until all replicas run. Whoever pushes then finds them all.</summary>
-    /// <exception cref="CommandException">The update fails, or no replica runs afterwards.</exception>
-    private async Task RollOutAsync(Types.ServiceSpec spec, StoreKey key, CancellationToken cancellation)
-    {
-        var replicas = await ReplicasAsync(spec, cancellation);
-        if (spec.Mode.Replicated is { } replicated)
-            replicated.Replicas = replicas;
-        await PutAsync(spec, key, cancellation);
-        await Task.Delay(UpdateDelay, cancellation);
-        var reason = await WaitAsync(replicas, awaitsUpdate: true, cancellation);
-        if ((await registry.ServiceAsync(cancellation))?.UpdateStatus?.State == "paused")
-            throw new CommandException($"the update of the built-in registry failed: {reason ?? $"a task failed. See: {Inspect}"}");
-        if (reason is null)
+        if (service.Spec.Mode.Replicated is not { } replicated
+            || replicated.Replicas == await ReplicasAsync(service.Spec, cancellation))
             return;
-        var running = await registry.RunningAsync(cancellation);
-        if (running == 0)
-            throw new CommandException($"the built-in registry does not start: {reason}");
-        log($"warning: {running} of {replicas} replicas of the built-in registry are running: {reason}");
+        // It keeps its spec, which may be that of an older version.
+        foreach (var network in service.Spec.TaskTemplate.Networks ?? [])
+            network.Target = StoreService.Stack;
+        await DeployAsync(await WithReplicasAsync(service.Spec, cancellation), await EnsureKeyAsync(cancellation), cancellation);
     }
 
-    private async Task PutAsync(Types.ServiceSpec spec, StoreKey key, CancellationToken cancellation)
+    private async Task<Types.ServiceSpec> WithReplicasAsync(Types.ServiceSpec spec, CancellationToken cancellation)
     {
-        var present = await registry.ServiceAsync(cancellation);
-        // A service cannot change its mode. The images stay in the nodes' volumes.
-        if (present is not null && StoreSpec.ChangesMode(present, spec))
-            await api.DeleteAsync($"/services/{present.ID}", cancellation);
-        // Nodes always get the same credentials: with others, the tasks that run would be replaced.
-        var credentials = new RegistryCredentials(StoreService.Registry, StoreKey.User, key.ReadPassword);
-        await new StackObjects(api, StoreService.Stack).PutServiceAsync(StoreSpec.Name, spec, cancellation, credentials);
+        spec.Mode.Replicated?.Replicas = await ReplicasAsync(spec, cancellation);
+        return spec;
     }
 
-    /// <returns>Why fewer replicas run; null as soon as enough do.</returns>
-    private async Task<string?> WaitAsync(ulong replicas, bool awaitsUpdate, CancellationToken cancellation)
+    private AddonStack StackOf(Types.ServiceSpec spec)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(PollInterval, cancellation))
+        var stack = new AddonStack(api, StoreService.Stack, log);
+        stack.AddNetwork(new() { Name = StoreService.Stack });
+        stack.AddService(StoreSpec.Name, spec);
+        return stack;
+    }
+
+    /// <summary>Waits until all replicas run, so that whoever pushes finds them all. Some of them will do too.</summary>
+    private async Task DeployAsync(Types.ServiceSpec spec, StoreKey key, CancellationToken cancellation)
+    {
+        try
         {
-            var service = await registry.ServiceAsync(cancellation) ?? throw new CommandException($"{StoreService.FullName} was removed meanwhile");
-            var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
-            var running = tasks.Where(task => task is { DesiredState: "running", Status.State: "running" }).ToList();
-            if ((ulong)running.Count >= replicas && !(awaitsUpdate && service.UpdateStatus?.State == "updating"))
-                return null;
-            var waited = TimeProvider.System.GetElapsedTime(began);
-            var failed = tasks
-                .Where(task => task.Status.State is "rejected" or "failed")
-                .Where(task => task.Spec.ContainerSpec?.Image == StoreService.ImageOf(service))
-                .Where(task => !running.Exists(other => other.NodeID == task.NodeID) && (ulong)running.Count < replicas)
-                .MaxBy(task => task.CreatedAt);
-            if (failed is not null && (waited > RejectionGracePeriod || (awaitsUpdate && service.UpdateStatus?.State == "paused")))
-                return await ExplainAsync(failed, cancellation);
-            if (waited > StartTimeout)
-                return $"timed out. See: {Inspect}";
+            // Nodes always get the same credentials: with others, the tasks that run would be replaced.
+            await StackOf(spec)
+                .DeployAsync(new(StoreService.Registry, StoreKey.User, key.ReadPassword), isDryRun: false, cancellation);
         }
-    }
-
-    private async Task<string> ExplainAsync(Types.Task task, CancellationToken cancellation)
-    {
-        var node = (await api.ReadAsync<Types.Node>($"/nodes/{task.NodeID}", cancellation)).Description.Hostname;
-        var isSystemImage = SystemImage.TagOf(task.Spec.ContainerSpec!.Image) is not null;
-        return isSystemImage && task.Status.Err.Contains("No such image", StringComparison.Ordinal)
-            ? $"{node} lacks the system image. Add the host to cluster.yaml and run 'skep apply', or run: skep monitor image | ssh {node} docker load"
-            : $"on {node}: {task.Status.Err}. See: {Inspect}";
+        catch (DeployFailedException e)
+        {
+            var lacksImage = SystemImage.TagOf(spec.TaskTemplate.ContainerSpec!.Image) is not null
+                && (await api.ListAsync<Types.Task>(
+                    "/tasks", cancellation, ("label", $"{DockerLabels.Stack}={StoreService.Stack}")))
+                    .Any(task => task.Status.Err.Contains("No such image", StringComparison.Ordinal));
+            var message = lacksImage
+                ? $"{e.Message}. If a node lacks the system image, add it to cluster.yaml and run 'skep apply', or run: skep monitor image | ssh NODE docker load"
+                : e.Message;
+            if (!e.IsDeployed || await registry.RunningAsync(cancellation) == 0)
+                throw new CommandException(message) { Details = e.Details };
+            log($"warning: {message}");
+        }
     }
 
     /// <summary>The engine loads the kernel's module when it starts a task with a virtual IP, so ask only after that.</summary>
@@ -218,13 +184,5 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             return present;
         await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = StoreService.KeyName, Data = StoreKey.Make() }, cancellation);
         return (await registry.KeyAsync(cancellation))!;
-    }
-
-    private async Task<string> EnsureNetworkAsync(CancellationToken cancellation)
-    {
-        var networks = await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", StoreService.Stack));
-        var wanted = new Types.NetworkCreateRequest { Name = StoreService.Stack, Driver = "overlay", Labels = StoreSpec.Labels };
-        return networks.FirstOrDefault(network => network.Name == wanted.Name)?.Id
-            ?? await api.CreateAsync("/networks/create", wanted, cancellation);
     }
 }

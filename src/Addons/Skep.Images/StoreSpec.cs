@@ -10,9 +10,7 @@ public sealed record StoreOptions(bool IsEverywhere = false, string? Image = nul
 
 /// <summary>The settings of the store's service.</summary>
 /// <param name="program">Its image.</param>
-/// <param name="key">The id of the config with the key.</param>
-/// <param name="network">The id of the network on which stores find each other.</param>
-internal sealed class StoreSpec(string program, string key, string network, StoreOptions options)
+internal sealed class StoreSpec(string program, StoreOptions options)
 {
     /// <summary>The end of <see cref="StoreService.FullName"/>.</summary>
     public const string Name = "store";
@@ -43,10 +41,10 @@ internal sealed class StoreSpec(string program, string key, string network, Stor
                 ReadOnly = true,
                 CapabilityDrop = ["ALL"],
                 Mounts = [new() { Type = "volume", Source = StoreService.Stack, Target = DataPath }],
-                Configs = [new() { ConfigID = key, ConfigName = StoreService.KeyName, File = new() { Name = KeyPath, UID = "0", GID = "0", Mode = 0b100_000_000 } }],
+                Configs = [new() { ConfigName = StoreService.KeyName, File = new() { Name = KeyPath, UID = "0", GID = "0", Mode = 0b100_000_000 } }],
             },
             Resources = new() { Limits = new() { MemoryBytes = Memory } },
-            Networks = [new() { Target = network }],
+            Networks = [new() { Target = StoreService.Stack }],
             Placement = new()
             {
                 MaxReplicas = options.IsEverywhere ? 0u : 1,

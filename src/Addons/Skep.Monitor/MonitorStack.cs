@@ -1,3 +1,6 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Skep.Planning;
 using Skep.Routes;
 using Skep.Stacks;
 using Skep.View;
@@ -7,6 +10,8 @@ namespace Skep.Monitor;
 /// <summary>What skep monitor up brings.</summary>
 public sealed record MonitorOptions
 {
+    public const int DefaultMetricsPort = 9323;
+
     /// <summary>The engines' data folder; null for that of the manager's engine. Swarm's templates work in it.</summary>
     public string? DockerRoot { get; init; }
 
@@ -23,12 +28,12 @@ public sealed record MonitorOptions
     public bool Publish { get; init; }
 
     /// <summary>The port of the managers' metrics.</summary>
-    public int MetricsPort { get; init; } = 9323;
+    public int MetricsPort { get; init; } = DefaultMetricsPort;
 }
 
 /// <summary>The stack skep-monitor: an agent on every node, and if wanted Prometheus with the alert rules and Grafana with the dashboards. It uses only the Docker API.</summary>
 /// <param name="say">Tells the user what goes on.</param>
-public sealed class MonitorStack(DockerApi api, Action<string> say)
+public sealed partial class MonitorStack(DockerApi api, Action<string> say)
 {
     public const string Name = "skep-monitor";
     public const int PrometheusPort = 9090;
@@ -40,36 +45,74 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
     /// <summary>The temporary registry of 0.2.0, which an interrupted run left behind.</summary>
     private const string ImageService = "images";
 
+    private const string PrometheusConfig = "/etc/prometheus/prometheus.yml";
     private const string UsualDockerRoot = "/var/lib/docker";
     private const int MostNodesOfUsualNetwork = 250;
     private const long AgentMemory = 128 << 20;
     private const string Nobody = "65534:65534";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
     private readonly StackObjects _objects = new(api, Name);
+    private readonly AddonStack _stack = new(api, Name, say);
+
+    /// <summary>The options of the services that run.</summary>
+    public async Task<MonitorOptions> OptionsAsync(CancellationToken cancellation)
+    {
+        var services = await _objects.ServicesAsync(cancellation);
+        Types.ServiceSpec? SpecOf(string name) =>
+            services.FirstOrDefault(service => service.Spec.Name == _stack.FullName(name))?.Spec;
+        var (agent, prometheus, grafana) = (SpecOf(AgentService), SpecOf("prometheus"), SpecOf("grafana"));
+        var config = prometheus?.TaskTemplate.ContainerSpec?.Configs?.Find(use => use.File?.Name == PrometheusConfig);
+        var text = config is null
+            ? ""
+            : Encoding.UTF8.GetString(
+                (await api.ReadAsync<Types.Config>($"/configs/{config.ConfigID}", cancellation)).Spec.Data ?? []);
+        return new()
+        {
+            DockerRoot = agent is null ? null : AddonStack.ArgumentOf(agent, "--docker-root") ?? UsualDockerRoot,
+            Prometheus = prometheus?.TaskTemplate.ContainerSpec?.Image,
+            Grafana = grafana?.TaskTemplate.ContainerSpec?.Image,
+            // One that has no ports must not get them unasked.
+            Publish = (prometheus ?? grafana) is not null
+                && new[] { prometheus, grafana }.All(spec => spec is null or { EndpointSpec.Ports.Count: > 0 }),
+            MetricsPort = ManagerPort().Match(text) is { Success: true } port
+                ? int.Parse(port.Groups[1].Value, CultureInfo.InvariantCulture)
+                : MonitorOptions.DefaultMetricsPort,
+        };
+    }
 
     /// <param name="ensureImage">Gives the agents' image, once the options are known to be right.</param>
     /// <exception cref="CommandException">Something is missing, or a task does not run after some minutes.</exception>
-    public async Task UpAsync(MonitorOptions options, Func<Task<ServiceImage>> ensureImage, CancellationToken cancellation)
+    public async Task<DeployPlan> UpAsync(
+        MonitorOptions options, Func<Task<ServiceImage>> ensureImage, bool isDryRun, CancellationToken cancellation)
     {
         var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        if (nodes.Count > MostNodesOfUsualNetwork && options.Subnet is null)
+        var networks = (await api.ListAsync<Types.NetworkResource>("/networks", cancellation)).ToLookup(network => network.Name);
+        var hasSubnet = networks[_stack.FullName("agents")]
+            .Any(network => network.IPAM.Config?.Exists(
+                range => !range.Subnet.EndsWith("/24", StringComparison.Ordinal)) == true);
+        if (nodes.Count > MostNodesOfUsualNetwork && options.Subnet is null && !hasSubnet)
             throw new CommandException(
                 $"the default network is too small for the agents of {nodes.Count} nodes. Specify a free subnet, such "
                 + "as --subnet 10.200.0.0/16");
         // Without a way out, an agent can give what it reads only to those in this network.
-        var network = await _objects.NeedNetworkAsync("agents", new() { Internal = true, IPAM = options.Subnet is null ? null : new() { Config = [new() { Subnet = options.Subnet }] } }, cancellation);
+        var network = _stack.AddNetwork(new()
+        {
+            Name = _stack.FullName("agents"),
+            Internal = true,
+            IPAM = options.Subnet is null ? null : new() { Config = [new() { Subnet = options.Subnet }] },
+        });
         var image = await ensureImage();
-        await _objects.RemoveServiceAsync(ImageService, cancellation);
-        await _objects.PutServiceAsync(AgentService, AgentSpec(image, network, options.DockerRoot ?? (info.DockerRootDir.Length > 0 ? info.DockerRootDir : UsualDockerRoot)), cancellation, image.Credentials);
+        _stack.Retire(ImageService);
+        _stack.AddService(AgentService, AgentSpec(
+            image, network, options.DockerRoot ?? (info.DockerRootDir.Length > 0 ? info.DockerRootDir : UsualDockerRoot)));
+        // The edges have their metrics in their controller's network.
         if (options.Prometheus is not null)
-            await _objects.PutServiceAsync("prometheus", await PrometheusSpecAsync(options, network, nodes, cancellation), cancellation);
+            _stack.AddService("prometheus", PrometheusSpec(
+                options, [network, Outside(), .. networks[EdgeNames.Control].Take(1).Select(edges => edges.Name)], nodes));
         if (options.Grafana is not null)
-            await _objects.PutServiceAsync("grafana", await GrafanaSpecAsync(options, network, cancellation), cancellation);
-        await AwaitTasksAsync(image, cancellation);
+            _stack.AddService("grafana", GrafanaSpec(options, network));
+        return await _stack.DeployAsync(image.Credentials, isDryRun, cancellation);
     }
 
     /// <summary>Removes all that <see cref="UpAsync"/> made, and returns the names of the services.</summary>
@@ -124,41 +167,35 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         };
     }
 
-    private async Task<Types.ServiceSpec> PrometheusSpecAsync(MonitorOptions options, string network, IReadOnlyList<Types.Node> nodes, CancellationToken cancellation) => Server(
+    private Types.ServiceSpec PrometheusSpec(
+        MonitorOptions options, string[] networks, IReadOnlyList<Types.Node> nodes) => Server(
         options.Prometheus!,
-        ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--storage.tsdb.retention.time=15d", "--storage.tsdb.retention.size=10GB"],
-        [
-            await _objects.NeedConfigAsync("/etc/prometheus/prometheus.yml", ConfigurationOf(nodes, options.MetricsPort), cancellation),
-            await _objects.NeedConfigAsync("/etc/prometheus/alerts.yml", Files.Read("alerts.yml"), cancellation),
-        ],
-        "/prometheus", [network, await OutsideAsync(cancellation), .. await EdgesAsync(cancellation)], options.Publish ? PrometheusPort : null);
+        [$"--config.file={PrometheusConfig}", "--storage.tsdb.path=/prometheus", "--storage.tsdb.retention.time=15d", "--storage.tsdb.retention.size=10GB"],
+        [_stack.AddConfig(PrometheusConfig, ConfigurationOf(nodes, options.MetricsPort)), _stack.AddConfig("/etc/prometheus/alerts.yml", Files.Read("alerts.yml"))],
+        "/prometheus", networks, options.Publish ? PrometheusPort : null);
 
-    private async Task<Types.ServiceSpec> GrafanaSpecAsync(MonitorOptions options, string network, CancellationToken cancellation)
+    private Types.ServiceSpec GrafanaSpec(MonitorOptions options, string network)
     {
-        var configs = new List<Types.ConfigReference>
-        {
-            await _objects.NeedConfigAsync("/etc/grafana/provisioning/datasources/skep.yml", $$"""
+        List<Types.ConfigReference> configs =
+        [
+            _stack.AddConfig("/etc/grafana/provisioning/datasources/skep.yml", $$"""
                 apiVersion: 1
                 datasources:
                   - {name: Prometheus, type: prometheus, url: "http://tasks.{{Name}}_prometheus:{{PrometheusPort}}", isDefault: true}
-                """, cancellation),
-            await _objects.NeedConfigAsync("/etc/grafana/provisioning/dashboards/skep.yml", """
+                """),
+            _stack.AddConfig("/etc/grafana/provisioning/dashboards/skep.yml", """
                 apiVersion: 1
                 providers:
                   - {name: Skep, folder: Skep, options: {path: /etc/skep/dashboards}}
-                """, cancellation),
-        };
-        foreach (var dashboard in Files.Dashboards)
-            configs.Add(await _objects.NeedConfigAsync($"/etc/skep/{dashboard}", Files.Read(dashboard), cancellation));
-        return Server(options.Grafana!, [], configs, "/var/lib/grafana", [network, await OutsideAsync(cancellation)], options.Publish ? GrafanaPort : null);
+                """),
+            .. Files.Dashboards.Select(dashboard => _stack.AddConfig($"/etc/skep/{dashboard}", Files.Read(dashboard))),
+        ];
+        return Server(
+            options.Grafana!, [], configs, "/var/lib/grafana", [network, Outside()], options.Publish ? GrafanaPort : null);
     }
 
-    /// <summary>The network in which the edges give their figures; none if there are no edges.</summary>
-    private async Task<IEnumerable<string>> EdgesAsync(CancellationToken cancellation) =>
-        (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Control))).Where(network => network.Name == EdgeNames.Control).Select(network => network.Id);
-
     /// <summary>A network by which Prometheus reaches the managers, and Grafana its visitors.</summary>
-    private Task<string> OutsideAsync(CancellationToken cancellation) => _objects.NeedNetworkAsync("outside", new(), cancellation);
+    private string Outside() => _stack.AddNetwork(new() { Name = _stack.FullName("outside") });
 
     /// <param name="data">The folder whose contents stay on the node, in a volume.</param>
     private Types.ServiceSpec Server(string image, List<string> arguments, List<Types.ConfigReference> configs, string data, string[] networks, uint? port) => new()
@@ -172,25 +209,9 @@ public sealed class MonitorStack(DockerApi api, Action<string> say)
         EndpointSpec = new() { Mode = "dnsrr", Ports = port is null ? [] : [new() { TargetPort = port.Value, PublishedPort = port.Value, PublishMode = "host" }] },
     };
 
-    private async Task AwaitTasksAsync(ServiceImage image, CancellationToken cancellation)
-    {
-        var began = TimeProvider.System.GetTimestamp();
-        for (var told = ""; ;)
-        {
-            var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => node.Status.State == "ready" && node.Spec.Availability != "drain" && image.RunsOn(node));
-            var services = (await StatusAsync(cancellation))
-                .Select(service => (service.Service, Running: service.Tasks.Count(task => task.Status.State == "running"), Wanted: service.Service == _objects.FullName(AgentService) ? nodes : 1)).ToList();
-            var text = string.Join(", ", services.Select(service => service.Service == _objects.FullName(AgentService) ? $"agents run on {service.Running} of {nodes} nodes" : $"{service.Service} {(service.Running > 0 ? "is running" : "is starting")}"));
-            if (text != told)
-                say(told = text);
-            if (services.Find(service => service.Running < service.Wanted) is not { Service: { } late })
-                return;
-            if (TimeProvider.System.GetElapsedTime(began) > Patience)
-                throw new CommandException(
-                    $"timed out waiting for the tasks of {late}. See: docker service ps --no-trunc {late}");
-            await Task.Delay(Pause, cancellation);
-        }
-    }
+    /// <summary>Finds the port in a list of managers, as <see cref="ConfigurationOf"/> writes it.</summary>
+    [GeneratedRegex(@"\['[^']+:(\d{1,5})'")]
+    private static partial Regex ManagerPort();
 
     private static Types.ContainerSpec Confined(string image, params List<string> arguments) => new() { Image = image, Args = arguments, ReadOnly = true, CapabilityDrop = ["ALL"] };
 

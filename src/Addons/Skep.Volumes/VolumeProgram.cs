@@ -58,17 +58,19 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
         EndpointSpec = new() { Mode = "dnsrr" },
     };
 
-    /// <summary>A service that keeps one task of it running.</summary>
-    internal Types.ServiceSpec Lasting(IEnumerable<string> arguments, Types.Mount mount, string constraint, string network, long memory)
+    /// <summary>A service that keeps one task of it running, in the helpers' network.</summary>
+    internal Types.ServiceSpec Lasting(
+        AddonStack stack, IEnumerable<string> arguments, Types.Mount mount, string constraint, long memory)
     {
         var spec = Once(arguments, [mount], new() { Replicated = new() { Replicas = 1 } }, [constraint]);
-        var task = spec.TaskTemplate;
+        var (task, network) = (spec.TaskTemplate,
+            stack.AddNetwork(new() { Name = stack.FullName(Helpers.HelperServices.Network), Attachable = true }));
         (task.RestartPolicy, task.ContainerSpec!.CapabilityAdd, task.Networks, task.Resources) = (null, null, [new() { Target = network }], new() { Limits = new() { MemoryBytes = memory } });
         task.LogDriver!.Options = new() { ["max-size"] = "5m" };
         return spec;
     }
 
-    /// <summary>Makes or changes a service of the stack, and waits until it runs so.</summary>
+    /// <summary>Starts a helper, and waits until its task runs.</summary>
     /// <exception cref="CommandException">It does not start.</exception>
     internal async Task StartAsync(DockerApi api, string name, Types.ServiceSpec spec, CancellationToken cancellation)
     {

@@ -4,11 +4,13 @@ namespace Skep.Volumes;
 /// <param name="Node">The node's id; empty while no task has made the volume.</param>
 public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.Service> Services)
 {
-    public static IReadOnlyList<VolumeUse> Of(IReadOnlyList<Types.Service> services, IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes)
+    /// <param name="records">By volume. A record counts where no task runs.</param>
+    public static IReadOnlyList<VolumeUse> Of(
+        IReadOnlyList<Types.Service> services, IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         var places = tasks.Where(task => task.NodeID.Length > 0).ToLookup(task => task.ServiceID);
-        return [.. services.SelectMany(service => Volumes(service).SelectMany(volume => NodesOf(service, places[service.ID], nodes), (volume, node) => (volume.Source, Node: node, Service: service)))
+        return [.. services.SelectMany(service => Volumes(service).SelectMany(volume => NodesOf(service, places[service.ID], nodes, records?.GetValueOrDefault(volume.Source)), (volume, node) => (volume.Source, Node: node, Service: service)))
             .GroupBy(use => (use.Source, use.Node), use => use.Service).Select(use => new VolumeUse(use.Key.Source, use.Key.Node, [.. use.Distinct()]))
             .OrderBy(use => use.Volume, StringComparer.Ordinal).ThenBy(use => use.Node, StringComparer.Ordinal)];
     }
@@ -20,9 +22,15 @@ public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.S
         return service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack) == VolumeProgram.Stack ? [] : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount.Type == "volume" && mount.Source.Length > 0);
     }
 
-    /// <summary>Where its tasks are; while it has none, the node to which it is tied, or on which it ran last.</summary>
-    private static IEnumerable<string> NodesOf(Types.Service service, IEnumerable<Types.Task> tasks, IReadOnlyList<Types.Node> nodes) =>
-        tasks.Where(task => task.DesiredState == "running").Select(task => task.NodeID).Distinct().DefaultIfEmpty(VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } tie
-            ? nodes.FirstOrDefault(node => node.Description.Hostname.Equals(tie, StringComparison.OrdinalIgnoreCase))?.ID ?? tie
-            : tasks.MaxBy(task => task.CreatedAt)?.NodeID ?? "");
+    /// <summary>
+    /// Where its tasks are; while it has none, the recorded node, the one to which it is pinned, or that on which it
+    /// ran last.
+    /// </summary>
+    private static IEnumerable<string> NodesOf(
+        Types.Service service, IEnumerable<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, VolumeRecord? record) =>
+        tasks.Where(task => task.DesiredState == "running").Select(task => task.NodeID).Distinct().DefaultIfEmpty(record?.NodeId
+            ?? (VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } tie
+                ? nodes.FirstOrDefault(
+                    node => node.Description.Hostname.Equals(tie, StringComparison.OrdinalIgnoreCase))?.ID ?? tie
+                : tasks.MaxBy(task => task.CreatedAt)?.NodeID ?? ""));
 }

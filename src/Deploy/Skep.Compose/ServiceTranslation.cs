@@ -36,7 +36,7 @@ internal static class ServiceTranslation
             {
                 ContainerSpec = container,
                 Networks = NetworkTranslation.AttachmentsOf(project, key, service, findings),
-                RestartPolicy = RestartOf(service, isJob),
+                RestartPolicy = RestartOf(service, isJob, Labels.IsScheduled(labels)),
                 Resources = ResourcesOf(key, service, findings),
                 Placement = PlacementOf(service),
                 LogDriver = service.Logging?.Driver is { Length: > 0 } driver ? new() { Name = driver, Options = service.Logging.Options?.ToDictionary() } : null,
@@ -54,12 +54,17 @@ internal static class ServiceTranslation
             (spec.UpdateConfig, spec.RollbackConfig) = (UpdateOf(service.Deploy?.UpdateConfig, order, "rollback"), UpdateOf(service.Deploy?.RollbackConfig, order, "pause"));
         }
         spec.Labels[Labels.Version] = Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(spec, GoJson.TypeOf<ServiceSpec>())))[..16];
-        return new WantedService(key, spec, StartOrder.Before(project, service), [.. mounts.Data.Distinct(StringComparer.Ordinal)]);
+        return new WantedService(
+            key, spec, StartOrder.Before(project, service), [.. mounts.Data.Distinct(StringComparer.Ordinal)])
+        {
+            AlwaysPulls = service.PullPolicy is { ValueKind: JsonValueKind.String } policy && policy.GetString() == "always",
+        };
     }
 
     /// <summary>It ends by itself: somebody waits for that, or nobody wants it back.</summary>
     private static bool IsJob(Project project, string key, Model.Service service) =>
-        StartOrder.IsAwaited(project, key) || service is { Restart: "no", Ports: null or { Count: 0 }, Deploy.RestartPolicy: null } or { Restart: "no", Ports: null or { Count: 0 }, Deploy: null };
+        service.Deploy?.Mode is "replicated-job" or "global-job" || StartOrder.IsAwaited(project, key)
+            || service is { Restart: "no", Ports: null or { Count: 0 }, Deploy.RestartPolicy: null } or { Restart: "no", Ports: null or { Count: 0 }, Deploy: null };
 
     private static ServiceMode ModeOf(Model.Service service, bool isJob)
     {
@@ -73,7 +78,7 @@ internal static class ServiceTranslation
         };
     }
 
-    private static RestartPolicy RestartOf(Model.Service service, bool isJob)
+    private static RestartPolicy RestartOf(Model.Service service, bool isJob, bool isScheduled)
     {
         if (service.Deploy?.RestartPolicy is { } given)
             return new() { Condition = given.Condition ?? "any", Delay = ComposeValue.Duration(given.Delay), MaxAttempts = given.MaxAttempts, Window = ComposeValue.Duration(given.Window) };
@@ -82,8 +87,9 @@ internal static class ServiceTranslation
             ["no"] => new() { Condition = "none" },
             ["on-failure", var most] => new() { Condition = "on-failure", MaxAttempts = ulong.Parse(most, CultureInfo.InvariantCulture) },
             ["on-failure"] => new() { Condition = "on-failure" },
-            // A job that fails for ever would keep the whole project waiting.
-            _ when isJob => new() { Condition = "on-failure", MaxAttempts = 3 },
+            _ when isScheduled => new() { Condition = "on-failure", MaxAttempts = 3 },
+            // As in Compose, a migration runs once.
+            _ when isJob => new() { Condition = "none" },
             _ => new() { Condition = "any" },
         };
     }

@@ -33,6 +33,14 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
         return archive.Tag;
     }
 
+    /// <summary>The name of the image that <see cref="LoadOnManagerAsync"/> would provide.</summary>
+    public async Task<string> NameAsync(CancellationToken cancellation)
+    {
+        var architecture = (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Architecture;
+        // Without an archive, nothing is loaded.
+        return image.For(architecture)?.Name ?? SystemImage.NameOf(await LoadOnManagerAsync(cancellation));
+    }
+
     /// <summary>Loads the image over ssh on nodes that cannot pull it. A node that fails is reported and left out.</summary>
     public async Task CopyAsync(string tag, IEnumerable<Types.Node> nodes, CancellationToken cancellation)
     {

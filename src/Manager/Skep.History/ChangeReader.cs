@@ -42,7 +42,8 @@ internal sealed class ChangeReader
                 NetworkChange network => OfObject("network", network, network.Either.Spec?.Annotations, at),
                 SecretChange { Old: { } old, New: { } secret } when Wire.FollowedRepository.Of(secret.Spec?.Annotations) is { } followed => Decisions.Of(followed, Wire.FollowedRepository.Of(old.Spec?.Annotations), at),
                 SecretChange secret => OfObject("secret", secret, secret.Either.Spec?.Annotations, at),
-                ConfigChange lease when Leases.IsLease((lease.Old ?? lease.New)!.Spec) && Leases.IsLease((lease.New ?? lease.Old)!.Spec) => null,
+                ConfigChange lease when Leases.IsLease((lease.Old ?? lease.New)!.Spec)
+                    && Leases.IsLease((lease.New ?? lease.Old)!.Spec) => null,
                 ConfigChange config => OfObject("config", config, config.Either.Spec?.Annotations, at),
                 ClusterChange { Old: var old, New: var cluster } when old.IsPaused() != cluster.IsPaused() =>
                     new HistoryEntry
@@ -63,7 +64,8 @@ internal sealed class ChangeReader
 
     private HistoryEntry? OfTask(TaskRecord old, TaskRecord task, DateTimeOffset at)
     {
-        if (task.ServiceId.Length == 0)
+        if (task.ServiceId.Length == 0
+            || task.Spec.ServiceAnnotations.Name.StartsWith(Docker.VolumeLabels.ProbePrefix, StringComparison.Ordinal))
             return null;
         if (old.State != task.State && task.State is Wire.TaskState.Complete or Wire.TaskState.Failed && task.Spec.ServiceAnnotations.HasSchedule())
             return OfRun(task, at);

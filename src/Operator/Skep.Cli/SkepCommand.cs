@@ -42,7 +42,7 @@ internal static class SkepCommand
         (string Heading, IReadOnlyList<Command> Commands)[] groups =
         [
             ("Applications", [
-                DeployCommand.Create(host), RollbackCommand.Create(host), LogsCommand.Create(host),
+                DeployCommand.Create(host), RollbackCommand.Create(host), ReleasesCommand.Create(host), LogsCommand.Create(host),
                 ExecCommand.Create(host), Service(host)]),
             ("Inspect", [
                 StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),

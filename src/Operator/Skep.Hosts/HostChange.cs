@@ -105,8 +105,13 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public bool Moves => Labels.ContainsKey(DockerLabels.Namespace);
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
-            .Select(label => label.Key == SpareManagers.MaintenanceLabel ? "end the interrupted maintenance" : label.Key == DockerLabels.Namespace
-                ? $"drain the node and move it to {(label.Value is null ? "the shared nodes" : $"namespace {label.Value}")}" : $"label {label.Key}={label.Value}")
+            .Select(label => label.Key switch
+            {
+                SpareManagers.MaintenanceLabel => "end the interrupted maintenance",
+                DockerLabels.Namespace =>
+                    $"drain the node and move it to {(label.Value is null ? "the shared nodes" : $"namespace {label.Value}")}",
+                _ => $"label {label.Key}={label.Value}",
+            })
             .Concat(Availability is null ? [] : [$"set availability to {Availability}{DrainReason}"]));
 
         private string DrainReason =>

@@ -70,11 +70,13 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
 
     /// <summary>Drains a node, and notes on it that skep did.</summary>
     /// <returns>False if it was drained before, so that there is nothing to give back.</returns>
-    public Task<bool> DrainAsync(string nodeId, CancellationToken cancellation) => DrainAsync(nodeId, isMaintenance: false, cancellation);
+    public Task<bool> DrainAsync(string nodeId, CancellationToken cancellation) =>
+        DrainAsync(nodeId, isMaintenance: false, cancellation);
 
     /// <summary>Drains a node, and keeps deployments from reactivating it until <see cref="EndMaintenanceAsync"/>.</summary>
     /// <returns>False if it was drained before.</returns>
-    public Task<bool> BeginMaintenanceAsync(string nodeId, CancellationToken cancellation) => DrainAsync(nodeId, isMaintenance: true, cancellation);
+    public Task<bool> BeginMaintenanceAsync(string nodeId, CancellationToken cancellation) =>
+        DrainAsync(nodeId, isMaintenance: true, cancellation);
 
     /// <param name="reactivate">Whether the node gets its former availability back.</param>
     public Task EndMaintenanceAsync(string nodeId, bool reactivate, CancellationToken cancellation) => UpdateAsync(nodeId, spec =>

@@ -8,6 +8,15 @@ public partial class CommandException(string message) : Exception(message)
     /// <summary>The message without the name of the host, for texts that name it already.</summary>
     public virtual string Reason => Message;
 
+    /// <summary>The HTTP status with which a manager refused the request; 0 for other failures.</summary>
+    public int HttpStatus { get; init; }
+
+    /// <summary>Whether the object had changed since it was read.</summary>
+    public bool IsOutOfSequence => Message.Contains("out of sequence", StringComparison.Ordinal);
+
+    /// <summary>Whether an object of that name exists already.</summary>
+    public bool IsNameTaken => HttpStatus == 409 || Message.Contains("already exists", StringComparison.Ordinal);
+
     /// <summary>Lines that stand below the message, such as what a container said.</summary>
     public IReadOnlyList<string> Details { get; init; } = [];
 

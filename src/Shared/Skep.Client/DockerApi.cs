@@ -94,6 +94,10 @@ public sealed class DockerApi : IDisposable
     /// <summary>The API behind a unix socket of another host.</summary>
     public static DockerApi Connect(Ssh ssh, SshTarget target, string socket) => new(Over(_ => ValueTask.FromResult(ssh.OpenSocket(target, socket)), MostSessions), $"{target}:{socket}");
 
+    /// <summary>The API behind a handler, such as a manager in a simulation.</summary>
+    /// <param name="name">Stands for it in messages.</param>
+    public static DockerApi Connect(HttpMessageHandler handler, string name) => new(handler, name);
+
     /// <summary>Reads an answer that is sent back later, and so must keep what skep does not know.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task<JsonNode> GetAsync(string path, CancellationToken cancellation) => ReadAsync<JsonNode>(path, cancellation);
@@ -101,6 +105,35 @@ public sealed class DockerApi : IDisposable
     /// <summary>Reads an answer of Docker's API.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task<T> ReadAsync<T>(string path, CancellationToken cancellation) => ReadAsync(path, GoJson.TypeOf<T>(), cancellation);
+
+    /// <summary>Reads an object of Docker's API; null if there is none.</summary>
+    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
+    public async Task<T?> FindAsync<T>(string path, CancellationToken cancellation)
+        where T : class
+    {
+        try
+        {
+            return await ReadAsync<T>(path, cancellation);
+        }
+        catch (CommandException e) when (e.HttpStatus == 404)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Deletes an object, unless it is gone already.</summary>
+    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
+    public async Task EnsureDeletedAsync(string path, CancellationToken cancellation)
+    {
+        try
+        {
+            await DeleteAsync(path, cancellation);
+        }
+        catch (CommandException e) when (e.HttpStatus == 404)
+        {
+            // Somebody else was faster.
+        }
+    }
 
     /// <summary>Reads a list of Docker's API.</summary>
     /// <param name="filters">Choose among its objects.</param>
@@ -139,6 +172,23 @@ public sealed class DockerApi : IDisposable
     public Task SendAsync<T>(string path, T body, CancellationToken cancellation, (string Name, string Value)? header = null) =>
         CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>()), cancellation, header);
 
+    /// <summary>Sends an object of Docker's API, and reads the answer.</summary>
+    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
+    public async Task<TAnswer?> AskAsync<T, TAnswer>(string path, T body, CancellationToken cancellation)
+        where TAnswer : class =>
+        Parse<TAnswer>(await CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>()), cancellation));
+
+    /// <summary>Asks the manager's engine for the digest that a tag has in its registry.</summary>
+    /// <exception cref="CommandException">The registry cannot be reached, or does not have the tag.</exception>
+    public async Task<string> ResolveImageAsync(string image, RegistryCredentials? credentials, CancellationToken cancellation)
+    {
+        var header = credentials is null ? default((string, string)?) : ("X-Registry-Auth", credentials.Header);
+        var answer = Parse<JsonNode>(
+            await CallAsync(HttpMethod.Get, $"/distribution/{image}/json", body: null, cancellation, header));
+        return (string?)(answer as JsonObject)?["Descriptor"]?["digest"]
+            ?? throw new CommandException($"{_host} returned no digest");
+    }
+
     /// <summary>Creates an object, and returns its id.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<string> CreateAsync<T>(string path, T body, CancellationToken cancellation)
@@ -164,7 +214,7 @@ public sealed class DockerApi : IDisposable
                 await PostAsync($"{path}/update?version={found["Version"]!["Index"]}{query}", found["Spec"]!, cancellation, header);
                 return;
             }
-            catch (CommandException e) when (tries < MostTries && e.Message.Contains("out of sequence", StringComparison.Ordinal))
+            catch (CommandException e) when (tries < MostTries && e.IsOutOfSequence)
             {
                 // The next try starts from the new settings.
             }
@@ -333,7 +383,8 @@ public sealed class DockerApi : IDisposable
     private CommandException Refusal(HttpResponseMessage answer, string text) =>
         new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message
             ? CommandException.WithoutRpcPrefix(message)
-            : $"{_host} returned HTTP {(int)answer.StatusCode}");
+            : $"{_host} returned HTTP {(int)answer.StatusCode}")
+        { HttpStatus = (int)answer.StatusCode };
 
     /// <returns>Null if the text has another form.</returns>
     private static T? Parse<T>(string text)

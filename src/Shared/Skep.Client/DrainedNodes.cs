@@ -11,7 +11,8 @@ public static class DrainedNodes
     /// <summary>Gives a node its former availability, unless its maintenance has begun since the caller looked.</summary>
     public static Task UseAgainAsync(DockerApi api, string nodeId, CancellationToken cancellation) => api.UpdateAsync<Types.NodeSpec>($"/nodes/{nodeId}", spec =>
     {
-        if (spec.Labels is { } labels && !labels.ContainsKey(SpareManagers.MaintenanceLabel) && labels.Remove(DockerLabels.Drained, out var former))
+        if (spec.Labels is { } labels && !labels.ContainsKey(SpareManagers.MaintenanceLabel)
+            && labels.Remove(DockerLabels.Drained, out var former))
             spec.Availability = former;
     }, cancellation);
 

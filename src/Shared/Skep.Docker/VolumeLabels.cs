@@ -36,6 +36,9 @@ public static class VolumeLabels
     /// <summary>The stack of helpers beside volumes.</summary>
     public const string Stack = "skep-volumes";
 
+    /// <summary>Begins the names of the jobs that ask the nodes for a volume. Their tasks are rejected on purpose.</summary>
+    public const string ProbePrefix = $"{Stack}_probe-";
+
     /// <summary>The service that makes backups, and what starts it.</summary>
     public const string Scheduler = $"{Stack}_scheduler";
     public const string UpCommand = "skep volume enable-backups --to STORAGE --key-file FILE";
@@ -51,7 +54,9 @@ public static class VolumeLabels
     /// <summary>Whether a service is one of Skep's own, which look after their data themselves.</summary>
     public static bool IsSkeps(IReadOnlyDictionary<string, string>? labels) => labels?.GetValueOrDefault(DockerLabels.Stack)?.StartsWith("skep-", StringComparison.Ordinal) == true;
 
-    /// <returns>The id or the name of the one node that these constraints allow; null if they name none.</returns>
+    /// <returns>The id, or else the name, of the one node that these constraints allow; null if they name none.</returns>
     public static string? NodeIn(IEnumerable<string>? constraints) => constraints?.Select(constraint => constraint.Split("==", StringSplitOptions.TrimEntries))
-        .FirstOrDefault(sides => sides.Length == 2 && sides[0].ToUpperInvariant() is "NODE.ID" or "NODE.HOSTNAME")?[1];
+        .Where(sides => sides.Length == 2 && sides[0].ToUpperInvariant() is "NODE.ID" or "NODE.HOSTNAME")
+        .OrderBy(sides => sides[0].ToUpperInvariant() is not "NODE.ID")
+        .FirstOrDefault()?[1];
 }

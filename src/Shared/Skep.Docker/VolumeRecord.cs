@@ -30,7 +30,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         && driver is null or "" or "local" && driverOptions == 0;
 
     public static bool AppliesTo(Types.Mount mount) => mount is { Type: "volume" }
-        && AppliesTo(mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options?.Count ?? 0);
+        && AppliesTo(
+            mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options?.Count ?? 0);
 
     public Dictionary<string, string> ToLabels() => new()
     {

@@ -37,6 +37,13 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
         // A node that nobody knows may be a slip of the pen.
         if (node is null ? saved.Contains(null) : node.State != "down")
             return null;
+        if (node is not null && _nodes.Value[node.Name].Any(other => other.State == "ready"))
+        {
+            return new("critical", "service", service.Id, service.Name,
+                $"{service.Name} cannot start: its data is on {node.Name}, which has rejoined the cluster under a new node ID.",
+                "deploy its project again with `skep deploy`, which checks that the host still has the data")
+            { Cause = "its data's node is lost" };
+        }
         var (name, isSaved) = (node?.Name ?? tie, !saved.Contains(null));
         return new("critical", "service", service.Id, service.Name,
             $"{service.Name} cannot start: its data is on {name}, which is "

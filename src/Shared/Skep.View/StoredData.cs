@@ -36,21 +36,31 @@ public static class StoredData
         var uses = services.Select(service => (Name: new ServiceName(service.ID, service.Spec.Name), Container: service.Spec.TaskTemplate.ContainerSpec ?? new())).ToList();
         var backups = BackupState.ByVolume(secrets.Select(secret => secret.Spec.Labels));
         var filter = new RowFilter(query.Filter);
-        var rows = Kept("secret", secrets.Select(secret => ((Types.StoredObject)secret, secret.Spec.Name, secret.Spec.Labels)), container => container.Secrets?.Select(secret => (secret.SecretID, secret.SecretName)))
-            .Concat(Kept("config", configs.Select(config => ((Types.StoredObject)config, config.Spec.Name, config.Spec.Labels)), container => container.Configs?.Select(config => (config.ConfigID, config.ConfigName))))
+        var rows = Kept(
+            "secret", secrets
+            .Select(secret => ((Types.StoredObject)secret, secret.Spec.Name, secret.Spec.Labels)), container =>
+            container.Secrets?.Select(secret => (secret.SecretID, secret.SecretName)))
+            .Concat(
+                Kept("config", configs.Select(config => ((Types.StoredObject)config, config.Spec.Name, config.Spec.Labels)),
+                    container => container.Configs?.Select(config => (config.ConfigID, config.ConfigName))))
             .Concat(Users(container => container.Mounts?.Where(mount => mount.Type is "volume" or "cluster" && mount.Source.Length > 0).Select(mount => (mount.Source, mount.Source)))
                 .OrderBy(volume => volume.Key, StringComparer.Ordinal).Select(volume => new DataRow("volume", volume.Key, null, IsMissing: false, volume.Value.Users) { Backup = backups.GetValueOrDefault(volume.Key) }))
-            .Where(row => (!query.Faults || row.IsMissing || (row.Backup?.Failure ?? row.Backup?.VerifyFailure) is not null) && (filter.IsEmpty || filter.Passes([row.Kind, row.Name, row.Purpose ?? "", .. row.UsedBy.Select(service => service.Name)]))).ToList();
+            .Where(row => (!query.Faults || row.IsMissing || (row.Backup?.Failure ?? row.Backup?.VerifyFailure) is not null)
+                && (filter.IsEmpty || filter.Passes(
+                    [row.Kind, row.Name, row.Purpose ?? "", .. row.UsedBy.Select(service => service.Name)]))).ToList();
         return new(rows.Count, [.. rows.Skip(Math.Max(0, query.Skip)).Take(Math.Clamp(query.Take, 0, RowQuery.MaxTake))]);
 
         // Services name what they use by its id. If it is removed and made again, that is another one.
-        IEnumerable<DataRow> Kept(string kind, IEnumerable<(Types.StoredObject Object, string Name, Dictionary<string, string>? Labels)> there, Func<Types.ContainerSpec, IEnumerable<(string Id, string Name)>?> references)
+        IEnumerable<DataRow> Kept(
+            string kind, IEnumerable<(Types.StoredObject Object, string Name, Dictionary<string, string>? Labels)> there, Func<Types.ContainerSpec, IEnumerable<(string Id, string Name)>?> references)
         {
             var used = Users(references);
-            var rows = there.Select(one => new DataRow(kind, one.Name, one.Object.CreatedAt?.ToDateTimeOffset(), IsMissing: false, used.Remove(one.Object.ID, out var found) ? found.Users : [])
-            {
-                Purpose = PurposeOf(one.Name, one.Labels),
-            }).ToList();
+            var rows = there
+                .Select(one => new DataRow(kind, one.Name, one.Object.CreatedAt?.ToDateTimeOffset(),
+                    IsMissing: false, used.Remove(one.Object.ID, out var found) ? found.Users : [])
+                {
+                    Purpose = PurposeOf(one.Name, one.Labels),
+                }).ToList();
             return rows.Concat(used.Values.Select(gone => new DataRow(kind, gone.Name, null, IsMissing: true, gone.Users))).OrderBy(row => row.Name, StringComparer.Ordinal);
         }
 
@@ -59,12 +69,13 @@ public static class StoredData
                 .ToDictionary(one => one.Key, one => (one.First().Name, (IReadOnlyList<ServiceName>)[.. one.Select(use => use.Service).Distinct().OrderBy(service => service.Name, StringComparer.Ordinal)]));
     }
 
-    private static string? PurposeOf(string name, Dictionary<string, string>? labels) => labels?.GetValueOrDefault(RecordLabels.Kind) switch
-    {
-        RecordLabels.Release => "release history",
-        RecordLabels.Volume => "volume location",
-        RecordLabels.Lease => "lock",
-        null => Array.Find(s_addOns, addOn => name.StartsWith(addOn.Prefix, StringComparison.Ordinal)).Purpose,
-        _ => "deployment record",
-    };
+    private static string? PurposeOf(string name, Dictionary<string, string>? labels) =>
+        labels?.GetValueOrDefault(RecordLabels.Kind) switch
+        {
+            RecordLabels.Release => "release history",
+            RecordLabels.Volume => "volume location",
+            RecordLabels.Lease => "lock",
+            null => Array.Find(s_addOns, addOn => name.StartsWith(addOn.Prefix, StringComparison.Ordinal)).Purpose,
+            _ => "deployment record",
+        };
 }

@@ -15,6 +15,9 @@ public sealed class FollowedRepository
     public const string StateLabel = "skep.follow.state";
     public const string WhyLabel = "skep.follow.why";
 
+    /// <summary>The project that it deploys. Release 0.2.0 did not write it.</summary>
+    public const string ProjectLabel = "skep.follow.project";
+
     /// <summary>Why the last look did not get as far as a deployment.</summary>
     public const string FaultLabel = "skep.follow.fault";
 

@@ -133,6 +133,12 @@ public sealed class Cluster : IAsyncLifetime
         using var client = EngineHttp.Client(manager);
         foreach (var service in await EngineHttp.ListAsync(manager, "/services"))
             (await client.DeleteAsync($"/v1.41/services/{service!["ID"]}")).EnsureSuccessStatusCode().Dispose();
+        // Releases, volume records and the reverse proxy's certificates outlive their stacks.
+        foreach (var config in await EngineHttp.ListAsync(manager, "/configs"))
+        {
+            if (config!["Spec"]!["Labels"]?["io.skep.record"] is not null || ((string)config["Spec"]!["Name"]!).StartsWith("skep-edge_", StringComparison.Ordinal))
+                (await client.DeleteAsync($"/v1.41/configs/{config["ID"]}")).Dispose();
+        }
         foreach (var host in new[] { "h1", "h2" })
             await Eventually.SeeAsync($"no service's container on {host}", 40, () => EngineHttp.ContainersAsync(Hosts.EngineSocket(host), "com.docker.swarm.service.name", all: true), ids => ids.Length == 0);
         foreach (var network in (await EngineHttp.ListAsync(manager, "/networks")).Where(n => n!["Scope"]!.GetValue<string>() == "swarm" && n["Name"]!.GetValue<string>() != "ingress"))

@@ -11,7 +11,7 @@ namespace Skep.Simulation.Clients;
 /// Somebody with a docker command: creates, changes, removes and reads a few services through any manager, and notes what was
 /// answered. Services carry in labels what the history knows them by.
 /// </summary>
-internal sealed class ApiClient(World world, int number, History history)
+internal sealed class ApiClient(World world, int number, Linearizability.History history)
 {
     private const int FirstNumber = 200;
 

@@ -6,7 +6,7 @@ namespace Skep.Simulation.Tests;
 /// <summary>The checker accepts what has an explanation and nothing else.</summary>
 public sealed class CheckerTests
 {
-    private readonly History _history = new();
+    private readonly Linearizability.History _history = new();
 
     [Fact]
     public void What_was_written_is_read()
@@ -42,7 +42,7 @@ public sealed class CheckerTests
     {
         foreach (var seen in new[] { null, new ServiceValue(1, 1) })
         {
-            var history = new History();
+            var history = new Linearizability.History();
             var (create, read) = (Create(1), Read(seen));
             history.Called(create);
             history.Called(read);

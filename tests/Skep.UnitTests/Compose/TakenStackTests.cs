@@ -3,6 +3,7 @@ using Skep.Compose;
 using Skep.Compose.Model;
 using Skep.Docker.Json;
 using Skep.Docker.Types;
+using Skep.Planning;
 using Xunit;
 
 namespace Skep.UnitTests.Compose;
@@ -45,31 +46,33 @@ public sealed class TakenStackTests : IProjectFiles
     public void What_means_the_same_keeps_its_tasks_and_where_they_are()
     {
         var step = Plan(Wanted);
-        Assert.True(step.KeepsTasks);
+        Assert.False(step.RestartsTasks);
         Assert.True(step.IsChange);
-        Assert.Equal("w1", step.Node);
-        Assert.Equal("shop_site", step.Wanted.Spec.TaskTemplate.ContainerSpec!.Configs![0].ConfigName);
+        Assert.Equal("w2", step.Node?.Hostname);
+        Assert.Equal("shop_site", step.Spec.TaskTemplate.ContainerSpec!.Configs![0].ConfigName);
     }
 
     [Theory]
     [InlineData("\"A\": \"1\"", "\"A\": \"2\"")]
     [InlineData("\"content\": \"a\"", "\"content\": \"b\"")]
     [InlineData("\"8080\"", "\"8081\"")]
-    public void What_means_something_else_gets_new_ones(string before, string after) => Assert.False(Plan(Wanted.Replace(before, after, StringComparison.Ordinal)).KeepsTasks);
+    public void What_means_something_else_gets_new_ones(string before, string after) => Assert.True(Plan(Wanted.Replace(before, after, StringComparison.Ordinal)).RestartsTasks);
 
     private ServiceStep Plan(string project)
     {
         var same = Translation.Of(Project.Parse(Wanted), this);
         var present = new Docker.Types.Service { ID = "web", Spec = JsonSerializer.Deserialize(Made, GoJson.TypeOf<ServiceSpec>())! };
-        return Assert.Single(DeployPlan.Of(Translation.Of(Project.Parse(project), this), new()
+        var task = new Docker.Types.Task { ServiceID = "web", NodeID = "w2", Spec = present.Spec.TaskTemplate, DesiredState = "running", Status = new() { State = "running" } };
+        static Node Worker(string name) => new() { ID = name, Description = new() { Hostname = name }, Spec = new() { Availability = "active" }, Status = new() { State = "ready" } };
+        return Assert.Single(Planner.Plan(Translation.Of(Project.Parse(project), this), new()
         {
             Services = [present],
             Configs = new HashSet<string> { "shop_site" },
             Secrets = new HashSet<string> { "shop_key" },
-            Networks = new Dictionary<string, string> { ["n1"] = "shop_default" },
-            Nodes = [new("w1", "w1"), new("w2", "w2")],
-            Places = new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["w1"] },
+            Networks = [new() { Id = "n1", Name = "shop_default" }],
+            Nodes = [Worker("w1"), Worker("w2")],
+            Tasks = new[] { task }.ToLookup(one => one.ServiceID),
             FormerFiles = new Dictionary<string, string> { [same.Configs[0].Name] = "shop_site", [same.Secrets[0].Name] = "shop_key" },
-        }).Services);
+        }, new()).Services);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Skep.Compose;
 using Skep.Compose.Model;
+using Skep.Planning;
 using Xunit;
 
 namespace Skep.UnitTests.Compose;

@@ -102,9 +102,8 @@ public sealed class ManagerConnectionTests
         await new UnaryCall<Wire.HeartbeatResponse>(Wire.HeartbeatResponse.Parser).InvokeAsync(connection, RpcMethod.Heartbeat, new Wire.HeartbeatRequest());
 
         var remains = connection.LosePower();
-        // On this machine an end would be there at once.
-        Assert.False(near.Poll(0, SelectMode.SelectRead));
-        Assert.False(heard.IsCompleted);
+        // On this machine an end would be there at once. Bytes that were sent before may still arrive.
+        await Assert.ThrowsAsync<TimeoutException>(() => heard.WaitAsync(TimeSpan.FromMilliseconds(200)));
         remains.Dispose();
         var e = await Assert.ThrowsAsync<SocketException>(() => heard.WaitAsync(Patience));
         Assert.Equal(SocketError.ConnectionReset, e.SocketErrorCode);

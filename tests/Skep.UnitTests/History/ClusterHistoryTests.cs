@@ -53,6 +53,15 @@ public sealed class ClusterHistoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_rejected_tasks_of_a_volume_probe_are_no_failures()
+    {
+        const string Probe = $"{Docker.VolumeLabels.ProbePrefix}1";
+        Run(Probe, 1, "n1");
+        Apply(3, Status($"{Probe}-1", Wire.TaskState.Failed, "No such image"));
+        Assert.StartsWith($"service {Probe} created", Assert.Single(await SentencesAsync(Probe)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_task_that_fails_and_moves_is_told_with_the_reasons()
     {
         Run("web", 1, "n1");

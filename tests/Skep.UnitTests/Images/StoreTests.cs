@@ -3,6 +3,8 @@ using System.Net.Http.Headers;
 using System.Text;
 using Skep.Client;
 using Skep.Images;
+using Skep.Planning;
+using Skep.Planning.Releases;
 using Xunit;
 
 namespace Skep.UnitTests.Images;
@@ -76,8 +78,14 @@ public sealed class StoreTests : IAsyncLifetime
         var images = await client.ListAsync(Cancellation);
         Assert.Equal(2, images.Count);
         Assert.Equal(second.Digest, images.Single(image => image.Tag == "latest").Digest);
-        var users = new ImageUsers([new() { Spec = new() { Name = "shop", TaskTemplate = new() { ContainerSpec = new() { Image = $"{StoreService.Registry}/web:latest@{first.Digest}" } } } }]);
+        var users = new ImageUsers([new() { Spec = new() { Name = "shop", TaskTemplate = new() { ContainerSpec = new() { Image = $"{StoreService.Registry}/web:latest@{first.Digest}" } } } }], []);
         Assert.Equal(["shop"], users.Of(images.Single(image => image.Digest == first.Digest)));
+        var spec = new Docker.Types.ServiceSpec { Name = "old", TaskTemplate = new() { ContainerSpec = new() { Image = $"{StoreService.Registry}/web:1@{first.Digest}" } } };
+        var content = new Deployment { Name = "old", Networks = [], Configs = [], Secrets = [], Findings = [], Services = [new("old", spec, new Dictionary<string, Readiness>(), [])] };
+        Release[] releases = [new("old", 1) { Outcome = Release.Succeeded, Content = content }];
+        var released = images.Single(image => image.Digest == first.Digest);
+        Assert.Equal(["old"], new ImageUsers([new() { Spec = new() { Labels = Labels.Of("old") } }], releases).Of(released));
+        Assert.Empty(new ImageUsers([], releases).Of(released));
         Assert.Empty(users.Of(images.Single(image => image.Tag == "latest")));
     }
 

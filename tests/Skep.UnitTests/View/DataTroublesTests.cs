@@ -37,6 +37,15 @@ public sealed class DataTroublesTests
         Assert.Equal("start w1 again", Of(null, "down").LostNode("s")!.Remedy);
     }
 
+    [Fact]
+    public void A_host_that_has_rejoined_is_not_to_be_recovered()
+    {
+        static NodeRow Node(string id, string state) => new(id, "w1", state, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "");
+        DataService service = new("s", "db", new Dictionary<string, string>(), ["data"], ["node.hostname==w1", "node.id==n1"]);
+        var troubles = new DataTroubles([service], new Dictionary<string, BackupState> { ["data"] = Good }, [Node("n1", "down"), Node("n2", "ready")], hasScheduler: true, Now);
+        Assert.StartsWith("deploy its project again", troubles.LostNode("s")!.Remedy, StringComparison.Ordinal);
+    }
+
     private static DataTroubles Of(BackupState? backup, string node = "ready", bool hasScheduler = true) => new(
         [new("s", "db", new Dictionary<string, string> { ["skep.backup"] = "daily" }, ["data"], ["node.id == n1"])], new[] { backup }.OfType<BackupState>().ToDictionary(one => one.Volume),
         [new("n1", "w1", node, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "")], hasScheduler, Now);

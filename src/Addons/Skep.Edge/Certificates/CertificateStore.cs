@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Skep.Docker;
+using Skep.Client.View;
 using Skep.Routes;
 
 namespace Skep.Edge.Certificates;
@@ -19,7 +19,8 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
 
     private static readonly TimeSpan Memory = TimeSpan.FromDays(30);
 
-    private Task<IReadOnlyList<Types.Config>> ConfigsAsync(CancellationToken cancellation) => api.ListAsync<Types.Config>("/configs", cancellation, ("label", $"{DockerLabels.Stack}={EdgeStack.Name}"));
+    private Task<IReadOnlyList<Types.Config>> ConfigsAsync(CancellationToken cancellation) =>
+        StockAddresses.ConfigsAsync(api, cancellation);
 
     /// <summary>The newest certificate of each name or group of names, all orders, and what operators have brought.</summary>
     public async Task<StoredCertificates> ReadAsync(CancellationToken cancellation)
@@ -94,13 +95,16 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
             + "service ps skep-edge_control' shows it running");
         var labels = Labels();
         labels[LetterLabel] = "certificate";
+        // A controller of 0.2.0 finds letters by this label.
+        labels[Docker.DockerLabels.Stack] = EdgeStack.Name;
         return await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = $"{EdgeStack.Name}_letter_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}", Labels = labels, Data = Letterbox.Seal(box, pem) }, cancellation);
     }
 
     private static SealedCertificate? Read(Types.Config config) =>
         KeptCertificate.Read(config.Spec.Labels) is { } about ? new(about.Host, about.From, about.Until, config.Spec.Data ?? [], about.By) : null;
 
-    private static Dictionary<string, string> Labels() => new() { [DockerLabels.Stack] = EdgeStack.Name };
+    /// <summary>No stack label: docker stack rm would delete the certificates and the CA.</summary>
+    private static Dictionary<string, string> Labels() => [];
 
     private static Types.ConfigSpec SpecOf(CertificateOrder order, byte[]? data)
     {

@@ -1,53 +1,60 @@
 using Skep.Stacks;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
 
 namespace Skep.Volumes.Helpers;
 
-/// <summary>Somebody else has the <see cref="HelperLock"/>.</summary>
-internal sealed class BusyException() : CommandException($"somebody else moves or saves a volume now, and only one can be done at a time: try again later. See: docker stack ps {VolumeProgram.Stack}");
+/// <summary>A command of release 0.2.0 has the <see cref="HelperLock"/>.</summary>
+internal sealed class BusyException() : LeaseBusyException(
+    $"another command is moving or backing up a volume, and only one can at a time: try again later. See: docker stack ps {VolumeProgram.Stack}");
 
-/// <summary>Lets one command at a time work on volumes. Who has it has made the secret with the helpers' key; helpers that nobody leads show that their command was cut off.</summary>
-internal sealed class HelperLock(DockerApi api)
+/// <summary>
+/// Lets one command at a time work with helpers. It holds a lease. Release 0.2.0 knows none, and takes the secret with
+/// the helpers' key for the lock, so that is respected too.
+/// </summary>
+internal sealed class HelperLock(DockerApi api) : IAsyncDisposable
 {
     public const string KeyName = $"{VolumeProgram.Stack}_key";
 
-    /// <summary>Helpers of a command that was cut off end by themselves within this time.</summary>
+    private static readonly TimeSpan LeaseTimeout = TimeSpan.FromSeconds(40);
+
+    /// <summary>Helpers of a command that was killed end by themselves within this time.</summary>
     private static readonly TimeSpan Leftover = TimeSpan.FromSeconds(60);
 
-    /// <summary>Who has taken the lock has a helper within this time.</summary>
-    private static readonly TimeSpan Beginning = TimeSpan.FromSeconds(3);
+    /// <summary>A key without a lease is stale if it has had no active helper for this long.</summary>
+    private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
     private readonly StackObjects _objects = VolumeProgram.Objects(api);
+    private readonly Leases _leases =
+        new(new(api, TimeProvider.System, new LineProgress(Console.Error.WriteLine)), "skep volume");
+    private readonly TaskCompletionSource<bool> _released = new();
+    private Task? _renewing;
     private string? _ours;
 
     /// <returns>The id of the secret.</returns>
-    /// <exception cref="CommandException">Somebody else has it.</exception>
+    /// <exception cref="LeaseBusyException">Somebody else has it.</exception>
     public async Task<string> TakeAsync(HelperKey key, CancellationToken cancellation)
     {
-        await WaitAsync(cancellation);
+        await LockAsync(cancellation);
         try
         {
             return _ours = await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = KeyName, Labels = new() { [DockerLabels.Stack] = VolumeProgram.Stack }, Data = Encoding.ASCII.GetBytes(key.Text) }, cancellation);
         }
-        catch (CommandException e) when (e.Message.Contains("already exists", StringComparison.Ordinal))
+        catch (CommandException e) when (e.IsNameTaken)
         {
-            // Two began at the same moment.
             throw new BusyException();
         }
     }
 
-    /// <summary>Does nothing if it was never taken, or has gone to somebody else with the end of the helpers.</summary>
-    public async Task ReleaseAsync()
+    /// <summary>Waits until nobody else works with helpers, and removes those that were left.</summary>
+    /// <exception cref="LeaseBusyException">Somebody does.</exception>
+    public async Task LockAsync(CancellationToken cancellation)
     {
-        if (_ours is not null && (await KeyAsync(CancellationToken.None))?.ID == _ours)
-            await RemoveAsync(CancellationToken.None);
-    }
-
-    /// <summary>Waits until nobody works with helpers, and removes those that were left.</summary>
-    /// <exception cref="BusyException">Somebody does.</exception>
-    public async Task WaitAsync(CancellationToken cancellation)
-    {
+        await _leases.LockHelpersAsync(VolumeProgram.Stack, LeaseTimeout, cancellation);
+        // Whoever takes a lost lease removes the helpers, which ends the work.
+        _renewing ??= _leases.KeepDuringAsync(_ => _released.Task, CancellationToken.None);
         var began = TimeProvider.System.GetTimestamp();
         for (var (holder, alive) = ("", began); await KeyAsync(cancellation) is { } key; await Task.Delay(Pause, cancellation))
         {
@@ -55,8 +62,24 @@ internal sealed class HelperLock(DockerApi api)
                 (holder, alive) = (key.ID, TimeProvider.System.GetTimestamp());
             if (TimeProvider.System.GetElapsedTime(began, alive) > Leftover)
                 throw new BusyException();
-            if (TimeProvider.System.GetElapsedTime(alive) > Beginning)
-                await RemoveAsync(cancellation);
+            if (TimeProvider.System.GetElapsedTime(alive) > StartupGracePeriod)
+                await RemoveAsync(key.ID, cancellation);
+        }
+    }
+
+    /// <summary>Removes this command's helpers, unless they have gone to somebody else, and releases the lease.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            if (_ours is not null)
+                await RemoveAsync(_ours, CancellationToken.None);
+        }
+        finally
+        {
+            _released.TrySetResult(true);
+            await (_renewing ?? Task.CompletedTask);
+            await _leases.DisposeAsync();
         }
     }
 
@@ -71,12 +94,15 @@ internal sealed class HelperLock(DockerApi api)
         return false;
     }
 
-    private async Task RemoveAsync(CancellationToken cancellation)
+    private async Task RemoveAsync(string key, CancellationToken cancellation)
     {
-        foreach (var service in (await _objects.ServicesAsync(cancellation)).Where(service => HasKey(service) || service.Spec.Name.StartsWith(Saving.RestoreTrial.Prefix, StringComparison.Ordinal)))
-            await api.DeleteAsync($"/services/{service.ID}", cancellation);
-        if (await KeyAsync(cancellation) is { } key)
-            await api.DeleteAsync($"/secrets/{key.ID}", cancellation);
+        var services = await _objects.ServicesAsync(cancellation);
+        if ((await KeyAsync(cancellation))?.ID != key)
+            return;
+        foreach (var service in services.Where(service => HasKey(service)
+            || service.Spec.Name.StartsWith(Saving.RestoreTrial.Prefix, StringComparison.Ordinal)))
+            await api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+        await api.EnsureDeletedAsync($"/secrets/{key}", cancellation);
     }
 
     private static bool HasKey(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec?.Secrets?.Exists(secret => secret.SecretName == KeyName) == true;

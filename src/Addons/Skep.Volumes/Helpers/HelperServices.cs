@@ -21,7 +21,7 @@ internal sealed record Helper(string Name, Types.Node Node, IReadOnlyList<string
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
 internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram program) : IAsyncDisposable
 {
-    private const string Network = "helpers";
+    public const string Network = "helpers";
     private const string Label = "skep.volume.helper";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -30,7 +30,8 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     private readonly StackObjects _objects = VolumeProgram.Objects(api);
     private readonly HelperLock _lock = new(api);
 
-    public static Task<string> NeedNetworkAsync(DockerApi api, CancellationToken cancellation) => VolumeProgram.Objects(api).NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
+    private static Task<string> NeedNetworkAsync(DockerApi api, CancellationToken cancellation) =>
+        VolumeProgram.Objects(api).NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
 
     /// <summary>Starts the helper that does what it is told, and then the one that it needs.</summary>
     /// <param name="led">Its name is an argument of the other one.</param>
@@ -50,7 +51,7 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
         return leader;
     }
 
-    public async ValueTask DisposeAsync() => await _lock.ReleaseAsync();
+    public async ValueTask DisposeAsync() => await _lock.DisposeAsync();
 
     /// <summary>An engine removes a helper's container seconds after its end, and the network with it, even while another container is joining that.</summary>
     private async Task AwaitFormerAsync(CancellationToken cancellation)

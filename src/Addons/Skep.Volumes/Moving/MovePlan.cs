@@ -43,16 +43,21 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     public static async Task<MovePlan> ReadAsync(DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return Of(volume, to, await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation), await api.ListAsync<Types.Node>("/nodes", cancellation), isSaved);
+        return Of(volume, to, await api.ListAsync<Types.Service>("/services", cancellation),
+            await api.ListAsync<Types.Task>("/tasks", cancellation), await api.ListAsync<Types.Node>(
+                "/nodes", cancellation), isSaved,
+            await MoveRecords.ReadAsync(api, cancellation));
     }
 
     /// <param name="volume">The volume's name.</param>
     /// <param name="to">The name or id of a node; null if all stays where it is. It may also name that node.</param>
     /// <param name="isSaved">Whether the data is elsewhere too, so that the node which had it is not needed.</param>
     /// <exception cref="CommandException">It cannot move there. The message says why, and what helps.</exception>
-    public static MovePlan Of(string volume, string? to, IReadOnlyList<Types.Service> services, IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved = false)
+    public static MovePlan Of(string volume, string? to, IReadOnlyList<Types.Service> services,
+        IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved = false,
+        IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
-        var uses = VolumeUse.Of(services, tasks, nodes);
+        var uses = VolumeUse.Of(services, tasks, nodes, records);
         var moved = Together(volume, uses);
         if (moved.Count == 0)
             throw new CommandException($"no service uses a volume {volume}. See: skep volume ls");
@@ -61,7 +66,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new CommandException($"{volume} is on several nodes ({string.Join(", ", places.Select(NameOf))}), each with data of its own, so there is no one place to move it from");
         if (places[0].Length == 0)
             throw new CommandException($"no node is known to have {volume}: {moved[0].Spec.Name} runs nowhere. See: skep why {moved[0].Spec.Name}");
-        var source = nodes.FirstOrDefault(node => node.ID == places[0]) ?? Removed(places[0]);
+        var source = nodes.FirstOrDefault(node => node.ID == places[0]) ?? Removed(places[0], records?.GetValueOrDefault(volume));
         var target = to is null ? source : Find(to, nodes);
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != "ready" && !(isSaved && node != target)) is { } lost)
             throw new CommandException($"{lost.Description.Hostname} is {lost.Status.State}, and {volume} needs it. {(lost == source ? $"If it is lost for good: skep volume restore {volume} --to NODE" : "See: docker node ls")}");
@@ -82,7 +87,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     private static bool MayFollow(Types.Node source, Types.Node target, IReadOnlyList<Types.Node> nodes) => DockerLabels.NamespaceOf(source) == DockerLabels.NamespaceOf(target) || !nodes.Contains(source);
 
     /// <summary>Stands for a node that only the constraints of services remember.</summary>
-    internal static Types.Node Removed(string name) => new() { ID = name, Description = new() { Hostname = name }, Status = new() { State = "no longer in the cluster" } };
+    internal static Types.Node Removed(string name, VolumeRecord? record = null) =>
+        new() { ID = name, Description = new() { Hostname = record?.NodeId == name ? record.Hostname : name }, Status = new() { State = "no longer in the cluster" } };
 
     /// <exception cref="CommandException">No node has this name or id, or several.</exception>
     public static Types.Node Find(string name, IReadOnlyList<Types.Node> nodes) => nodes.Where(node => node.ID == name || node.Description.Hostname == name).ToList() switch
@@ -150,7 +156,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         if (service.Spec.Mode.ReplicatedJob is not null)
             yield return $"the job {name} follows to {there}, which makes it run once more";
         if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own)
-            yield return $"{name} was made with the constraint {own}. Write {there} into its Compose file too, or the next deployment takes it back to {here} and to old data";
+            yield return $"{name} was made with the constraint {own}. Write {there} into its Compose file too, or skep deploy will refuse it";
         foreach (var folder in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "bind" && mount.ReadOnly))
             yield return $"{name} also reads {folder.Source}, which must be on {there} too";
     }

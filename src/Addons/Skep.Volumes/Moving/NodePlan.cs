@@ -12,17 +12,26 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
     public static async Task<NodePlan> ReadAsync(DockerApi api, string from, string? to, bool isSaved, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return Of(from, to, await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation), await api.ListAsync<Types.Node>("/nodes", cancellation), isSaved);
+        return Of(from, to, await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>(
+            "/tasks", cancellation), await api.ListAsync<Types.Node>("/nodes", cancellation), isSaved,
+            await MoveRecords.ReadAsync(api, cancellation));
     }
 
-    internal static NodePlan Of(string from, string? to, IReadOnlyList<Types.Service> services, IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved)
+    internal static NodePlan Of(string from, string? to, IReadOnlyList<Types.Service> services,
+        IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved,
+        IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
         // What has a task on each node has data of its own on each. Image stores copy from each other.
-        var uses = VolumeUse.Of([.. services.Where(service => service.Spec.Mode is { Global: null, GlobalJob: null } && !VolumeLabels.IsSkeps(service.Spec.Labels) && !MovePlan.IsFree(service))], tasks, nodes);
+        var uses = VolumeUse.Of(
+            [.. services.Where(service => service.Spec.Mode is { Global: null, GlobalJob: null } && !VolumeLabels.IsSkeps(service.Spec.Labels) && !MovePlan.IsFree(service))], tasks, nodes, records);
         var removed = uses.Select(use => use.Node).Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();
+        if (!nodes.Any(node => node.Description.Hostname == from))
+            from = records?.Values.FirstOrDefault(record => record.Hostname == from && removed.Contains(record.NodeId))?.NodeId ?? from;
         if (removed.Count > 0 && !removed.Contains(from) && !nodes.Any(node => node.ID == from || node.Description.Hostname == from))
             throw new CommandException($"there is no node {from}. The name of a removed node is forgotten; services wait for {string.Join(", ", removed)}: give that instead");
-        var source = MovePlan.Find(from, [.. nodes, .. removed.Select(MovePlan.Removed)]);
+        var source =
+            MovePlan.Find(
+                from, [.. nodes, .. removed.Select(id => MovePlan.Removed(id, records?.Values.FirstOrDefault(record => record.NodeId == id)))]);
         var load = tasks.Where(task => task.DesiredState == "running").CountBy(task => task.NodeID).ToDictionary();
         var others = (to is null ? nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active" && DockerLabels.NamespaceOf(node) == DockerLabels.NamespaceOf(source)) : [MovePlan.Find(to, nodes)]).Where(node => node.ID != source.ID)
             .OrderBy(HasBackups).ThenBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
@@ -33,7 +42,7 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         {
             try
             {
-                plans.Add(MovePlan.Of(use.Volume, others[plans.Count % liked].ID, services, tasks, nodes, isSaved));
+                plans.Add(MovePlan.Of(use.Volume, others[plans.Count % liked].ID, services, tasks, nodes, isSaved, records));
             }
             catch (CommandException e)
             {

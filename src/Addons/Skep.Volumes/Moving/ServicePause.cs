@@ -10,6 +10,7 @@ namespace Skep.Volumes.Moving;
 public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string> tell)
 {
     private readonly ServicePlaces _places = new(api);
+    private readonly MoveRecords _records = new(api, tell);
 
     public TimeSpan Patience => patience;
 
@@ -17,11 +18,16 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
     /// <param name="undo">What is done if they do not run afterwards, while they are stopped again.</param>
     /// <returns>How long they did not run.</returns>
     /// <exception cref="CommandException">It failed, and they run where they were.</exception>
-    public async Task<TimeSpan> RunAsync(MovePlan plan, Func<Task> work, Func<Task> undo, CancellationToken cancellation)
+    public Task<TimeSpan> RunAsync(MovePlan plan, Func<Task> work, Func<Task> undo, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(work);
         ArgumentNullException.ThrowIfNull(undo);
+        return _records.LockAsync(plan.Volumes, patience, locked => RunLockedAsync(plan, work, undo, locked), cancellation);
+    }
+
+    private async Task<TimeSpan> RunLockedAsync(MovePlan plan, Func<Task> work, Func<Task> undo, CancellationToken cancellation)
+    {
         // The data may have been copied for hours.
         var services = await Task.WhenAll(plan.Services.Select(async service => service.Again(await ReadAsync(service.Service, cancellation))));
         var pauses = services.Select(service => (service.Service, Note: new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before))).ToList();
@@ -36,6 +42,7 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
             await work();
             await StillAsync(plan, cancellation);
             var worked = TimeProvider.System.GetTimestamp();
+            await _records.WriteAsync(plan.Volumes, plan.To, replaces: !plan.Stays);
             await Task.WhenAll(services.Select(service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
             hasStarted = true;
             ready = (await Task.WhenAll(services.Select(service => _places.RunAsync(service.Service.ID, service.Name, service.Replicas, patience, cancellation)))).Append(worked).Max();
@@ -53,7 +60,9 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
             }
             tell($"{names}: back to how it was, on {place}");
             var reason = e is OperationCanceledException ? "" : $", because this failed: {e.Message}";
-            throw new CommandException(await GiveBackAsync(pauses, waits: !plan.IsSourceLost, undo) ? $"{names} {(plan.IsSourceLost ? "wait" : "run")}{(plan.Services.Count == 1 ? "s" : "")} {(plan.IsSourceLost ? "for" : "on")} {place} as before{reason}"
+            throw new CommandException(
+                await GiveBackAsync(
+                    plan, pauses, undo) ? $"{names} {(plan.IsSourceLost ? "wait" : "run")}{(plan.Services.Count == 1 ? "s" : "")} {(plan.IsSourceLost ? "for" : "on")} {place} as before{reason}"
                 : $"{names} stays stopped, and its data may be half restored{reason}. Repeat the restore");
         }
         await FinishAsync(plan);
@@ -63,8 +72,14 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
     }
 
     /// <summary>Ties services that could run anywhere to the node with their data. Their tasks go on.</summary>
-    internal Task TieAsync(MovePlan plan, CancellationToken cancellation) =>
-        Task.WhenAll(plan.Services.Where(service => !service.Before.SequenceEqual(service.Service.Spec.TaskTemplate.Placement?.Constraints ?? [])).Select(service => _places.PlaceAsync(service.Service.ID, service.Before, cancellation)));
+    internal async Task TieAsync(MovePlan plan, CancellationToken cancellation)
+    {
+        await _records.WriteAsync(plan.Volumes, plan.From, replaces: false);
+        await Task.WhenAll(
+            plan.Services
+            .Where(service => !service.Before.SequenceEqual(service.Service.Spec.TaskTemplate.Placement?.Constraints ?? []))
+            .Select(service => _places.PlaceAsync(service.Service.ID, service.Before, cancellation)));
+    }
 
     /// <summary>See <see cref="VolumeLabels.Restoring"/>.</summary>
     internal Task MarkAsync(MovePlan plan, bool isMixed) => Task.WhenAll(plan.Services.Select(service => api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
@@ -81,11 +96,15 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
         if ((await PausedAsync(cancellation)).Count == 0)
             return;
         // Somebody may be working on them just now.
-        await new HelperLock(api).WaitAsync(cancellation);
+        await using var helpers = new HelperLock(api);
+        await helpers.LockAsync(cancellation);
         foreach (var together in await PausedAsync(cancellation))
         {
             var hasStarted = together.Any(pause => pause.Note.HasStarted(pause.Service));
             tell($"skep was cut off while it worked on {together.Key.Volume}: {string.Join(", ", together.Select(pause => pause.Service.Spec.Name))} {(hasStarted ? "had been started on the other node, and stays there" : "starts again where it was")}");
+            if (together.Key.To.Length > 0
+                && (hasStarted ? together.Key.To : VolumeLabels.NodeIn(together.First().Note.Before)) is { } node)
+                await _records.WriteAsync(together.SelectMany(pause => VolumeUse.Volumes(pause.Service)), node);
             foreach (var (service, note) in together.Where(pause => !pause.Note.HasStarted(pause.Service)))
             {
                 // A task that is still ending must not meet its successor.
@@ -127,10 +146,12 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
 
     /// <summary>First all are stopped, wherever they run, and then all start where they were. So there are never two that write, or some on each node.</summary>
     /// <returns>False if they stay stopped, since their data is not whole.</returns>
-    private async Task<bool> GiveBackAsync(IReadOnlyList<(Types.Service Service, PauseNote Note)> pauses, bool waits, Func<Task> undo)
+    private async Task<bool> GiveBackAsync(
+        MovePlan plan, IReadOnlyList<(Types.Service Service, PauseNote Note)> pauses, Func<Task> undo)
     {
         await Task.WhenAll(pauses.Select(pause => StopAsync(pause.Service, pause.Note, CancellationToken.None)));
         await undo();
+        await _records.WriteAsync(plan.Volumes, plan.From, replaces: !plan.Stays);
         if ((await Task.WhenAll(pauses.Select(pause => ReadAsync(pause.Service, CancellationToken.None)))).Any(PauseNote.IsMixed))
             return false;
         foreach (var (service, note) in pauses)
@@ -138,7 +159,7 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
             await _places.StartAsync(service.ID, note.Before, note.Replicas, CancellationToken.None);
             await _places.FinishAsync(service.ID, CancellationToken.None);
         }
-        foreach (var (service, note) in waits ? pauses : [])
+        foreach (var (service, note) in plan.IsSourceLost ? [] : pauses)
             await _places.RunAsync(service.ID, service.Spec.Name, note.Replicas, patience, CancellationToken.None);
         return true;
     }

@@ -172,7 +172,7 @@ public sealed class VolumeBackups(DockerApi api, string? host, VolumeProgram pro
             await NoteAsync(null);
             return result;
         }
-        catch (Exception e) when (e is (CommandException and not BusyException) or IOException)
+        catch (Exception e) when (e is (CommandException and not Stacks.Records.LeaseBusyException) or IOException)
         {
             await NoteAsync(new(DateTimeOffset.UtcNow, e.Message));
             throw;

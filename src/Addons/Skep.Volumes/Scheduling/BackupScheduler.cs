@@ -1,5 +1,4 @@
 using Skep.View;
-using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
 using Skep.Volumes.Storage;
@@ -19,6 +18,9 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
 
     private readonly ServicePause _pause = new(api, patience, log);
 
+    /// <summary>Volumes that were tried once. Some can have no record, such as those of global services.</summary>
+    private readonly HashSet<string> _attempted = [];
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         log($"backups go to {storage.Address}");
@@ -36,6 +38,7 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
         var records = await BackupRecord.ListAsync(api, cancellation);
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
             await record.NoteAsync(api, cancellation, (VolumeLabels.Due, null));
+        await TieNewVolumesAsync(wishes, cancellation);
         foreach (var services in wishes)
         {
             await TryAsync(async () =>
@@ -45,6 +48,25 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
                 if (await ServeAsync(record, services, cancellation))
                     records = await BackupRecord.ListAsync(api, cancellation);
             });
+        }
+    }
+
+    /// <summary>
+    /// Pins a service as soon as it asks for backups. A drain before the first one would start it on an empty volume.
+    /// </summary>
+    private async Task TieNewVolumesAsync(ILookup<string, Types.Service> wishes, CancellationToken cancellation)
+    {
+        var recorded = await MoveRecords.ReadAsync(api, cancellation);
+        foreach (var services in wishes.Where(services => !recorded.ContainsKey(services.Key) && !_attempted.Contains(services.Key)))
+        {
+            var tasks = await api.ListAsync<Types.Task>(
+                "/tasks", cancellation, ("service", services.First().ID), ("desired-state", "running"));
+            if (!tasks.Any(task => task.Status.State == "running")
+                || services.Any(service => service.UpdateStatus?.State is "updating" or "rollback_started"))
+                continue;
+            _attempted.Add(services.Key);
+            await TryAsync(async () => await _pause.TieAsync(
+                await MovePlan.ReadAsync(api, services.Key, to: null, isSaved: false, cancellation), cancellation));
         }
     }
 
@@ -69,7 +91,7 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
             failure = verifies ? VolumeLabels.VerifyFailure : failure;
             await WorkAsync(record.Volume, verifies, limit.Token);
         }
-        catch (Exception e) when (e is (CommandException and not BusyException) or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception e) when (e is (CommandException and not Stacks.Records.LeaseBusyException) or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             var reason = limit.IsCancellationRequested ? $"it was not done after {Longest.TotalHours} hours" : e.Message;
             // A wrong label is met at every look, and told once.

@@ -1,5 +1,5 @@
 using Skep.Stacks;
-using Skep.Volumes.Helpers;
+using Skep.Stacks.Engine;
 using Skep.Volumes.Saving;
 using Skep.Volumes.Storage;
 
@@ -57,18 +57,47 @@ public sealed class SchedulerService(DockerApi api)
 
     /// <param name="storage">Null for the present one.</param>
     /// <param name="patience">How long a service may take to stop, and to start.</param>
-    public async Task UpAsync(VolumeProgram program, BackupStorage? storage, TimeSpan patience, CancellationToken cancellation)
+    public async Task UpAsync(VolumeProgram program, BackupStorage? storage, TimeSpan patience,
+        Action<string> report, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(program);
-        if (storage is not null)
-            await MakeSecretAsync(StorageName + Passwords.Make()[..8], storage.Text, VolumeLabels.Repository, storage.Address, cancellation);
-        var (key, storages) = ((await SecretsAsync(KeyName, cancellation))[0], await SecretsAsync(StorageName, cancellation));
-        var spec = program.Lasting(["volume", "schedule", "--host", $"unix://{VolumeProgram.UsualSocket}", "--origin", storages[^1].ID, "--image", program.Image, "--docker-socket", program.Socket, "--timeout", $"{(int)patience.TotalSeconds}"],
-            program.SocketMount, Constraint.OnManager, await HelperServices.NeedNetworkAsync(api, cancellation), Memory);
-        spec.TaskTemplate.ContainerSpec!.Secrets = [StackObjects.Secret(key.ID, KeyName, KeyPath), StackObjects.Secret(storages[^1].ID, storages[^1].Spec.Name, StoragePath)];
-        await program.StartAsync(api, Name, spec, cancellation);
+        var added = storage is null ? null
+            : await MakeSecretAsync(
+                StorageName + Passwords.Make()[..8], storage.Text, VolumeLabels.Repository, storage.Address, cancellation);
+        var storages = await SecretsAsync(StorageName, cancellation);
+        var stack = new AddonStack(api, VolumeProgram.Stack, report);
+        string[] arguments =
+        [
+            "volume", "schedule", "--host", $"unix://{VolumeProgram.UsualSocket}", "--origin", storages[^1].ID,
+            "--image", program.Image, "--docker-socket", program.Socket, "--timeout", $"{(int)patience.TotalSeconds}",
+        ];
+        var spec = program.Lasting(stack, arguments, program.SocketMount, Constraint.OnManager, Memory);
+        var container = spec.TaskTemplate.ContainerSpec!;
+        container.Secrets =
+            [StackObjects.Secret("", KeyName, KeyPath), StackObjects.Secret("", storages[^1].Spec.Name, StoragePath)];
+        if (program.TrustedCertificates is { } certificates)
+            (container.Configs, container.Env) = ([stack.AddConfig(VolumeProgram.CertificatesPath, certificates)],
+                [$"SSL_CERT_FILE={VolumeProgram.CertificatesPath}"]);
+        stack.AddService(Name, spec);
+        try
+        {
+            await stack.DeployAsync(program.Credentials, isDryRun: false, cancellation);
+        }
+        catch (CommandException e) when (added is not null && e is not DeployFailedException { IsDeployed: true })
+        {
+            await RemoveUnusedSecretAsync(added);
+            throw;
+        }
         foreach (var former in storages[..^1])
             await api.DeleteAsync($"/secrets/{former.ID}", cancellation);
+    }
+
+    /// <summary>The Docker socket and the timeout that it runs with, or last ran with; null if it never ran.</summary>
+    public async Task<(string? Socket, TimeSpan? Timeout)> OptionsAsync(CancellationToken cancellation)
+    {
+        var spec = await new AddonStack(api, VolumeProgram.Stack, _ => { }).LastSpecAsync(Name, cancellation);
+        var hasTimeout = int.TryParse(AddonStack.ArgumentOf(spec, "--timeout"), CultureInfo.InvariantCulture, out var seconds);
+        return (AddonStack.ArgumentOf(spec, "--docker-socket"), hasTimeout ? TimeSpan.FromSeconds(seconds) : null);
     }
 
     /// <summary>The CA certificates that the scheduler was given, as PEM; null if there is none, or it has none.</summary>
@@ -83,6 +112,19 @@ public sealed class SchedulerService(DockerApi api)
     }
 
     public Task DownAsync(CancellationToken cancellation) => VolumeProgram.Objects(api).RemoveServiceAsync(Name, cancellation);
+
+    /// <summary>The newest storage secret counts, so one that the scheduler does not run with must go.</summary>
+    private async Task RemoveUnusedSecretAsync(string id)
+    {
+        try
+        {
+            await api.EnsureDeletedAsync($"/secrets/{id}", CancellationToken.None);
+        }
+        catch (CommandException)
+        {
+            // It is in use after all, or the managers do not answer. The first failure is the one to report.
+        }
+    }
 
     private Task<string> MakeSecretAsync(string name, string content, string label, string value, CancellationToken cancellation) =>
         api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = name, Labels = new() { [label] = value }, Data = Encoding.UTF8.GetBytes(content) }, cancellation);

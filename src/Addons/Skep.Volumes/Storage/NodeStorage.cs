@@ -1,4 +1,4 @@
-using Skep.Volumes.Helpers;
+using Skep.Stacks;
 
 namespace Skep.Volumes.Storage;
 
@@ -16,35 +16,49 @@ public static class NodeStorage
     internal static string NameOn(Types.Node node) => $"storage-{node.ID}";
 
     /// <summary>Gives the servers that run this program, and changes nothing else. A server whose node is down keeps its image.</summary>
-    public static async Task UpgradeAsync(DockerApi api, VolumeProgram program, CancellationToken cancellation)
+    public static async Task UpgradeAsync(
+        DockerApi api, VolumeProgram program, Action<string> report, CancellationToken cancellation)
     {
         var objects = VolumeProgram.Objects(api);
         var services = await objects.ServicesAsync(cancellation);
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
         foreach (var node in nodes.Where(node => node is { Status.State: "ready", Spec.Availability: "active" }))
         {
-            var spec = services.FirstOrDefault(service => service.Spec.Name == objects.FullName(NameOn(node)))?.Spec;
-            if (spec?.TaskTemplate.ContainerSpec is not { } container || container.Image == program.Image)
-                continue;
-            container.Image = program.Image;
-            await (program with { TrustedCertificates = null }).StartAsync(api, NameOn(node), spec, cancellation);
+            var image = services.FirstOrDefault(
+                service => service.Spec.Name == objects.FullName(NameOn(node)))?.Spec.TaskTemplate.ContainerSpec?.Image;
+            if (image is not null && image != program.Image)
+                await DeployAsync(api, program, node, report, cancellation);
         }
     }
 
     /// <summary>Starts the server, or gives it this program, and tells the storage how it is reached.</summary>
-    public static async Task UpAsync(DockerApi api, VolumeProgram program, Types.Node node, BackupStorage storage, CancellationToken cancellation)
+    public static async Task UpAsync(DockerApi api, VolumeProgram program, Types.Node node,
+        BackupStorage storage, Action<string> report, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
         ArgumentNullException.ThrowIfNull(program);
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(storage);
-        var (objects, name) = (VolumeProgram.Objects(api), NameOn(node));
+        storage.Settings[BackupStorage.ServerKey] = await DeployAsync(api, program, node, report, cancellation);
+        storage.Settings[BackupStorage.Server] = $"{VolumeProgram.Objects(api).FullName(NameOn(node))}:{RestServer.Port}";
+    }
+
+    /// <returns>The server's key.</returns>
+    private static async Task<string> DeployAsync(
+        DockerApi api, VolumeProgram program, Types.Node node, Action<string> report, CancellationToken cancellation)
+    {
+        var stack = new AddonStack(api, VolumeProgram.Stack, report);
         // A config, since whoever manages the cluster must read it again for further volumes. It decrypts nothing.
-        var key = (await api.ListAsync<Types.Config>("/configs", cancellation, ("label", $"{DockerLabels.Stack}={VolumeProgram.Stack}"))).FirstOrDefault(config => config.Spec.Name.StartsWith(objects.FullName(Path.GetFileName(KeyPath)), StringComparison.Ordinal))?.Spec.Data is { } present
-            ? Encoding.UTF8.GetString(present) : Passwords.Make();
-        var spec = program.Lasting(["volume", "serve"], new() { Type = "volume", Source = Volume, Target = Folder }, $"node.id=={node.ID}", await HelperServices.NeedNetworkAsync(api, cancellation), Memory);
-        spec.TaskTemplate.ContainerSpec!.Configs = [await objects.NeedConfigAsync(KeyPath, key, cancellation)];
-        await (program with { TrustedCertificates = null }).StartAsync(api, name, spec, cancellation);
-        (storage.Settings[BackupStorage.Server], storage.Settings[BackupStorage.ServerKey]) = ($"{objects.FullName(name)}:{RestServer.Port}", key);
+        var keyName = stack.FullName(Path.GetFileName(KeyPath));
+        var present = (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", keyName)))
+            .FirstOrDefault(config => !config.Spec.Name.Contains('@', StringComparison.Ordinal));
+        var key = present?.Spec.Data is { } data ? Encoding.UTF8.GetString(data) : Passwords.Make();
+        var spec = program.Lasting(stack, ["volume", "serve"], new() { Type = "volume", Source = Volume, Target = Folder },
+            $"node.id=={node.ID}", Memory);
+        spec.TaskTemplate.ContainerSpec!.Configs = [stack.AddConfig(KeyPath, key, isKey: true)];
+        stack.AddService(NameOn(node), spec);
+        await stack.ProtectAsync(name => name.StartsWith(keyName, StringComparison.Ordinal), cancellation);
+        await stack.DeployAsync(program.Credentials, isDryRun: false, cancellation);
+        return key;
     }
 }

@@ -20,7 +20,7 @@ internal static partial class Rights
         [Role.LogViewer] = ["GET /services/{id}/logs", "GET /tasks/{id}/logs"],
         [Role.Developer] =
         [
-            "POST /services/create", "POST /services/{id}/update", "DELETE /services/{id}", "POST /skep/rebalance",
+            "POST /services/create", "POST /services/{id}/update", "DELETE /services/{id}", "POST /skep/rebalance", "POST /skep/admission",
             "POST /networks/create", "POST /networks/prune", "DELETE /networks/{id}",
             "POST /secrets/create", "POST /secrets/{id}/update", "DELETE /secrets/{id}",
             "POST /configs/create", "POST /configs/{id}/update", "DELETE /configs/{id}",

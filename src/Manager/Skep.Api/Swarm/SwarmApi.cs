@@ -40,6 +40,7 @@ public sealed class SwarmApi : IDisposable
         new NodeEndpoints(swarm).Map(fresh);
         new NamespaceEndpoints(swarm).Map(fresh);
         new ServiceEndpoints(swarm).Map(fresh);
+        new AdmissionEndpoints(swarm).Map(fresh);
         _views.Map(routes);
         new TaskEndpoints(swarm).Map(fresh);
         new LogEndpoints(swarm, logs).Map(fresh);

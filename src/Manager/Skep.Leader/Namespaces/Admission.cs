@@ -21,7 +21,8 @@ internal static class Admission
     ];
 
     /// <param name="present">Null for a new service.</param>
-    public static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec)
+    /// <param name="used">What the namespace uses before this write; null for what it uses now.</param>
+    public static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse? used = null)
     {
         if (state.NodeOwnerFor(spec.Annotations) is null && NetworkKinds.NeedsIngress(spec))
             throw Refusals.InvalidArgument(
@@ -42,8 +43,8 @@ internal static class Admission
         // What ran before the rules became stricter can still be scaled and restarted.
         if (!Reaches.RunsTheSame(present, spec))
             RequireAllowed(space, Reaches.Of(state, spec));
-        if (space.Spec is not { Tasks: 0, NanoCpus: 0, MemoryBytes: 0 })
-            RequireRoom(state, space, present, spec);
+        if (space.Spec is not { Tasks: 0, NanoCpus: 0, MemoryBytes: 0 } && !NamespaceUse.IsEdge(spec))
+            RequireRoom(state, space, present, spec, used ?? NamespaceUse.Of(state, space.Id));
     }
 
     public static void Admit(ClusterState state, Wire.NetworkSpec spec)
@@ -76,9 +77,11 @@ internal static class Admission
             throw new ControlException(ControlError.PermissionDenied, $"namespace {space.Id} does not allow {what}. An admin can change that: skep namespace update {space.Id} --allow {kind}");
     }
 
-    private static void RequireRoom(ClusterState state, Wire.ClusterNamespace space, Wire.ServiceSpec? present, Wire.ServiceSpec spec)
+    private static void RequireRoom(
+        ClusterState state, Wire.ClusterNamespace space, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse all)
     {
-        var (all, old, now) = (NamespaceUse.Of(state, space.Id), NamespaceUse.Of(state, space.Id, present is null ? [] : [present]), NamespaceUse.Of(state, space.Id, [spec]));
+        var (old, now) =
+            (NamespaceUse.Of(state, space.Id, present is null ? [] : [present]), NamespaceUse.Of(state, space.Id, [spec]));
         RequireLimit(space.Spec.NanoCpus, limits => limits.NanoCpus, "CPUs", "--limit-cpu, or deploy.resources.limits.cpus");
         RequireLimit(space.Spec.MemoryBytes, limits => limits.MemoryBytes, "memory", "--limit-memory, or deploy.resources.limits.memory");
         Require(space.Spec.Tasks, use => use.Tasks, 1, "tasks");

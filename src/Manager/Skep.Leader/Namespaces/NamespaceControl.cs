@@ -31,23 +31,34 @@ internal static class NamespaceControl
         return turn.State.Namespaces[name];
     }
 
-    /// <summary>Removes a namespace that holds nothing. Its nodes become common ones, and its records go with it.</summary>
+    /// <summary>
+    /// Removes a namespace that holds nothing. Its nodes become common ones, and its records and certificates go with
+    /// it.
+    /// </summary>
     public static Wire.ClusterNamespace Remove(Turn turn, Wire.RemoveNamespaceRequest request)
     {
         var (state, name) = (turn.State, request.Name);
         var present = state.Namespaces.GetValueOrDefault(name) ?? throw Refusals.NotFound("namespace", name);
         var configs = state.Configs.Values.Where(config => Wire.FullName.IsIn(config.Spec.Annotations.Name, name))
-            .ToLookup(config => config.Spec.Annotations.Labels.ContainsKey(Docker.RecordLabels.Kind));
+            .ToLookup(config => config.Spec.Annotations.Labels.ContainsKey(Docker.RecordLabels.Kind)
+                || IsOfEdge(config.Spec.Annotations));
+        var secrets = state.Secrets.Values.Where(secret => Wire.FullName.IsIn(secret.Spec.Annotations.Name, name))
+            .ToLookup(secret => IsOfEdge(secret.Spec.Annotations));
         var (records, others) = (configs[true], configs[false]);
         RequireNone($"namespace {name} cannot be removed", Running(state, name)
             .Concat(Named("network", state.Networks.Values.Where(network => !network.Spec.Ingress).Select(network => network.Spec.Annotations), name))
-            .Concat(Named("secret", state.Secrets.Values.Select(secret => secret.Spec.Annotations), name))
+            .Concat(Named("secret", secrets[false].Select(secret => secret.Spec.Annotations), name))
             .Concat(Named("config", others.Select(config => config.Spec.Annotations), name)));
         foreach (var id in records.Select(config => config.Id).Order(StringComparer.Ordinal))
             turn.Emit(new Mutation { RemoveConfig = new() { Id = id } });
+        foreach (var id in secrets[true].Select(secret => secret.Id).Order(StringComparer.Ordinal))
+            turn.Emit(new Mutation { RemoveSecret = new() { Id = id } });
         turn.Emit(new Mutation { RemoveNamespace = new() { Id = name } });
         RemoveIngress(turn, name);
         return present;
+
+        // The reverse proxy's key and certificates outlive its stack.
+        static bool IsOfEdge(Wire.Annotations annotations) => annotations.Name.StartsWith("skep-edge_", StringComparison.Ordinal);
     }
 
     private static void Validate(string name, Wire.NamespaceSpec spec)

@@ -19,7 +19,8 @@ public sealed class Obstacle
 
     private const string NoNetwork = "network";
 
-    private static readonly Obstacle[] s_all = [Data, NotReady, Resources, Plugins, Constraints, Platform, Ports, Replicas, Volumes];
+    private static readonly Obstacle[] s_all =
+        [Data, NotReady, Resources, Plugins, Constraints, Platform, Ports, Replicas, Volumes];
 
     private readonly string _words;
     private readonly Func<string, string, string> _say;

@@ -40,7 +40,8 @@ public sealed class SchedulingRule : IRule
     private ulong _loads;
 
     public bool HasWork =>
-        _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0 || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
+        _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
+        || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
         || (_recordsChanged && _withVolumes.Count > 0);
 
     public DateTimeOffset? NextDue
@@ -287,7 +288,8 @@ public sealed class SchedulingRule : IRule
         var filters = ranking?.Filters ?? _filters.Of(_state, group.Sample);
         group.Ranking = null;
         _loads++;
-        if (ranking is null && group.IsSmall && filters.OfNode.Pin is null && group.Key.Spec.Spec.Placement is not { Preferences.Count: > 0 })
+        if (ranking is null && group.IsSmall && filters.OfNode.Pin is null
+            && group.Key.Spec.Spec.Placement is not { Preferences.Count: > 0 })
         {
             var nodes = LeastLoaded(filters, ref looked);
             while (_plan.Count < limit && group.First is { } id && nodes.Find(group.Key.Spec, filters, turn.Now) is { } node)
@@ -384,7 +386,9 @@ public sealed class SchedulingRule : IRule
 
     private void Explain(Turn turn, PendingGroup group, NodeFilters filters)
     {
-        var reasons = filters.OfNode.Pin is { } pin ? ExplainRecord(pin.Record, group, filters) : filters.Explain(_nodes.Of(filters.OfNode.Owner));
+        var reasons = filters.OfNode.Pin is { } pin
+            ? ExplainRecord(pin.Record, group, filters)
+            : filters.Explain(_nodes.Of(filters.OfNode.Owner));
         var text = reasons.Length > 0 ? $"{Obstacle.NoNode} ({reasons})" : Obstacle.NoNode;
         var mayRepeat = group.ExplainAgainAt <= turn.Now;
         _toldTooLittle.Remove(group);

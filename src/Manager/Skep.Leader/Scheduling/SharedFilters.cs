@@ -17,7 +17,8 @@ internal sealed class SharedFilters
         var ofNode = NodeDemand.Of(state, task);
         var reserved = spec.Resources?.Reservations;
         // These requirements are rare, or belong to a single service.
-        if (ofNode.Pin is not null || reserved is { Generic.Count: > 0 } || spec.Placement is { MaxReplicas: > 0 } || NodeLoad.HostPorts(task.Endpoint).Any())
+        if (ofNode.Pin is not null || reserved is { Generic.Count: > 0 } || spec.Placement is { MaxReplicas: > 0 }
+            || NodeLoad.HostPorts(task.Endpoint).Any())
             return new NodeFilters(task, ofNode);
         var demand = (ofNode, reserved?.NanoCpus ?? 0, reserved?.MemoryBytes ?? 0);
         if (_byDemand.TryGetValue(demand, out var filters))

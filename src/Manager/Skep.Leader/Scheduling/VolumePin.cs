@@ -33,14 +33,16 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         return pin;
     }
 
-    public static bool MayApplyTo(TaskSpec spec) => spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(CanHaveRecord);
+    public static bool MayApplyTo(TaskSpec spec) =>
+        spec.Container is { Mounts.Count: > 0 } container && container.Mounts.Any(CanHaveRecord);
 
     public static bool IsRecord(Config? config) => VolumeRecord.Parse(config?.Spec?.Annotations?.Labels) is not null;
 
     private static bool CanHaveRecord(Mount mount)
     {
         var driver = mount.VolumeOptions?.DriverConfig;
-        return mount.Type == Mount.Types.Type.Volume && VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options.Count ?? 0);
+        return mount.Type == Mount.Types.Type.Volume
+            && VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options.Count ?? 0);
     }
 
     /// <summary>The helpers of skep volume must run beside both copies of a volume.</summary>
@@ -53,7 +55,8 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         if (space.Length == 0 && Read(state, "", source) is { } record)
             return record;
         // A service outside the namespaces can mount their volumes too.
-        return source.Split('.', 3) is [_, { Length: > 0 } owner, var volume] && source.StartsWith(FullName.VolumesOf(owner), StringComparison.Ordinal)
+        return source.Split('.', 3) is [_, { Length: > 0 } owner, var volume]
+            && source.StartsWith(FullName.VolumesOf(owner), StringComparison.Ordinal)
             ? Read(state, owner, volume)
             : null;
     }

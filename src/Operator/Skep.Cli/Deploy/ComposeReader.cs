@@ -56,6 +56,29 @@ internal static partial class ComposeReader
         }
     }
 
+    /// <summary>The keys of the services whose profiles are not active.</summary>
+    public static async Task<IReadOnlyList<string>> InactiveServicesAsync(
+        Project project, IReadOnlyList<string> options, ProjectSources sources, CancellationToken cancellation)
+    {
+        if (!sources.ReadAll().Exists(source => source.Text.Contains("profiles", StringComparison.Ordinal)))
+            return [];
+        List<string> command = [.. options];
+        using var variables = VariableFiles.Of(command, sources.Folder);
+        var hasPlugin = (await RunAsync("docker", ["compose", "version"], cancellation)).Code == 0;
+        async Task<string[]> ListAsync(string[] arguments)
+        {
+            var (code, output, errors) = await (hasPlugin ? RunAsync(
+                "docker", ["compose", .. arguments], cancellation) : RunAsync("docker-compose", arguments, cancellation));
+            return code == 0
+                ? output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                : throw new CommandException(
+                    $"docker compose cannot list the services of all profiles: {Warnings().Replace(errors, "").Trim()}");
+        }
+        var profiles = await ListAsync([.. command, "config", "--profiles"]);
+        var all = await ListAsync([.. command, .. profiles.Select(profile => $"--profile={profile}"), "config", "--services"]);
+        return [.. all.Except(project.Services.Keys).Order(StringComparer.Ordinal)];
+    }
+
     /// <returns>The exit code; -1 if there is no such program.</returns>
     private static async Task<(int Code, string Output, string Errors)> RunAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellation)
     {

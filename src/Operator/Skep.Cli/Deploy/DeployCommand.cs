@@ -1,135 +1,181 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Skep.Cli.Edge;
 using Skep.Cli.Follow;
 using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Compose;
 using Skep.Images;
+using Skep.Planning;
+using Skep.Planning.Releases;
+using Skep.Stacks.Engine;
 
 namespace Skep.Cli.Deploy;
 
-/// <summary>skep deploy runs the project of a Compose file on a cluster.</summary>
-internal static class DeployCommand
+/// <summary>skep deploy reads a Compose project, builds its images, and hands it to the deployment engine.</summary>
+internal sealed class DeployCommand
 {
+    private const int MaxKeptReleases = 100;
+
+    private readonly Option<string[]> _files =
+        new("--file", "-f") { Description = "Compose file. Repeat it to merge several (default: as for docker compose)" };
+    private readonly Option<string[]> _variables =
+        new("--env-file") { Description = "File with environment variables (default: .env)" };
+    private readonly Option<string[]> _profiles = new("--profile") { Description = "Also deploy the services of this profile" };
+    private readonly Option<string?> _name = new(
+        "--project-name", "-p")
+    { Description = "Project name (default: the Compose file's name key, or its directory)" };
+    private readonly Option<bool> _build = new("--build") { Description = "Also build images whose names refer to a registry" };
+    private readonly Option<int?> _keep = new("--keep-releases")
+    {
+        Description =
+            $"How many successful releases to keep for rollbacks. The cluster remembers it (default: {ReleaseHistory.DefaultKeep})",
+        HelpName = "count",
+    };
+
+    private readonly ReleaseOptions _release = new("--plan");
+    private readonly FollowOptions _follow = new();
+    private readonly EdgeStart _edges;
+    private readonly Command _command = new("deploy", """
+        Deploy a Compose project as a new release. It shows the changes and asks for confirmation first. If a service
+        does not become ready, the deployment is rolled back and the reason is printed.
+
+        Examples:
+          skep deploy              deploy the project in this directory
+          skep deploy --dry-run    show what would change
+          skep deploy -f compose.yaml -f prod.yaml --yes
+          skep deploy --follow https://example.com/shop.git#main
+        """);
+
+    private DeployCommand()
+    {
+        foreach (var option in (IEnumerable<Option>)[_files, _variables, _profiles, _name, _build, .. _release.All, _keep, .. _follow.All])
+            _command.Add(option);
+        _edges = new(_command);
+    }
+
     public static Command Create(Option<string?> host)
     {
-        var files = new Option<string[]>("--file", "-f") { Description = "Compose file. Repeat it to merge several (default: as for docker compose)" };
-        var variables = new Option<string[]>("--env-file") { Description = "File with environment variables (default: .env)" };
-        var profiles = new Option<string[]>("--profile") { Description = "Also deploy the services of this profile" };
-        var name = new Option<string?>("--project-name", "-p") { Description = "Project name (default: the Compose file's name key, or its directory)" };
-        var build = new Option<bool>("--build") { Description = "Also build images whose names refer to a registry" };
-        var plan = CommonOptions.DryRun("--plan");
-        var yes = CommonOptions.Yes();
-        var json = CommonOptions.Json();
-        var limit = CommonOptions.Seconds("--timeout", "How long to wait for each service to become ready", 300);
-        var command = new Command("deploy", """
-            Deploy a Compose project. It shows the changes and asks for confirmation first. If a service does not become
-            ready, the deployment is rolled back and the reason is printed.
+        var deploy = new DeployCommand();
+        return deploy._command.Does(
+            (arguments, cancellation) => deploy.RunAsync(arguments, arguments.GetValue(host), cancellation));
+    }
 
-            Examples:
-              skep deploy              deploy the project in this directory
-              skep deploy --dry-run    show what would change
-              skep deploy -f compose.yaml -f prod.yaml --yes
-              skep deploy --follow https://example.com/shop.git#main
-            """) { files, variables, profiles, name, build, plan, yes, json, limit };
-        var follow = new FollowOptions();
-        foreach (var option in follow.All)
-            command.Add(option);
-        var edges = new EdgeStart(command);
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
+    /// <summary>Deploys the commit that is checked out in the current directory.</summary>
+    /// <param name="words">The options of skep deploy that GitOps has stored.</param>
+    public static Task<DeployPlan> DeployCommitAsync(
+        IReadOnlyList<string> words, string commit, string? host, TextWriter output, CancellationToken cancellation)
+    {
+        var deploy = new DeployCommand();
+        var arguments = deploy._command.Parse(words);
+        return arguments.Errors is [var error, ..]
+            ? throw new CommandException($"the stored options are invalid: {error.Message}")
+            : deploy.DeployAsync(arguments, host, commit, output, cancellation);
+    }
+
+    /// <summary>The name of the project in the current directory.</summary>
+    /// <inheritdoc cref="DeployCommitAsync"/>
+    public static async Task<string> ProjectNameAsync(IReadOnlyList<string> words, CancellationToken cancellation)
+    {
+        var deploy = new DeployCommand();
+        return (await ComposeReader.ReadAsync(deploy.ComposeOptions(deploy._command.Parse(words)), cancellation)).Name;
+    }
+
+    private async Task RunAsync(ParseResult arguments, string? host, CancellationToken cancellation)
+    {
+        var (isDryRun, isJson) = (_release.Confirmation.IsDryRun(arguments), arguments.GetValue(_release.Json));
+        if (arguments.GetValue(_keep) is < 1 or > MaxKeptReleases)
+            throw new CommandException($"{_keep.Name} must be from 1 to {MaxKeptReleases}");
+        if (_follow.All.Any(option => arguments.GetValue(option) is not null))
         {
-            var clock = Stopwatch.StartNew();
-            var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            string[] options =
+            if (arguments.GetValue(_release.Abandon) is [_, ..])
+                throw new CommandException(
+                    $"{_release.Abandon.Name} cannot be used with GitOps, where it would apply to every commit. Deploy that commit once by hand");
+            string[] stored =
             [
-                .. (arguments.GetValue(files) ?? []).SelectMany(file => new[] { "-f", file }), .. (arguments.GetValue(variables) ?? []).SelectMany(file => new[] { "--env-file", file }),
-                .. (arguments.GetValue(profiles) ?? []).SelectMany(profile => new[] { "--profile", profile }), .. arguments.GetValue(name) is { } given ? new[] { "-p", given } : [],
+                .. ComposeOptions(arguments), .. _edges.Words(
+                    arguments), $"--timeout={arguments.GetValue(_release.Timeout)}", $"--build={arguments.GetValue(_build)}",
+                .. arguments.GetValue(_keep) is { } keep ? [$"{_keep.Name}={keep}"] : Array.Empty<string>(),
             ];
-            if (follow.All.Any(option => arguments.GetValue(option) is not null))
-            {
-                string[] each = [.. options, .. edges.Words(arguments), $"--timeout={arguments.GetValue(limit)}", $"--build={arguments.GetValue(build)}"];
-                await follow.RunAsync(arguments, new(arguments.GetValue(host), arguments.GetValue(name), each, arguments.GetValue(plan), arguments.GetValue(yes), arguments.GetValue(json)), cancellation);
-                return;
-            }
-            var project = await ComposeReader.ReadAsync(options, cancellation);
-            if (project.Services.Count == 0)
-                throw new CommandException("all services of this project have a profile. Select one with --profile");
-            var sources = new ProjectSources(arguments.GetValue(files) ?? []);
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            var store = new StoreService(api, arguments.GetValue(host), output.WriteLine);
-            using var images = new BuiltImages(project, arguments.GetValue(build), store);
-            // Building may take minutes.
-            Refuse(Translation.Of(images.Project, new ComposeFiles(sources.Folder)), sources);
-            await images.BuildAsync(options, sources.Folder, cancellation);
-            var deployment = Translation.Of(images.Project, new ComposeFiles(sources.Folder));
-            var cluster = new ClusterProject(api, project.Name);
-            var changes = await cluster.PlanAsync(deployment, cancellation);
-            Show(output, deployment, changes);
-            edges.Show(output, arguments, changes);
-            images.Show(output);
-            if ((!changes.IsEmpty || images.AreMissing) && !arguments.GetValue(plan))
-            {
-                if (!arguments.GetValue(yes))
-                    Confirm();
-                foreach (var manager in changes.Managers)
-                    await DrainedNodes.UseAgainAsync(api, manager.Id, cancellation);
-                await edges.RunAsync(api, store, arguments, changes, output, cancellation);
-                await images.PushAsync(output, cancellation);
-                cluster.Store = await store.CredentialsAsync(cancellation);
-                await new DeployRun(api, cluster, changes, TimeSpan.FromSeconds(arguments.GetValue(limit)), output.WriteLine).GoAsync(cancellation);
-                await images.SweepAsync(output, cancellation);
-                output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{project.Name} runs, after {clock.Elapsed.TotalSeconds:0} s"));
-            }
-            if (arguments.GetValue(plan))
-                Confirmation.ReportDryRun();
-            if (arguments.GetValue(json))
-                Console.WriteLine(ToJson(deployment, changes).ToJsonString());
-        }));
-        return command;
-    }
-
-    private static void Refuse(Deployment deployment, ProjectSources sources)
-    {
-        var refusals = deployment.Findings.Where(finding => finding.IsRefusal).ToList();
-        if (refusals.Count == 0)
-            return;
-        var texts = sources.ReadAll();
-        throw new CommandException($"a cluster cannot run {deployment.Name} like this. {string.Join("; ", refusals.Select(refusal => $"{(SourcePlace.Of(texts, refusal.Place) is { } place ? $"{place}: " : "")}{refusal.Place}: {refusal.Text}"))}");
-    }
-
-    private static void Show(TextWriter output, Deployment deployment, DeployPlan plan)
-    {
-        foreach (var finding in deployment.Findings.Concat(plan.Findings))
-            output.WriteLine($"note: {finding.Place}: {finding.Text}");
-        if (plan.IsEmpty)
-        {
-            output.WriteLine($"{deployment.Name} is as the project wants it: nothing to do");
+            await _follow.RunAsync(arguments, new(host, arguments.GetValue(_name), stored, isDryRun,
+                arguments.GetValue(_release.Confirmation.Yes), isJson), cancellation);
             return;
         }
-        if (plan.Managers.Count > 0)
-            output.WriteLine(
-                $"use     {string.Join(", ", plan.Managers.Select(manager => manager.Hostname))}  (skep had drained "
-                + "them; the project needs tasks on managers)");
-        foreach (var step in plan.Services.Where(step => step.IsChange))
-            output.WriteLine($"{(step.Present is null ? "create" : "update")}  {step.Wanted.Spec.Name}{(step.Node is { } node ? $"  on {node}, which {(step.Present is null ? "will have" : "has")} its data" : "")}{(step.KeepsTasks ? "  (its tasks go on)" : "")}{(step.HasPause ? "  (the old task ends before the new one starts)" : "")}");
-        foreach (var step in plan.Services.Where(step => step.IsUnfinished))
-            output.WriteLine($"wait    {step.Wanted.Spec.Name}  (unchanged, but not all its tasks are running)");
-        foreach (var service in plan.Removed)
-            output.WriteLine($"remove  {service.Spec.Name}");
+        var plan = await DeployAsync(arguments, host, commit: null, CommonOptions.TextOutput(isJson), cancellation);
+        if (isDryRun)
+            Confirmation.ReportDryRun();
+        if (isJson)
+            Console.WriteLine(PlanJson.Of(plan).ToJsonString());
     }
 
-    /// <exception cref="CommandException">The user does not agree, or nobody can be asked.</exception>
-    internal static void Confirm() => Agreement.Ask();
-
-    private static JsonObject ToJson(Deployment deployment, DeployPlan plan) => new()
+    /// <param name="commit">Null unless GitOps deploys.</param>
+    private async Task<DeployPlan> DeployAsync(
+        ParseResult arguments, string? host, string? commit, TextWriter output, CancellationToken cancellation)
     {
-        ["project"] = deployment.Name,
-        ["startsEdges"] = plan.StartsEdges,
-        ["services"] = new JsonArray([.. plan.Services.Select(step => (JsonNode)new JsonObject { ["name"] = step.Wanted.Spec.Name, ["change"] = step.Present is null ? "create" : step.IsChange ? "update" : "none" }),
-            .. plan.Removed.Select(service => new JsonObject { ["name"] = service.Spec.Name, ["change"] = "remove" })]),
-        ["notes"] = new JsonArray([.. deployment.Findings.Concat(plan.Findings).Select(finding => (JsonNode)new JsonObject { ["place"] = finding.Place, ["text"] = finding.Text })]),
-    };
+        var (clock, compose) = (Stopwatch.StartNew(), ComposeOptions(arguments));
+        var project = await ComposeReader.ReadAsync(compose, cancellation);
+        if (project.Services.Count == 0)
+            throw new CommandException("all services of this project have a profile. Select one with --profile");
+        var sources = new ProjectSources(arguments.GetValue(_files) ?? []);
+        using var api = DockerApi.Connect(host);
+        var store = new StoreService(api, host, output.WriteLine);
+        using var images = new BuiltImages(project, arguments.GetValue(_build), store);
+        // Building may take minutes.
+        var deployment = Translation.Of(images.Project, new ComposeFiles(sources.Folder));
+        if (deployment.Findings.Any(finding => finding.IsRefusal))
+            throw Refusal(deployment.Name, deployment.Findings, sources);
+        // If the context's manager is down, this switches the context to another one, which the build needs too.
+        await api.IsSkepAsync(cancellation);
+        if (await images.BuildAsync(compose, sources.Folder, cancellation))
+            deployment = Translation.Of(images.Project, new ComposeFiles(sources.Folder));
+        var inactive = await ComposeReader.InactiveServicesAsync(project, compose, sources, cancellation);
+        deployment = deployment with { Inactive = [.. inactive.Select(key => ClusterName.Of(project.Name, key))] };
+
+        var printer = new PlanPrinter(output) { MoreLines = plan => [.. _edges.Lines(arguments, plan), .. images.Lines()] };
+        var options = _release.Of(arguments) with
+        {
+            ResolvesAllImages = commit is null,
+            Commit = commit ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
+            KeepReleases = arguments.GetValue(_keep),
+            Approve = async (plan, cancellation) =>
+            {
+                _release.Confirmation.Proceed(arguments, asks: !plan.IsEmpty || images.AreMissing);
+                await _edges.RunAsync(api, store, arguments, plan, output, cancellation);
+                await images.PushAsync(output, cancellation);
+            },
+        };
+        try
+        {
+            var plan = await ReleaseOptions.EngineOf(api, store, printer).DeployAsync(deployment, options, cancellation);
+            if (!plan.IsEmpty && !options.IsDryRun)
+            {
+                await images.SweepAsync(output, cancellation);
+                printer.Report(FormattableString.Invariant(
+                    $"Deployed {plan.Project} as release {plan.Number} in {clock.Elapsed.TotalSeconds:0} s"));
+            }
+            return plan;
+        }
+        catch (DeployRefusedException e)
+        {
+            throw Refusal(project.Name, e.Plan.Findings, sources);
+        }
+    }
+
+    /// <summary>The options of docker compose that choose files, profiles and variables.</summary>
+    private string[] ComposeOptions(ParseResult arguments)
+    {
+        IEnumerable<string> Each(string name, Option<string[]> option) =>
+            (arguments.GetValue(option) ?? []).SelectMany(value => new[] { name, value });
+        string[] name = arguments.GetValue(_name) is { } given ? ["-p", given] : [];
+        return [.. Each("-f", _files), .. Each("--env-file", _variables), .. Each("--profile", _profiles), .. name];
+    }
+
+    private static CommandException Refusal(string project, IEnumerable<Finding> findings, ProjectSources sources)
+    {
+        var texts = sources.ReadAll();
+        var refusals = findings.Where(finding => finding.IsRefusal)
+            .Select(refusal =>
+                $"{(SourcePlace.Of(texts, refusal.Place) is { } line ? $"{line}: " : "")}{refusal.Place}: {refusal.Text}");
+        return new($"cannot deploy {project}. {string.Join("; ", refusals)}");
+    }
 }

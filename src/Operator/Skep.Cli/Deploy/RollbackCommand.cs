@@ -1,63 +1,59 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json.Nodes;
+using Skep.Cli.Follow;
 using Skep.Client;
-using Skep.Compose;
-using Skep.Docker.Types;
+using Skep.Images;
+using Skep.Planning;
 
 namespace Skep.Cli.Deploy;
 
-/// <summary>skep rollback gives a project the settings that it had before its last deployment.</summary>
+/// <summary>skep rollback deploys an earlier release of a project.</summary>
 internal static class RollbackCommand
 {
     public static Command Create(Option<string?> host)
     {
         var name = new Argument<string>("PROJECT") { Description = "Project name, as shown by 'docker stack ls'" };
-        var confirmation = new Confirmation();
-        var json = CommonOptions.Json();
+        var to = new Option<int?>(
+            "--to")
+        { Description = "Release to restore, as shown by 'skep releases' (default: the previous one)", HelpName = "number" };
+        var release = new ReleaseOptions();
         var command = new Command("rollback", """
-            Roll back a project's last deployment. The services that it changed return to their previous specs.
+            Restore an earlier successful release of a project, and wait until it is ready. Migrations are not run again,
+            and the data in volumes stays as it is.
 
-            Example:
+            Examples:
               skep rollback shop
-            """) { name, confirmation.DryRun, confirmation.Yes, json };
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
+              skep rollback shop --to 12
+            """) { name, to };
+        foreach (var option in release.All)
+            command.Add(option);
+        return command.Does(async (arguments, cancellation) =>
         {
+            var (project, output) = (arguments.GetValue(name)!, CommonOptions.TextOutput(arguments.GetValue(release.Json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var project = new ClusterProject(api, arguments.GetValue(name)!);
-            var services = await project.ServicesAsync(cancellation);
-            if (services.Count == 0)
-                throw new CommandException($"no such project: {arguments.GetValue(name)}. See: docker stack ls");
-            var last = services.Max(DeployedAt);
-            var changed = services.Where(service => DeployedAt(service) == last).ToList();
-            var former = changed.Where(service => service.PreviousSpec is not null).ToList();
-            if (former.Count == 0)
-                throw new CommandException("nothing to roll back: the last deployment updated no existing service");
-            var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            foreach (var service in former)
-                output.WriteLine($"roll back  {service.Spec.Name}  to its previous spec (image {ImageOf(service.PreviousSpec!)})");
-            foreach (var service in changed.Except(former))
-                output.WriteLine($"note: {service.Spec.Name} was added by the last deployment, and is not removed");
-            if (confirmation.Proceed(arguments))
-            {
-                foreach (var service in former)
-                    await project.RollBackAsync(service, cancellation);
-                output.WriteLine("The rollback has started. To follow it: skep status");
-            }
-            if (arguments.GetValue(json))
-                Console.WriteLine(ToJson(arguments.GetValue(name)!, former).ToJsonString());
-        }));
-        return command;
+            var followed = (await FollowOptions.ListAsync(api, cancellation))
+                .FirstOrDefault(repository => FollowOptions.ProjectOf(repository) == project);
+            var printer = new PlanPrinter(output) { MoreLines = plan => LinesAfter(plan, followed) };
+            var engine = ReleaseOptions.EngineOf(api, new StoreService(api, arguments.GetValue(host), output.WriteLine), printer);
+            var plan = await engine.RollBackAsync(project, arguments.GetValue(to), release.Of(arguments), cancellation);
+            if (release.Confirmation.IsDryRun(arguments))
+                Confirmation.ReportDryRun();
+            else if (!plan.IsEmpty)
+                printer.Report($"Rolled {project} back to release {plan.Restores!.Number}, as release {plan.Number}");
+            if (arguments.GetValue(release.Json))
+                Console.WriteLine(PlanJson.Of(plan, listsUnchanged: false).ToJsonString());
+        });
     }
 
-    /// <summary>The same fields as in the output of skep deploy.</summary>
-    private static JsonObject ToJson(string project, IEnumerable<Service> services) => new()
+    private static IEnumerable<string> LinesAfter(DeployPlan plan, Wire.FollowedRepository? followed)
     {
-        ["project"] = project,
-        ["services"] = new JsonArray([.. services.Select(service => new JsonObject { ["name"] = service.Spec.Name, ["change"] = "update" })]),
-    };
-
-    private static string ImageOf(ServiceSpec spec) => View.ImageName.Short(spec.TaskTemplate.ContainerSpec?.Image ?? "");
-
-    private static long DeployedAt(Service service) => long.TryParse(service.Spec.Labels?.GetValueOrDefault(Labels.Deployed), NumberStyles.None, CultureInfo.InvariantCulture, out var time) ? time : 0;
+        var target = plan.Restores!;
+        yield return plan.IsEmpty
+            ? $"It runs release {target.Number} already. To choose another: skep releases {plan.Project}"
+            : $"This restores release {target.Number}{(target.Commit.Length > 0 ? $" (commit {ReleasesCommand.ShortCommit(target)})" : "")}.";
+        if (followed is not null)
+        {
+            yield return $"warning: GitOps deploys {plan.Project} from {followed[Wire.FollowedRepository.AddressLabel]}, and the next commit ends this "
+                + $"rollback. Revert the bad commit, or run: skep deploy --unfollow {followed.Name}";
+        }
+    }
 }

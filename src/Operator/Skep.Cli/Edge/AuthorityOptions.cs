@@ -25,14 +25,14 @@ internal sealed class AuthorityOptions
         var (directory, email) = (arguments.GetValue(Directory), arguments.GetValue(Email));
         if (directory is not null && arguments.GetValue(IsStaging))
             throw new CommandException("--staging and --authority cannot be used together");
-        if (email is not null && (!email.Contains('@', StringComparison.Ordinal) || email.Any(char.IsWhiteSpace)))
+        if (email is { Length: > 0 } && (!email.Contains('@', StringComparison.Ordinal) || email.Any(char.IsWhiteSpace)))
             throw new CommandException($"invalid email address '{email}'");
         return new Authority(directory switch
         {
             null => arguments.GetValue(IsStaging) ? Authority.Staging : Authority.LetsEncrypt,
             KeptCertificate.Internal => Authority.Inside,
             _ => UriOf(directory),
-        }, email);
+        }, email is "" ? null : email);
     }
 
     public static Uri UriOf(string text) => Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : throw new CommandException($"invalid URL '{text}': it must begin with https:// or http://");

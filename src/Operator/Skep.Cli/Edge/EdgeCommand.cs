@@ -1,10 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Edge;
-using Skep.Images;
 
 namespace Skep.Cli.Edge;
 
@@ -22,39 +20,13 @@ internal static class EdgeCommand
               docker service update --label-add skep.ports=app.example.com:8000/https --network-add skep-edge_services web
               skep edge ls
             """);
-        command.Subcommands.Add(CreateUp(host));
+        command.Subcommands.Add(EdgeUpCommand.Create(host, AccessLogOption()));
         command.Subcommands.Add(RoutesCommand.Create(host));
         command.Subcommands.Add(CreateList(host));
         command.Subcommands.Add(CertificateCommand.Create(host));
         command.Subcommands.Add(CreateDown(host));
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateControl());
-        return command;
-    }
-
-    private static Command CreateUp(Option<string?> host)
-    {
-        var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
-        var socket = new Option<string>("--docker-socket") { Description = "Path of the Docker socket on the managers", DefaultValueFactory = _ => EdgeStart.UsualSocket };
-        var constraints = new Option<string[]>("--constraint")
-        {
-            Description = "Run only on nodes that match, such as node.labels.edge==true (default: all)",
-        };
-        var (authority, isLogged) = (new AuthorityOptions(), AccessLogOption());
-        var command = new Command("up", """
-            Start or upgrade the reverse proxy on every node. By running it, you accept the CA's terms of service.
-            """) { image, authority.Directory, authority.IsStaging, authority.Email, constraints, isLogged, socket };
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
-        {
-            var chosen = authority.Of(arguments);
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
-            var edges = new EdgeStack(api, cluster);
-            await edges.ControlHomeAsync(cancellation);
-            var program = await new StoreService(cluster, arguments.GetValue(host), Console.WriteLine).EnsureImageAsync(arguments.GetValue(image), cancellation);
-            await edges.UpAsync(new EdgeOptions(program, chosen, TrustedAuthorities.Read(), arguments.GetValue(socket)!, arguments.GetValue(isLogged)) { Constraints = arguments.GetValue(constraints) ?? [] }, Console.WriteLine, cancellation);
-            Console.WriteLine($"The reverse proxy is starting on {(arguments.GetValue(constraints) is { Length: > 0 } ? "the matching nodes" : "every node")}. Point your DNS records at the nodes. See: skep edge routes");
-        }));
         return command;
     }
 

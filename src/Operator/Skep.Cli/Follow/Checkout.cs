@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Skep.Cli.Deploy;
 using Skep.Client;
+using Skep.Planning;
 
 namespace Skep.Cli.Follow;
 
@@ -31,8 +32,17 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
         await GitAsync(["checkout", "-q", "FETCH_HEAD"], cancellation);
     }
 
-    /// <summary>Runs skep deploy in the folder, and returns what it printed.</summary>
-    public async Task<string> DeployAsync(string commit, string[] more, CancellationToken cancellation)
+    /// <param name="mode">--yes or --dry-run.</param>
+    public Task<DeployPlan> DeployAsync(
+        string commit, string mode, string? host, TextWriter output, CancellationToken cancellation) =>
+        InFolderAsync(commit, () => DeployCommand.DeployCommitAsync(
+            [.. settings.Arguments, mode], commit, host, output, cancellation), cancellation);
+
+    public Task<string> ProjectNameAsync(string commit, CancellationToken cancellation) =>
+        InFolderAsync(commit, () => DeployCommand.ProjectNameAsync(settings.Arguments, cancellation), cancellation);
+
+    /// <summary>Decrypts the project, and runs an action with the folder as the process's working directory.</summary>
+    private async Task<T> InFolderAsync<T>(string commit, Func<Task<T>> action, CancellationToken cancellation)
     {
         List<string> files = [.. settings.Arguments.Zip(settings.Arguments.Skip(1)).Where(pair => pair.First == "-f").Select(pair => Path.Combine(Folder, pair.Second))];
         // docker compose would go on to look in the folders above.
@@ -44,8 +54,17 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
                 + $"{(files.Find(file => !File.Exists(file)) is { } missing ? Path.GetRelativePath(Folder, missing) : "compose.yaml in its root directory")}. "
                 + "Specify the Compose file with -f");
         await DecryptAsync(new ProjectSources(files), cancellation);
-        var start = new ProcessStartInfo(Environment.ProcessPath!, ["deploy", .. settings.Arguments, .. more]) { WorkingDirectory = Folder, Environment = { ["SKEP_COMMIT"] = commit, ["PWD"] = Folder } };
-        return await ShellCommand.RunAsync(start, "skep deploy", TimeSpan.FromHours(2), cancellation);
+        var former = Environment.CurrentDirectory;
+        Environment.SetEnvironmentVariable("SKEP_COMMIT", commit);
+        Environment.SetEnvironmentVariable("PWD", Environment.CurrentDirectory = Folder);
+        try
+        {
+            return await action();
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("PWD", Environment.CurrentDirectory = former);
+        }
     }
 
     public void Dispose() => _parent.Delete(recursive: true);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Cli.Automation;
+using Skep.Cli.Deploy;
 using Skep.Client;
 using static Skep.Wire.FollowedRepository;
 
@@ -22,6 +23,10 @@ internal sealed class FollowOptions
 
     public static async Task<IReadOnlyList<Wire.FollowedRepository>> ListAsync(DockerApi api, CancellationToken cancellation) =>
         [.. (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", AddressLabel))).Select(secret => Of(new() { Name = secret.Spec.Name, Labels = { secret.Spec.Labels ?? [] } })).OfType<Wire.FollowedRepository>()];
+
+    /// <summary>Release 0.2.0 did not record the project. It usually has the repository's name.</summary>
+    public static string ProjectOf(Wire.FollowedRepository followed) =>
+        followed[ProjectLabel] is { Length: > 0 } project ? project : followed.Name;
 
     public static JsonNode ToJson(Wire.FollowedRepository followed) => new JsonObject
     {
@@ -55,8 +60,28 @@ internal sealed class FollowOptions
             throw new CommandException(
                 $"{name} is already deployed from {present[AddressLabel]}. Choose another name with -p, or first run: "
                 + $"skep deploy --unfollow {name}");
-        if (wishes.IsPlan || !wishes.IsAgreed)
-            (wishes.IsPlan ? Console.Out : output).Write(await PlanAsync(settings, wishes, cancellation));
+        string project;
+        try
+        {
+            project = await CheckAsync(settings, wishes, output, cancellation);
+        }
+        catch (CommandException) when (wishes is { IsAgreed: true, IsPlan: false }
+            && (present is null || present[AddressLabel] == address))
+        {
+            // Only the managers need to reach the repository, and no working source is replaced. They report what is wrong.
+            project = present is null ? name : ProjectOf(present);
+        }
+        if (all.FirstOrDefault(other => other.Name != name && ProjectOf(other) == project) is { } owner)
+            throw new CommandException(
+                $"the project {project} is already deployed from {owner[AddressLabel]}. Choose another project name with -p");
+        if (present?[ProjectLabel] is { Length: > 0 } former && former != project)
+        {
+            throw new CommandException(
+                $"{name} deploys the project {former}, not {project}. To deploy both, name this one with -p. "
+                + $"To replace it, first run: skep deploy --unfollow {name}");
+        }
+        if (present is not null && present[AddressLabel] != address)
+            output.WriteLine($"This replaces {present[AddressLabel]} as the source of {project}.");
         if (wishes.IsPlan)
             return;
         output.WriteLine($"Anyone who can push to {address} will be able to run anything on this cluster.");
@@ -66,7 +91,7 @@ internal sealed class FollowOptions
         var secret = new Types.SecretSpec
         {
             Name = Prefix + name,
-            Labels = new() { [AddressLabel] = address, [EveryLabel] = $"{seconds}", [HookLabel] = present?[HookLabel] ?? HashOf(hook), [CalledLabel] = Retry },
+            Labels = new() { [AddressLabel] = address, [EveryLabel] = $"{seconds}", [HookLabel] = present?[HookLabel] ?? HashOf(hook), [CalledLabel] = Retry, [ProjectLabel] = project },
             Data = JsonSerializer.SerializeToUtf8Bytes(settings, FollowJson.Default.FollowSettings),
         };
         await (present is null ? api.SendAsync("/secrets/create", secret, cancellation) : api.UpdateAsync<Types.SecretSpec>($"/secrets/{secret.Name}", spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
@@ -82,12 +107,20 @@ internal sealed class FollowOptions
             ? (long)interval.TotalSeconds
             : throw new CommandException($"invalid duration '{text}' for --every: use a value from 1s to 1d, such as 90s or 5m");
 
-    private static async Task<string> PlanAsync(FollowSettings settings, DeployWishes wishes, CancellationToken cancellation)
+    /// <summary>Shows the plan for the branch's head, unless the user has agreed already.</summary>
+    /// <returns>The project's name.</returns>
+    private static async Task<string> CheckAsync(
+        FollowSettings settings, DeployWishes wishes, TextWriter output, CancellationToken cancellation)
     {
         using var checkout = new Checkout(settings);
         var head = await checkout.HeadAsync(cancellation);
         await checkout.FetchAsync(head, cancellation);
-        return await checkout.DeployAsync(head, ["--plan", $"--json={wishes is { IsPlan: true, IsJson: true }}", .. wishes.Host is { } host ? (string[])["-H", host] : []], cancellation);
+        if (wishes is { IsAgreed: true, IsPlan: false })
+            return await checkout.ProjectNameAsync(head, cancellation);
+        var plan = await checkout.DeployAsync(head, "--dry-run", wishes.Host, output, cancellation);
+        if (wishes is { IsPlan: true, IsJson: true })
+            Console.WriteLine(PlanJson.Of(plan).ToJsonString());
+        return plan.Project;
     }
 
     private static async Task<Wire.FollowedRepository> WaitAsync(DockerApi api, string name, TextWriter output, CancellationToken cancellation)

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
 using Skep.Client;
 using static Skep.Wire.FollowedRepository;
 
@@ -9,6 +9,8 @@ namespace Skep.Cli.Follow;
 /// <summary>skep follow, which the leader runs with a repository's settings on standard input. It fails only where another try may help.</summary>
 internal static class LeaderCommand
 {
+    private const int TimeoutHours = 2;
+
     public static Command Create()
     {
         var commit = new Argument<string?>("COMMIT")
@@ -52,15 +54,22 @@ internal static class LeaderCommand
 
     private static async Task<(string State, string Why)> DeployAsync(Checkout checkout, string commit, CancellationToken cancellation)
     {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(TimeSpan.FromHours(TimeoutHours));
         try
         {
-            var result = JsonNode.Parse((await checkout.DeployAsync(commit, ["--yes", "--json"], cancellation)).TrimEnd().Split('\n')[^1])!;
-            var changes = result["services"]!.AsArray().Where(service => (string?)service!["change"] != "none").Select(service => $"{service!["name"]} {service["change"]}d");
+            var plan = await checkout.DeployAsync(commit, "--yes", host: null, TextWriter.Null, timeout.Token);
+            var changes = plan.Services.Where(step => step.IsChange).Select(step => $"{step.Name} {PlanJson.ChangeOf(step)}d")
+                .Concat(plan.Removed.Select(service => $"{service.Spec.Name} removed"));
             return (Deployed, string.Join(", ", changes.DefaultIfEmpty("nothing changed")));
         }
-        catch (CommandException e)
+        catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException && !cancellation.IsCancellationRequested)
         {
-            return (Failed, e.Message);
+            return (Failed, e.Message.ReplaceLineEndings(" "));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return (Failed, $"timed out after {TimeoutHours} hours");
         }
     }
 }

@@ -22,7 +22,8 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
 
     /// <summary>Whether a node has only what every node has, no service is tied to it, and no task is known to have left data on it.</summary>
     public bool IsEmpty(Types.Node node) => !DataNodes.Contains(node.ID) && !DataNodes.Contains(node.Description.Hostname)
-        && node.ManagerStatus is null && !_named.Contains(node.ID) && !_named.Contains(node.Description.Hostname) && _byNode[node.ID].All(task => _everywhere.Contains(task.ServiceID)
+        && node.ManagerStatus is null && !_named.Contains(node.ID) && !_named.Contains(node.Description.Hostname)
+        && _byNode[node.ID].All(task => _everywhere.Contains(task.ServiceID)
         || ((task.Status.State is "complete" or "shutdown" or "failed" or "rejected" or "orphaned" || node.Status.State == "down") && task.Spec.ContainerSpec?.Mounts?.Exists(mount => mount.Type != "tmpfs" && !mount.ReadOnly) != true));
 
     /// <summary>The tasks for which the scheduler has found no node, and which a new machine of the group could take.</summary>
@@ -33,7 +34,8 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
         var owner = group.Labels.GetValueOrDefault(Wire.FullName.Label, "");
         var foreign = services.Where(service => (Wire.FullName.NamespaceOf(service.Spec.Name) is var space && Owners.Contains(space) ? space : "") != owner).Select(service => service.ID).ToHashSet();
         return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID) && task is { Status.State: "pending", DesiredState: not ("shutdown" or "remove") } && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
-            && VolumeWait.Parse(task.Status.Err) is null && Constraint.Match(Constraint.Of(task.Spec.Placement?.Constraints), node) && ShareOf(task, sample) <= 1)];
+            && VolumeWait.Parse(task.Status.Err) is null
+            && Constraint.Match(Constraint.Of(task.Spec.Placement?.Constraints), node) && ShareOf(task, sample) <= 1)];
     }
 
     /// <summary>How many machines these tasks need at least. One, as long as the group's size is not known.</summary>

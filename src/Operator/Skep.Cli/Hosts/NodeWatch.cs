@@ -56,7 +56,8 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         new(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation))
         {
             Owners = spec.Namespaces.Where(space => space.OwnNodes).Select(space => space.Name).ToHashSet(),
-            DataNodes = (await api.ListAsync<Types.Config>("/configs", cancellation, ("label", $"{Docker.RecordLabels.Kind}={Docker.RecordLabels.Volume}")))
+            DataNodes = (await api.ListAsync<Types.Config>(
+                "/configs", cancellation, ("label", $"{Docker.RecordLabels.Kind}={Docker.RecordLabels.Volume}")))
                 .Select(config => Docker.VolumeRecord.Parse(config.Spec.Labels)).OfType<Docker.VolumeRecord>()
                 .SelectMany(record => new[] { record.NodeId, record.Hostname }).ToHashSet(),
         };

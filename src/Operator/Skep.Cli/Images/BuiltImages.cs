@@ -32,10 +32,11 @@ internal sealed class BuiltImages : IDisposable
     /// <summary>Builds the images. Nothing is changed in the cluster yet.</summary>
     /// <param name="options">Those of docker compose that choose files, profiles and variables.</param>
     /// <param name="folder">That of the project.</param>
-    public async Task BuildAsync(IReadOnlyList<string> options, string folder, CancellationToken cancellation)
+    /// <returns>Whether there were any.</returns>
+    public async Task<bool> BuildAsync(IReadOnlyList<string> options, string folder, CancellationToken cancellation)
     {
         if (_built.Count == 0)
-            return;
+            return false;
         await LocalDocker.BuildAsync(options, _built, cancellation);
         _store = await _service.FindAsync(cancellation);
         var present = _store is null ? [] : await _store.ListAsync(cancellation);
@@ -53,15 +54,12 @@ internal sealed class BuiltImages : IDisposable
             };
         }
         Project = Project with { Services = services };
+        return true;
     }
 
-    public void Show(TextWriter output)
-    {
-        foreach (var (name, tag, archive) in _missing)
-            output.WriteLine(
-                $"push    {name}:{tag}  ({PushProgress.Megabytes(archive.Parts.Sum(part => part.Size))}; only missing "
-                + "layers are uploaded)");
-    }
+    /// <summary>For the plan.</summary>
+    public IEnumerable<string> Lines() => _missing.Select(image =>
+        $"push    {image.Name}:{image.Tag}  ({PushProgress.Megabytes(image.Archive.Parts.Sum(part => part.Size))}; only missing layers are uploaded)");
 
     /// <summary>Sends what the store lacks.</summary>
     public async Task PushAsync(TextWriter output, CancellationToken cancellation)
@@ -76,7 +74,9 @@ internal sealed class BuiltImages : IDisposable
             output.WriteLine(
                 $"pushed {name}:{tag}, uploaded {PushProgress.Megabytes(done.Sent)} of "
                 + $"{PushProgress.Megabytes(done.Size)}");
+            archive.Dispose();
         }
+        _missing.Clear();
     }
 
     /// <summary>Removes images of former deployments that no service needs any more.</summary>

@@ -120,14 +120,32 @@ internal static class ImageCommand
     {
         var everywhere = new Option<bool>("--every-node") { Description = "Run the registry on every node, without the routing mesh (default: only if the manager's kernel has no IPVS)" };
         var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
-        var command = new Command("up", "Start, repair or upgrade the built-in registry. skep deploy starts it too when a project needs it.") { everywhere, image };
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
+        var (dryRun, json) = (CommonOptions.DryRun(), CommonOptions.Json());
+        return new Command(
+            "up", "Start, repair or upgrade the built-in registry. skep deploy starts it too when a project needs it.")
+        { everywhere, image, dryRun, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            using var store = await new StoreService(api, arguments.GetValue(host), Console.WriteLine).UpAsync(new StoreOptions(arguments.GetValue(everywhere), arguments.GetValue(image)), cancellation);
-            Console.WriteLine("The built-in registry is running.");
-        }));
-        return command;
+            var (options, output) = (new StoreOptions(arguments.GetValue(everywhere), arguments.GetValue(image)),
+                CommonOptions.TextOutput(arguments.GetValue(json)));
+            var (isDryRun, isJson) = (arguments.GetValue(dryRun), arguments.GetValue(json));
+            var plan = isDryRun || isJson
+                ? await new StoreService(api, arguments.GetValue(host), isDryRun ? output.WriteLine : _ => { })
+                    .PlanAsync(options, cancellation)
+                : null;
+            if (isDryRun)
+            {
+                Confirmation.ReportDryRun();
+            }
+            else
+            {
+                using var store = await new StoreService(api, arguments.GetValue(host), output.WriteLine)
+                    .UpAsync(options, cancellation);
+                output.WriteLine("The built-in registry is running.");
+            }
+            if (isJson)
+                Console.WriteLine(Deploy.PlanJson.Of(plan!).ToJsonString());
+        });
     }
 
     private static Command CreateServe()

@@ -74,24 +74,33 @@ internal static class MonitorCommand
             HelpName = "dir",
         };
         var port = MetricsPort();
+        var (dryRun, json) = (CommonOptions.DryRun(), CommonOptions.Json());
         return new Command("up", """
-            Start a monitoring agent on every node. Run it again after adding nodes or upgrading skep.
-            """) { image, prometheus, grafana, publish, subnet, dockerRoot, port }.Does(async (arguments, cancellation) =>
+            Start a monitoring agent on every node. Run it again after adding nodes or upgrading skep: options that you
+            leave out keep their values.
+            """) { image, prometheus, grafana, publish, subnet, dockerRoot, port, dryRun, json }.Does(async (arguments, cancellation) =>
         {
+            bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
+            var (isDryRun, output) = (arguments.GetValue(dryRun), CommonOptions.TextOutput(arguments.GetValue(json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var registry = new StoreService(api, arguments.GetValue(host), Console.WriteLine);
-            await new MonitorStack(api, Console.WriteLine).UpAsync(new MonitorOptions
+            var (registry, stack) = (new StoreService(api, arguments.GetValue(host), output.WriteLine),
+                new MonitorStack(api, output.WriteLine));
+            var former = await stack.OptionsAsync(cancellation);
+            var plan = await stack.UpAsync(new MonitorOptions
             {
-                Prometheus = Asked(prometheus, PrometheusImage),
-                Grafana = Asked(grafana, GrafanaImage),
-                Publish = arguments.GetValue(publish),
+                Prometheus = arguments.GetValue(prometheus) ?? (IsGiven(prometheus) ? PrometheusImage : former.Prometheus),
+                Grafana = arguments.GetValue(grafana) ?? (IsGiven(grafana) ? GrafanaImage : former.Grafana),
+                Publish = IsGiven(publish) ? arguments.GetValue(publish) : former.Publish,
                 Subnet = arguments.GetValue(subnet),
-                DockerRoot = arguments.GetValue(dockerRoot),
-                MetricsPort = arguments.GetValue(port),
-            }, () => registry.EnsureImageAsync(arguments.GetValue(image), cancellation), cancellation);
-            await ShowAsync(api, cancellation);
-
-            string? Asked(Option<string?> option, string usual) => arguments.GetResult(option) is null ? null : arguments.GetValue(option) ?? usual;
+                DockerRoot = arguments.GetValue(dockerRoot) ?? former.DockerRoot,
+                MetricsPort = IsGiven(port) ? arguments.GetValue(port) : former.MetricsPort,
+            }, () => registry.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun), isDryRun, cancellation);
+            if (arguments.GetValue(json))
+                Console.WriteLine(Deploy.PlanJson.Of(plan).ToJsonString());
+            if (isDryRun)
+                Confirmation.ReportDryRun();
+            else if (!arguments.GetValue(json))
+                await ShowAsync(api, cancellation);
         });
     }
 

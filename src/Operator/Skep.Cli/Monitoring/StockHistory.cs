@@ -27,7 +27,11 @@ internal static class StockHistory
             while (await lines.ReadLineAsync(cancellation) is { } line)
                 events.Add(JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!);
         }
-        return query.Choose(OfTasks(tasks, services, nodes).Concat(events.Where(message => !IsLeaseRenewal(message)).Select(OfEvent)).OrderByDescending(entry => entry.At).Select(entry => entry with { Position = (entry.At - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond }));
+        return query.Choose(
+            OfTasks(tasks, services, nodes).Concat(events.Where(message => !IsLeaseRenewal(message)).Select(OfEvent))
+            .OrderByDescending(entry => entry.At).Select(
+                entry =>
+                entry with { Position = (entry.At - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond }));
     }
 
     /// <summary>Failures, and moves: the next task of a slot ran on another node.</summary>

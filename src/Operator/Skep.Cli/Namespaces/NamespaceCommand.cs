@@ -131,7 +131,7 @@ internal sealed class NamespaceCommand(Option<string?> host)
             $"This removes namespace {space.ID}{(space.Nodes.Count > 0 ? $", and returns {NamespaceTable.Few([.. space.Nodes.Select(node => node.Hostname)])} to the common nodes" : "")}.",
             $"Its volumes ({Wire.FullName.VolumesOf(space.ID)}*) stay on their nodes, and its users keep their grants. "
             + "A new namespace with this name would inherit both.",
-            "The releases of its projects and the records of where its volumes are will be deleted.",
+            "Its releases, its volume records, and the certificates of its reverse proxy will be deleted.",
         ];
         if (!Proceed(arguments, losses, $"remove  namespace {space.ID}"))
             return;

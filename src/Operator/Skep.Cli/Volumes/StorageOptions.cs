@@ -54,10 +54,11 @@ internal sealed class StorageOptions
     }
 
     /// <summary>Starts what the storage needs in the cluster.</summary>
-    public static async Task PrepareAsync(DockerApi api, VolumeProgram program, BackupStorage? storage, CancellationToken cancellation)
+    public static async Task PrepareAsync(
+        DockerApi api, VolumeProgram program, BackupStorage? storage, Action<string> report, CancellationToken cancellation)
     {
         if (storage is not null && await NodeAsync(api, storage.Address, cancellation) is { } node)
-            await NodeStorage.UpAsync(api, program, node, storage, cancellation);
+            await NodeStorage.UpAsync(api, program, node, storage, report, cancellation);
     }
 
     /// <summary>The server of sftp:USER@HOST:FOLDER or sftp://USER@HOST:PORT/FOLDER, as known_hosts names it.</summary>

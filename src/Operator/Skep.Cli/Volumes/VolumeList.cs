@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Saving;
@@ -12,12 +13,16 @@ namespace Skep.Cli.Volumes;
 /// <param name="Backup">Null if it has no place for backups.</param>
 internal sealed record VolumeRow(string Volume, string Node, long? Size, bool IsCopy, IReadOnlyList<string> Services, BackupState? Backup)
 {
+    /// <summary>Whether the volume's record names this node; null if it has no record.</summary>
+    public bool? IsCurrent { get; init; }
+
     public JsonObject ToJson() => new()
     {
         ["volume"] = Volume,
         ["node"] = Node,
         ["size"] = Size,
         ["copy"] = IsCopy,
+        ["current"] = IsCurrent,
         ["saved"] = Backup?.Saved?.ToString("O"),
         ["storage"] = Backup?.Repository,
         ["due"] = Backup?.Due?.ToString("O"),
@@ -40,34 +45,47 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     public static async Task<VolumeList> ReadAsync(DockerApi api, VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
     {
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        var uses = VolumeUse.Of(await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation), nodes);
+        var records = await new VolumeRecordStore(api).ReadAllAsync(cancellation);
+        var used = VolumeUse.Of(await api.ListAsync<Types.Service>("/services", cancellation),
+            await api.ListAsync<Types.Task>("/tasks", cancellation), nodes, records);
+        var unused = records.Values.Where(record => !used.Any(use => (use.Volume, use.Node) == (record.Volume, record.NodeId)));
+        List<VolumeUse> uses = [.. used, .. unused.Select(record => new VolumeUse(record.Volume, record.NodeId, []))];
         var names = nodes.ToDictionary(node => node.ID, node => node.Description.Hostname);
+        foreach (var record in records.Values)
+            names.TryAdd(record.NodeId, record.Hostname);
         var saved = (await BackupRecord.ListAsync(api, cancellation)).ToDictionary(record => record.Key, record => record.Value.State);
         if (program is null)
             return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
-                "Sizes and unused volumes are shown once the built-in registry is running: skep image up");
+                "Sizes and unused volumes are shown once the built-in registry is running: skep image up", records);
         var root = dockerRoot ?? (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).DockerRootDir;
         var said = await VolumeSizes.ReadAsync(api, program, root.Length > 0 ? root : UsualDockerRoot, Patience, cancellation);
-        var silent = names.Where(node => !said.ContainsKey(node.Key)).Select(node => node.Value).ToList();
+        var silent = names.Where(node => !said.ContainsKey(node.Key)).Select(node => node.Value)
+            .Except(said.Keys.Select(names.GetValueOrDefault)).ToList();
         return Of(uses, said, names, saved, silent.Count == 0 ? ""
             : $"No response from {string.Join(", ", silent)}: down, drained, or without this version's system image. "
-            + "After upgrading skep, run: skep image up");
+            + "After upgrading skep, run: skep image up", records);
     }
 
-    public static VolumeList Of(IReadOnlyList<VolumeUse> uses, IReadOnlyDictionary<string, NodeVolumes> said, IReadOnlyDictionary<string, string> names, IReadOnlyDictionary<string, BackupState> saved, string unknown)
+    public static VolumeList Of(IReadOnlyList<VolumeUse> uses, IReadOnlyDictionary<string, NodeVolumes> said,
+        IReadOnlyDictionary<string, string> names, IReadOnlyDictionary<string, BackupState> saved, string unknown,
+        IReadOnlyDictionary<string, Docker.VolumeRecord>? records = null)
     {
         var users = uses.ToDictionary(use => (use.Volume, use.Node), use => (IReadOnlyList<string>)[.. use.Services.Select(service => service.Spec.Name).Order(StringComparer.Ordinal)]);
         var found = said.SelectMany(node => node.Value.Volumes, (node, volume) => (Node: node.Key, Volume: volume)).ToDictionary(volume => (volume.Volume.Volume, volume.Node), volume => volume.Volume);
         var rows = users.Keys.Union(found.Keys).Select(key => new VolumeRow(key.Volume, names.GetValueOrDefault(key.Node, key.Node), found.GetValueOrDefault(key)?.Size, found.GetValueOrDefault(key)?.IsCopy ?? false, users.GetValueOrDefault(key) ?? [],
-            users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null));
+            users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
+        {
+            IsCurrent = records?.GetValueOrDefault(key.Volume) is { } record ? record.NodeId == key.Node : null,
+        });
         return new([.. rows.OrderBy(row => row.Volume, StringComparer.Ordinal).ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
     }
 
     public void Write()
     {
-        TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "USED BY"], Rows.Select(row => new[]
+        TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "CURRENT", "USED BY"], Rows.Select(row => new[]
         {
             row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : Ago(row.Backup?.Saved), row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
+            row.IsCurrent switch { true => "yes", false => "no", null => "" },
             row.Services.Count > 0 ? string.Join(", ", row.Services) : row.Volume == NodeStorage.Volume ? "the backups of other volumes" : row.IsCopy ? "nobody: an old copy" : "nobody",
         }));
         foreach (var (text, command) in Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? []).Distinct())

@@ -10,7 +10,6 @@ namespace Skep.Cli.Volumes;
 internal sealed class VolumeOptions(Option<string?> host)
 {
     private readonly Option<string?> _image = Image();
-    private readonly Option<int> _limit = CommonOptions.Seconds("--timeout", "How long to wait for a service to stop or start", 300);
     private readonly Option<bool> _json = CommonOptions.Json();
     private readonly Option<bool> _yes = CommonOptions.Yes();
     private readonly Option<bool> _dryRun = CommonOptions.DryRun();
@@ -18,17 +17,21 @@ internal sealed class VolumeOptions(Option<string?> host)
     /// <summary>For commands that need it.</summary>
     public Option<string> Socket { get; } = new("--docker-socket") { Description = "Path of the Docker socket on the nodes", DefaultValueFactory = _ => VolumeProgram.UsualSocket };
 
+    public Option<int> Timeout { get; } =
+        CommonOptions.Seconds("--timeout", "How long to wait for a service to stop or start", 300);
+
     public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
 
     /// <summary>Gives a command these options and its work. Services that an earlier command left stopped when it was cut off are started first.</summary>
     public Command Does(Command command, Func<ParseResult, VolumeWork, CancellationToken, Task> action)
     {
-        foreach (var option in (Option[])[_image, _limit, _json, _dryRun, _yes])
+        foreach (var option in (Option[])[_image, Timeout, _json, _dryRun, _yes])
             command.Add(option);
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var work = new VolumeWork(api, arguments.GetValue(host), TimeSpan.FromSeconds(arguments.GetValue(_limit)), CommonOptions.TextOutput(arguments.GetValue(_json)))
+            var work = new VolumeWork(api, arguments.GetValue(host), TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
+                CommonOptions.TextOutput(arguments.GetValue(_json)))
             {
                 Image = arguments.GetValue(_image),
                 Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,

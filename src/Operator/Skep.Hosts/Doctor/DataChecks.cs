@@ -38,6 +38,12 @@ internal static class DataChecks
     public static IEnumerable<Finding> LostNodes(Examination seen) => (seen.Cluster?.Services ?? []).Where(service => HasLostNode(seen, service)).Select(service =>
     {
         var node = NodeOf(seen, service)!;
+        if (seen.Cluster!.Nodes.Any(other => other.IsReady && other.Hostname == node.Hostname))
+        {
+            return new Finding(Severity.Trouble, service.Name,
+                $"its data is on {node.Hostname}, which has rejoined the cluster under a new node ID",
+                "deploy its project again with 'skep deploy', which checks that the host still has the data");
+        }
         var isSaved = service.Volumes.All(volume => seen.Cluster!.Backups?.GetValueOrDefault(volume)?.Saved is not null);
         return new Finding(Severity.Trouble, service.Name, $"its data is on {node.Hostname}, which is down", $"start {node.Hostname} again{(isSaved ? $". If it is permanently lost: skep node recover {node.Hostname}" : "; not all of the service's data has a backup")}");
     });

@@ -68,11 +68,14 @@ internal static class HostChecks
             yield return new Finding(Severity.Trouble, node.Hostname,
                 "skep drained it temporarily and has not reactivated it. Unless a skep command is still running, that "
                 + "command was interrupted", seen.Hosts.Count > 0 ? "skep apply" : $"docker node update --availability {node.Formerly} --label-rm {NodeFacts.DrainedLabel} {cluster.NameOf(node)}");
-        foreach (var node in ready.Where(node => node.Role == HostRole.Manager && node.Labels.ContainsKey(SpareManagers.MaintenanceLabel)))
+        foreach (var node in ready
+            .Where(node => node.Role == HostRole.Manager && node.Labels.ContainsKey(SpareManagers.MaintenanceLabel)))
             yield return new Finding(Severity.Trouble, node.Hostname,
                 "skep drained it for maintenance, so no deployment can use it. Unless a skep command is still running, "
                 + "that command was interrupted",
-                seen.Hosts.Count > 0 ? "skep apply" : $"docker node update --label-rm {SpareManagers.MaintenanceLabel} {cluster.NameOf(node)}");
+                seen.Hosts.Count > 0
+                    ? "skep apply"
+                    : $"docker node update --label-rm {SpareManagers.MaintenanceLabel} {cluster.NameOf(node)}");
     }
 
     public static IEnumerable<Finding> Clocks(Examination seen)

@@ -1,4 +1,3 @@
-using Skep.Docker;
 using Skep.Routes;
 using Skep.View;
 
@@ -18,7 +17,13 @@ public static class StockAddresses
     public static bool HasEdges(IReadOnlyList<Types.Service> services) => services.Any(service => EdgeNames.IsEdges(service.Spec.Name));
 
     /// <summary>The configs in which the edges' control keeps what it knows.</summary>
-    internal static Task<IReadOnlyList<Types.Config>> ConfigsAsync(DockerApi api, CancellationToken cancellation) => api.ListAsync<Types.Config>("/configs", cancellation, ("label", $"{DockerLabels.Stack}={EdgeNames.Stack}"));
+    /// <remarks>An admin also sees those of namespaces, whose names have a suffix.</remarks>
+    public static async Task<IReadOnlyList<Types.Config>> ConfigsAsync(DockerApi api, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(api);
+        var configs = await api.ListAsync<Types.Config>("/configs", cancellation, ("name", $"{EdgeNames.Stack}_"));
+        return [.. configs.Where(config => !config.Spec.Name.Contains('@', StringComparison.Ordinal))];
+    }
 
     internal static Addresses Of(IEnumerable<Types.Service> services, IEnumerable<Types.NetworkResource> networks, IEnumerable<Types.Config> configs, DateTimeOffset now)
     {

@@ -35,6 +35,7 @@ public sealed class RouteTableTests
         GET /skep/history                   A  A  A  A     N  N  N  N
         GET /skep/rebalance                 A  A  A  A     N  N  N  N
         GET /skep/rebalance/plan            A  A  A  A     N  N  N  N
+        POST /skep/admission                A  A  -  -     A  A  -  -
         POST /skep/rebalance                A  A  -  -     N  N  -  -
         GET /skep/errands                   A  A  A  A     N  N  N  N
         GET /skep/view                      A  A  A  A     N  N  N  N

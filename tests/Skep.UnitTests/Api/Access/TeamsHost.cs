@@ -27,10 +27,11 @@ internal sealed class TeamsHost : IAsyncDisposable
 
     public static (string Id, string Name) NodeOf(string space) => space switch { "red" => (Given.Node2, "beta"), "blue" => (Given.Node3, "gamma"), _ => (Given.Node1, "alpha") };
 
-    public static async Task<TeamsHost> StartAsync()
+    /// <param name="taskQuota">Of each namespace; 0 for none.</param>
+    public static async Task<TeamsHost> StartAsync(long taskQuota = 0)
     {
         var teams = new TeamsHost();
-        teams._host = await SwarmHost.StartBesideAsync(EngineAddress.Parse("unix://" + teams.EnginePath), null, [.. Spaces.Skip(1).SelectMany(Seed)]);
+        teams._host = await SwarmHost.StartBesideAsync(EngineAddress.Parse("unix://" + teams.EnginePath), null, [.. Spaces.Skip(1).SelectMany(space => Seed(space, taskQuota))]);
         foreach (var space in Spaces)
         {
             var host = teams.As(space.Length == 0 ? "admin" : $"developer@{space}");
@@ -75,9 +76,9 @@ internal sealed class TeamsHost : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private static IEnumerable<Mutation> Seed(string space)
+    private static IEnumerable<Mutation> Seed(string space, long taskQuota)
     {
-        yield return new() { PutNamespace = new() { Namespace = new() { Id = space, Spec = new() { OwnNodes = space != "green" } } } };
+        yield return new() { PutNamespace = new() { Namespace = new() { Id = space, Spec = new() { OwnNodes = space != "green", Tasks = taskQuota } } } };
         if (space == "green")
             yield break;
         var put = Given.Cluster().Single(mutation => mutation.PutNode?.Node.Id == NodeOf(space).Id);

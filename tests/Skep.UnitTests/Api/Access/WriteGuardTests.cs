@@ -60,6 +60,16 @@ public sealed class WriteGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_admins_change_the_reverse_proxy_of_a_namespace()
+    {
+        const string Refusal = "only admins can change or remove a namespace's reverse proxy";
+        Assert.Contains(Refusal, (await _teams.As("developer@red").CallAsync("POST", "/services/create", Given.Service("skep-edge_edge"))).Body.Replace("\\u0027", "'", StringComparison.Ordinal));
+        await _teams.As("admin@red").PostAsync("/services/create", Given.Service("skep-edge_edge"), HttpStatusCode.Created);
+        Assert.Contains("only admins", await UpdateAsync("operator@red", "/services/skep-edge_edge", _ => { }));
+        Assert.Equal(HttpStatusCode.Forbidden, (await _teams.As("developer@red").CallAsync("DELETE", "/services/skep-edge_edge")).Code);
+    }
+
+    [Fact]
     public async Task Only_admins_write_the_notes_of_skep_volume()
     {
         static void Note(JsonNode spec) => spec["Labels"]!["skep.volume.pause"] = "data";

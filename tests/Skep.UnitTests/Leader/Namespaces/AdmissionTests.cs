@@ -97,6 +97,22 @@ public sealed class AdmissionTests
         _cluster.Scale(id, 3);
     }
 
+    [Fact]
+    public void A_quota_counts_only_tasks_that_can_run_and_not_the_reverse_proxy()
+    {
+        _cluster.PutNamespace("a", rules => rules.Tasks = 2);
+        _cluster.CreateService(Specs.Global("skep-edge_edge@a"));
+        _cluster.CreateService(Specs.Global("agent@a", spec => spec.Task.Placement = new() { Constraints = { "node.id==a1" } }));
+        var job = _cluster.CreateService(Specs.ReplicatedJob("migrate@a", 1, 1));
+        _cluster.Settle();
+        Assert.StartsWith("namespace a has a quota of 2 tasks", Refusal(() => Create(_ => { })));
+
+        _cluster.Engines.End(Assert.Single(_cluster.TasksOf(job)).Id, TaskState.Complete);
+        _cluster.Settle();
+        Create(_ => { });
+        Assert.StartsWith("namespace a has a quota of 2 tasks", Refusal(() => _cluster.SetImage(job, "next")));
+    }
+
     private string Create(Action<ServiceSpec> change) => _cluster.CreateService(Specs.Replicated("web@a", 1, change));
 
     private static string Refusal(Action write) => Assert.Throws<ControlException>(write).Message;

@@ -36,9 +36,22 @@ internal static class WriteGuard
         UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
         _ when NotesIn(AnnotationsOf(request)).Except(NotesIn(state.Services.GetValueOrDefault((request as UpdateServiceRequest)?.ServiceId ?? "")?.Spec.Annotations)).FirstOrDefault() is { Key: { } note }
             => $"the label {note} is reserved for skep volume",
-        _ when asker.Permit.Namespace.Length > 0 => null,
+        _ when asker.Permit.Namespace.Length > 0 =>
+            ChangesEdge(state, request) ? "only admins can change or remove a namespace's reverse proxy" : null,
         _ => OfOperator(state, request),
     } is { } why ? Rights.Refusal(asker, why) : null;
+
+    private static bool ChangesEdge(ClusterState state, IMessage request)
+    {
+        var name = request switch
+        {
+            CreateServiceRequest create => create.Spec.Annotations.Name,
+            UpdateServiceRequest update => state.Services.GetValueOrDefault(update.ServiceId)?.Spec.Annotations.Name,
+            RemoveServiceRequest remove => state.Services.GetValueOrDefault(remove.ServiceId)?.Spec.Annotations.Name,
+            _ => null,
+        };
+        return name is not null && FullName.Short(name) == NamespaceUse.EdgeService;
+    }
 
     private static string? OfNode(ClusterState state, UpdateNodeRequest update, string space)
     {

@@ -68,7 +68,8 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
 
     private async Task UpdateAsync(ApiContext context)
     {
-        var (spec, warnings, hasReplicas) = await ReadSpecAsync(context, ApiVersionRules.IsComplete(context.Version) ? null : PresentSpec(context, context["id"]));
+        var (spec, warnings, hasReplicas) = await ReadSpecAsync(
+            context, ApiVersionRules.IsComplete(context.Version) ? null : PresentSpec(context, context["id"]));
         var version = context.VersionOf("service");
         var authFrom = context.Query("registryAuthFrom") ?? "";
         if (authFrom is not ("" or "spec" or "previous-spec"))
@@ -98,7 +99,8 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
 
     /// <param name="context">The request.</param>
     /// <param name="present">What the service has already. It is needed only where the client's version of the API lacks fields.</param>
-    private async Task<(Wire.ServiceSpec Spec, List<string>? Warnings, bool HasReplicas)> ReadSpecAsync(ApiContext context, Types.ServiceSpec? present)
+    private async Task<(Wire.ServiceSpec Spec, List<string>? Warnings, bool HasReplicas)> ReadSpecAsync(
+        ApiContext context, Types.ServiceSpec? present)
     {
         _ = swarm.Manager;
         var body = await BufferedBody.ReadAsync(context);

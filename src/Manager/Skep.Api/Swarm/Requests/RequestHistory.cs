@@ -62,7 +62,8 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             Wire.CreateSecretRequest create => new("secret", NameIn(create.Spec?.Annotations), "create"),
             Wire.UpdateSecretRequest update => new("secret", NameIn(update.Spec?.Annotations), "update"),
             Wire.RemoveSecretRequest remove => new("secret", NameOf(state => state.Secrets.GetValueOrDefault(remove.SecretId)?.Spec?.Annotations), "remove"),
-            Wire.CreateConfigRequest create => new("config", NameIn(create.Spec?.Annotations), "create", Leases.IsLease(create.Spec)),
+            Wire.CreateConfigRequest create =>
+                new("config", NameIn(create.Spec?.Annotations), "create", Leases.IsLease(create.Spec)),
             Wire.UpdateConfigRequest update => new("config", NameIn(update.Spec?.Annotations), "update",
                 Leases.IsRenewal(store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId)?.Spec), update.Spec)),
             Wire.RemoveConfigRequest remove => new("config", NameOf(state => state.Configs.GetValueOrDefault(remove.ConfigId)?.Spec?.Annotations), "remove"),

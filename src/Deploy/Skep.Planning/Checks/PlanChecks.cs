@@ -1,0 +1,189 @@
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+
+namespace Skep.Planning.Checks;
+
+/// <summary>Finds what would fail halfway or do nothing, so that the plan can say so before any write.</summary>
+internal static class PlanChecks
+{
+    private const int CrashLoopMinutes = 5;
+
+    private static readonly (string Label, string Key)[] s_automation =
+        [("skep.schedule", "x-schedule"), ("skep.scale", "x-scale"), ("skep.rebalance", "x-rebalance")];
+
+    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster) =>
+    [
+        .. MissingObjects(plan, cluster),
+        .. Networks(plan, cluster),
+        .. PortChecks.Of(plan, cluster),
+        .. RouteChecks.Of(plan, cluster),
+        .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
+        .. Size(plan),
+    ];
+
+    private static IEnumerable<Finding> MissingObjects(DeployPlan plan, ClusterFacts cluster)
+    {
+        bool Has(ExternalThing thing) => thing.Kind switch
+        {
+            "network" => cluster.NetworkNames.Values.Contains(thing.Name)
+                || (plan.StartsEdges && thing.Name == Routes.EdgeNames.Network),
+            "config" => cluster.Configs.Contains(thing.Name),
+            _ => cluster.Secrets.Contains(thing.Name),
+        };
+        foreach (var thing in plan.Release.External.Where(thing => !Has(thing)))
+            yield return new(
+                $"{thing.Kind}s", $"the external {thing.Kind} {thing.Name} does not exist. Create it first: {thing.Command}", IsRefusal: true);
+        if (plan.Restores is not { } release)
+            yield break;
+
+        var changed = plan.Services.Where(step => step.IsChange).Select(step => step.Spec).ToList();
+        var restorable = plan.Configs.Where(config => config.Content.Length > 0).Select(config => config.Name);
+        var networks = changed.SelectMany(spec => spec.TaskTemplate.Networks ?? []).Select(network => network.Target)
+            .Except(
+                [.. cluster.NetworkNames.Keys, .. cluster.NetworkNames.Values, .. plan.Networks.Select(network => network.Name), "host", "none", "bridge"]);
+        var missing = changed.SelectMany(ServiceSpecs.ConfigNames).Except(cluster.Configs.Concat(restorable))
+            .Select(name => $"config {name}")
+            .Concat(changed.SelectMany(ServiceSpecs.SecretNames).Except(cluster.Secrets).Select(name => $"secret {name}"))
+            .Concat(networks.Select(name => $"network {name}"));
+        foreach (var what in missing)
+            yield return new($"release {release.Number}",
+                $"its {what} has been removed. Deploy that release's Compose file instead", IsRefusal: true);
+    }
+
+    private static IEnumerable<Finding> Networks(DeployPlan plan, ClusterFacts cluster)
+    {
+        foreach (var wanted in plan.Release.Networks)
+        {
+            if (cluster.Networks.Where(network => network.Name == wanted.Name)
+                .OrderBy(network => network.Scope != "swarm").FirstOrDefault() is not { } present)
+                continue;
+            if (present.Scope == "local")
+            {
+                yield return new("networks",
+                    $"the manager has a local network {wanted.Name}, which services cannot use. If docker compose "
+                    + "runs this project there, stop it first: docker compose down", IsRefusal: true);
+            }
+            else if (ChangedSetting(wanted, present) is { } setting)
+            {
+                // What an earlier release accepted, and what a rollback finds, cannot be helped by refusing.
+                var recorded = cluster.Releases.Current?.Content?.Networks.FirstOrDefault(network => network.Name == wanted.Name);
+                var isNew = plan.Restores is null && (cluster.Releases.Current is { Action: not Release.Adopt }
+                    ? recorded is null || ChangedSetting(recorded, present) != setting
+                    : setting == "internal");
+                yield return new("networks",
+                    $"the network {wanted.Name} exists with another value for '{setting}', and networks cannot be "
+                    + $"changed. Give it a new name, or first run: docker stack rm {plan.Project}", isNew);
+            }
+        }
+    }
+
+    private static string? ChangedSetting(NetworkCreateRequest wanted, NetworkResource present)
+    {
+        var subnets = (present.IPAM.Config ?? []).Select(range => range.Subnet).ToHashSet();
+        if (wanted.Internal != present.Internal)
+            return "internal";
+        if (wanted.Attachable && !present.Attachable)
+            return "attachable";
+        if (subnets.Count > 0
+            && wanted.IPAM?.Config?.Exists(range => range.Subnet.Length > 0 && !subnets.Contains(range.Subnet)) == true)
+            return "subnet";
+        return wanted.Options?.Any(option => present.Options?.GetValueOrDefault(option.Key) != option.Value) == true
+            ? "driver_opts"
+            : null;
+    }
+
+    private static IEnumerable<Finding> OfService(ServiceStep step, DeployPlan plan, ClusterFacts cluster)
+    {
+        var place = $"services.{step.Wanted.Key}";
+        if (step.Present is null && cluster.Others.Any(other => other.Spec.Name == step.Name))
+            yield return new(
+                place, $"the service {step.Name} exists, and does not belong to this project. Rename one of them", IsRefusal: true);
+        if (step.IsChange && Malformed(step.Spec) is { } error)
+            yield return new($"{place}.deploy.placement", $"invalid constraint: {error}", IsRefusal: true);
+        if (cluster.Admission?.Refusals.GetValueOrDefault(step.Name) is { } refusal)
+            yield return new(place, refusal, IsRefusal: true);
+        if (Placement(step, plan, cluster) is { } placement)
+            yield return placement;
+        if (!step.IsChange && !step.Wanted.IsJob && RecentFailures(step, cluster) is >= 2 and var failures)
+            yield return new(
+                place, $"{failures} of its tasks failed in the last {CrashLoopMinutes} minutes. See: skep why {step.Name}", IsRefusal: false);
+        if (Backups(step, cluster) is { } backups)
+            yield return new($"{place}.x-backup", backups, IsRefusal: false);
+
+        static bool Has(ServiceSpec? spec, string label) =>
+            spec?.Labels?.Keys.Any(key => key == label || key.StartsWith($"{label}.", StringComparison.Ordinal)) == true;
+        foreach (var (label, key) in s_automation.Where(pair => !cluster.HasSkepManagers && Has(step.Wanted.Spec, pair.Label)))
+        {
+            // A stock manager runs a scheduled job at every update.
+            var isRefused = step.IsChange && (!Has(step.Present?.Spec, label) || step.Wanted.IsJob);
+            yield return new($"{place}.{key}",
+                $"stock Swarm managers ignore {key}. Remove it, or migrate the cluster: skep cluster adopt", isRefused);
+        }
+    }
+
+    private static Finding? Placement(ServiceStep step, DeployPlan plan, ClusterFacts cluster)
+    {
+        var place = $"services.{step.Wanted.Key}";
+        if (step is { IsStranded: true, Node: { } home })
+        {
+            var node = cluster.FindNode(home.Id);
+            var problem = $"its data is on {home.Hostname}, which is {ClusterFacts.WhyUnavailable(node)}";
+            if (!step.IsChange || (!step.RestartsTasks && node is not null) || step.Spec.Replicas() == 0)
+                return new(place, $"{problem}, so {step.Name} does not run", IsRefusal: false);
+            var volume = step.Spec.TaskTemplate.LocalVolumes().FirstOrDefault() ?? step.Wanted.Data[0];
+            var remedy = node?.Status.State == "ready"
+                ? $"Activate it: docker node update --availability active {home.Hostname}"
+                : $"Bring it back, or restore a backup: skep node recover {home.Hostname}";
+            return new(place, $"{problem}. {remedy}. To start without the data: {PlanOptions.AbandonOption} {volume}",
+                IsRefusal: true);
+        }
+        if (!step.IsChange || step.Spec.Constraints().Count == 0 || step.Spec.Replicas() == 0
+            || cluster.Nodes.Any(node => ClusterFacts.WhyUnavailable(node) is null && step.Spec.Fits(node)))
+        {
+            return null;
+        }
+        // A project may wait for a node that is being added. Skep's own services would only stop.
+        var hint = cluster.Nodes.FirstOrDefault(
+            node => node.Status.State == "ready" && step.Spec.Fits(node))?.Description.Hostname is { } inactive
+            ? $"Run: docker node update --availability active {inactive}. If cluster.yaml sets another availability for it, remove that line"
+            : "See: docker node ls";
+        return new(place, $"no available node meets the constraints {string.Join(", ", step.Spec.Constraints())}. {hint}",
+            plan.Release.IsAddon);
+    }
+
+    private static int RecentFailures(ServiceStep step, ClusterFacts cluster) => cluster.Tasks[step.Present!.ID]
+        .Where(task => task.HasFailed()
+            && cluster.Time - task.Status.Timestamp?.ToDateTimeOffset() < TimeSpan.FromMinutes(CrashLoopMinutes))
+        .Count(task => SpecDiff.IsCurrent(task, step.Present, cluster));
+
+    private static string? Backups(ServiceStep step, ClusterFacts cluster)
+    {
+        if (!VolumeLabels.HasSchedule(step.Spec.Labels))
+            return null;
+        if (!step.Spec.Mounts().Any(mount => mount is { Type: "volume", Source.Length: > 0 }))
+            return "it has no named volume, so nothing is backed up";
+        return cluster.Others.Any(other => other.Spec.Name == VolumeLabels.Scheduler)
+            ? null
+            : $"nothing is backed up until backups are enabled: {VolumeLabels.UpCommand}";
+    }
+
+    private static string? Malformed(ServiceSpec spec)
+    {
+        try
+        {
+            _ = Constraint.Parse(spec.Constraints());
+            return null;
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
+        }
+    }
+
+    private static IEnumerable<Finding> Size(DeployPlan plan)
+    {
+        if (plan.IsNewRelease && ReleaseContent.Write(plan.Release).Length > ReleaseContent.MaxBytes)
+            yield return new(
+                "services", $"the compressed specs exceed {ReleaseContent.MaxBytes / 1024} KB, the limit of a release. Split the project", IsRefusal: true);
+    }
+}

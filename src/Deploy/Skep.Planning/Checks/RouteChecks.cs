@@ -1,0 +1,83 @@
+using System.Text.RegularExpressions;
+using Skep.Routes;
+
+namespace Skep.Planning.Checks;
+
+/// <summary>
+/// Finds invalid route labels, and routes that another project has. Those that are already deployed are only notes.
+/// </summary>
+internal static partial class RouteChecks
+{
+    private const string TraefikServices = "traefik.http.services.";
+
+    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster)
+    {
+        if (!plan.Services.Any(step => step.Spec.Labels?.Keys.Any(RouteLabels.Matter) == true))
+            yield break;
+        var isServed = plan.StartsEdges || cluster.Others.Any(service => EdgeNames.IsEdges(service.Spec.Name));
+        if (plan.Release.HasAddresses && !isServed)
+            yield return new("x-ports", "the reverse proxy is stopped, so no route is served until you run: skep edge up",
+                IsRefusal: false);
+        // Without edges, the labels are for another proxy.
+        if (!isServed && !cluster.NetworkNames.Values.Contains(EdgeNames.Network))
+            yield break;
+
+        var others = cluster.Others.Select(service => service.Spec).ToList();
+        var deployed = ProblemsOf([.. cluster.Services.Select(service => service.Spec)], others)
+            .Select(problem => problem.Text).ToHashSet();
+        var inactive = cluster.Services.Select(service => service.Spec).Where(spec => plan.Release.Inactive.Contains(spec.Name));
+        foreach (var (service, text) in ProblemsOf([.. plan.FinalSpecs, .. inactive], others))
+        {
+            if (plan.Services.FirstOrDefault(step => step.Name == service) is { } step)
+                yield return new($"services.{step.Wanted.Key}", text, IsRefusal: isServed && !deployed.Contains(text));
+        }
+    }
+
+    /// <summary>Whether two services have a route in common.</summary>
+    public static bool Overlap(ServiceSpec first, ServiceSpec second) =>
+        TableOf([first]).Routes.SelectMany(KeysOf).Intersect(TableOf([second]).Routes.SelectMany(KeysOf)).Any();
+
+    private static IEnumerable<(string Service, string Text)> ProblemsOf(List<ServiceSpec> own, List<ServiceSpec> others)
+    {
+        var table = TableOf([.. own, .. others]);
+        var foreign = table.Routes.Where(route => !own.Exists(spec => spec.Name == route.Service))
+            .SelectMany(KeysOf, (route, key) => (Key: key, route.Service))
+            .ToLookup(use => use.Key, use => others.Find(spec => spec.Name == use.Service));
+        foreach (var spec in own)
+        {
+            foreach (var fault in table.Faults.Where(fault => fault.StartsWith($"{spec.Name}: ", StringComparison.Ordinal)))
+                yield return (spec.Name, fault[(spec.Name.Length + 2)..]);
+            foreach (var key in table.Routes.Where(route => route.Service == spec.Name).SelectMany(KeysOf).Distinct())
+            {
+                if (foreign[key].FirstOrDefault(other => other is not null
+                    && !TraefikNamesOf(other).Intersect(TraefikNamesOf(spec)).Any()) is not { } owner)
+                    continue;
+                var project = Specs.ServiceSpecs.Stack(owner) is { } stack ? $" of project {stack}" : "";
+                yield return (spec.Name,
+                    $"{key} is already routed to {owner.Name}{project}. Choose another hostname or path, or remove that route first");
+            }
+        }
+    }
+
+    private static RouteTable TableOf(IEnumerable<ServiceSpec> services) =>
+        new(services.Select(spec => RoutedService.Of(spec.Name, spec.Labels)).OfType<RoutedService>());
+
+    /// <summary>Each hostname with the rest of the rule, such as app.example.com PathPrefix(/api).</summary>
+    private static IEnumerable<string> KeysOf(Route route)
+    {
+        var matchers = Matcher().Matches(route.Rule.Text)
+            .Where(match => match.Groups["name"].Value != "Host")
+            .Select(match => $"{match.Groups["name"].Value}({match.Groups["values"].Value.Trim('`', '"', ' ').TrimEnd('/')})")
+            .Where(text => text != "PathPrefix()")
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        return route.Rule.Hosts.Select(host => string.Join(' ', [host.ToLowerInvariant(), .. matchers]));
+    }
+
+    private static IEnumerable<string> TraefikNamesOf(ServiceSpec spec) => (spec.Labels ?? []).Keys
+        .Where(label => label.StartsWith(TraefikServices, StringComparison.OrdinalIgnoreCase))
+        .Select(label => label[TraefikServices.Length..].Split('.')[0]);
+
+    [GeneratedRegex("""(?<name>!?\w+)\((?<values>(`[^`]*`|"[^"]*"|[^()`"])*)\)""", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex Matcher();
+}

@@ -1,0 +1,71 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning;
+
+/// <summary>Decides which digest each service runs.</summary>
+public static class ImageDigests
+{
+    /// <summary>The tags to look up in their registries.</summary>
+    /// <param name="all">False for GitOps, which looks up only those of changed services and with pull_policy: always.</param>
+    public static IReadOnlyList<string> ToResolve(Deployment deployment, ClusterFacts cluster, bool all)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        static string? VersionOf(ServiceSpec? spec) => spec?.Labels?.GetValueOrDefault(Labels.Version)?.Split('-')[0];
+        bool IsChanged(WantedService service) => VersionOf(cluster.FindService(service.Name)?.Spec) != VersionOf(service.Spec);
+        return
+        [
+            .. deployment.Services.Where(service => all || service.AlwaysPulls || IsChanged(service))
+                .Select(service => service.Spec.Image())
+                .Where(image => image.Length > 0 && !ServiceSpecs.HasDigest(image))
+                .Distinct(),
+        ];
+    }
+
+    /// <summary>
+    /// Appends the digest to each image: the registry's if it was asked and has answered, else the recorded one.
+    /// </summary>
+    internal static void Apply(IReadOnlyList<WantedService> services, ClusterFacts cluster, List<Finding> findings)
+    {
+        foreach (var sameTag in services.Where(service => !ServiceSpecs.HasDigest(service.Spec.Image()))
+            .GroupBy(service => service.Spec.Image()))
+        {
+            var (tag, answer) = (sameTag.Key, cluster.Images.GetValueOrDefault(sameTag.Key));
+            foreach (var service in sameTag.Where(service => service.Spec.TaskTemplate.ContainerSpec is not null))
+            {
+                var image = answer?.Digest is { } digest ? $"{tag}@{digest}" : Recorded(service.Name, tag, cluster) ?? tag;
+                service.Spec.TaskTemplate.ContainerSpec!.Image = image;
+            }
+            if (answer is not { Digest: null })
+                continue;
+            var outcome = sameTag.All(service => ServiceSpecs.HasDigest(service.Spec.Image()))
+                ? "the recorded digest is kept"
+                : "each node uses the image that it has under this tag";
+            findings.Add(new($"services.{sameTag.First().Key}.image",
+                $"cannot look up {tag} in its registry, so {outcome} ({answer.Error})", IsRefusal: false));
+        }
+    }
+
+    /// <summary>
+    /// Whether a service that runs a bare tag already runs this image. Release 0.2.0 wrote no digests: the digest that
+    /// the tag has at adoption is only recorded, and a later one is deployed.
+    /// </summary>
+    internal static bool RunsAlready(string image, Service present, ClusterFacts cluster)
+    {
+        var tag = present.Spec.Image();
+        var isAdoption = cluster.Releases.Current is null or { Action: Releases.Release.Adopt }
+            || Releases.Adoption.IsNeeded(cluster);
+        return tag == ServiceSpecs.WithoutDigest(image)
+            && (Recorded(present.Spec.Name, tag, cluster) ?? (isAdoption ? image : tag)) == image;
+    }
+
+    private static string? Recorded(string service, string tag, ClusterFacts cluster)
+    {
+        var current = cluster.Releases.Current;
+        // Another service with the tag counts only for a new one, which may be a renamed one.
+        IEnumerable<ServiceSpec?> specs = cluster.FindService(service) is { } present
+            ? [current?.FindService(service)?.Spec, present.Spec]
+            : [current?.FindService(service)?.Spec, .. current?.Content?.Services.Select(other => other.Spec) ?? []];
+        return specs.Select(spec => spec?.Image())
+            .FirstOrDefault(image => image?.StartsWith($"{tag}@", StringComparison.Ordinal) == true);
+    }
+}

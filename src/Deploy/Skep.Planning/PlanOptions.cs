@@ -1,0 +1,16 @@
+using Skep.Planning.Releases;
+
+namespace Skep.Planning;
+
+/// <summary>What a plan is for.</summary>
+public sealed record PlanOptions
+{
+    /// <summary>The option that names a volume whose data a deployment may leave behind.</summary>
+    public const string AbandonOption = "--abandon-volume";
+
+    /// <summary>See <see cref="AbandonOption"/>.</summary>
+    public IReadOnlySet<string> AbandonedVolumes { get; init; } = new HashSet<string>();
+
+    /// <summary>The release that a rollback restores; null for a deployment.</summary>
+    public Release? Restores { get; init; }
+}

@@ -1,0 +1,76 @@
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
+
+namespace Skep.Planning;
+
+/// <summary>A deployment's plan for people.</summary>
+public static class PlanText
+{
+    private const string Indent = "          ";
+    private const int DigestLength = 12;
+
+    public static IEnumerable<string> Lines(DeployPlan plan)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        foreach (var finding in plan.Findings.Where(finding => !finding.IsRefusal))
+            yield return $"note: {finding.Place}: {finding.Text}";
+        if (plan.Refusals.Any())
+            yield break;
+        if (plan.Managers.Count > 0)
+            yield return $"use     {string.Join(", ", plan.Managers.Select(manager => manager.Hostname))}  (skep had drained them; the project needs tasks on managers)";
+        foreach (var line in plan.Services.SelectMany(LinesOf))
+            yield return line;
+        foreach (var service in plan.Removed)
+        {
+            var successor = plan.Services.FirstOrDefault(step => step.RemovesFirst.Contains(service));
+            yield return $"remove  {service.Spec.Name}{(successor is null ? "" : $"  (before {successor.Name} starts)")}";
+        }
+        foreach (var volume in plan.Volumes.Where(volume => volume.State != VolumeState.Existing && !plan.IsEmpty))
+            yield return $"volume  {volume.Name}  {TextOf(volume)}";
+        if (plan.IsEmpty)
+            yield return $"{plan.Project} is up to date: nothing to do";
+    }
+
+    /// <summary>An image with the beginning of its digest.</summary>
+    private static string? Short(string? image) =>
+        image?.Split("@sha256:") is [var name, { Length: > DigestLength } digest]
+            ? $"{name}@sha256:{digest[..DigestLength]}"
+            : image;
+
+    private static IEnumerable<string> LinesOf(ServiceStep step)
+    {
+        var node = step.Node is { } home ? $"  on {home.Hostname}" : "";
+        var effect = step.HasDowntime ? "  (the old task stops before the new one starts)"
+            : step is { Action: ServiceAction.Update, RestartsTasks: false } ? "  (running tasks are not restarted)" : "";
+        var heading = step.Action switch
+        {
+            ServiceAction.Create => $"create  {step.Name}{node}",
+            ServiceAction.Update => $"update  {step.Name}{node}{effect}",
+            ServiceAction.Replace => $"replace {step.Name}{node}{effect}",
+            ServiceAction.Retry => $"retry   {step.Name}{node}  (unchanged, but it has failed)",
+            _ when step.IsUnfinished => $"wait    {step.Name}  (unchanged, but not known to be ready)",
+            _ => null,
+        };
+        if (heading is not null)
+            yield return heading;
+        if (step.Action == ServiceAction.Create)
+            yield return $"{Indent}image: {Short(step.Spec.Image())}";
+        foreach (var change in step.Changes.Where(_ => step.IsChange))
+            yield return Indent + (change.IsImage ? change with { Old = Short(change.Old), New = Short(change.New) } : change);
+        if (step.Kept.Count > 0)
+            yield return $"keep    {step.Name}  {string.Join(", ", step.Kept)}";
+    }
+
+    private static string TextOf(VolumeStep volume)
+    {
+        var node = volume.Hostname.Length > 0 ? volume.Hostname : "each node";
+        return volume.State switch
+        {
+            VolumeState.New when volume.OldRecord is { } old => $"is not on {old.Hostname}, and will be created empty on {node}",
+            VolumeState.New => $"is new, and will be created on {node}",
+            VolumeState.Empty => $"will start EMPTY on {node}; its present data is left behind",
+            VolumeState.OtherCopy => $"will be the copy on {node}; other copies are left behind",
+            _ => $"will be detached; its data stays on {node}",
+        };
+    }
+}

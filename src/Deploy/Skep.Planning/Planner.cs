@@ -1,0 +1,138 @@
+using Skep.Planning.Checks;
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
+using Skep.Routes;
+
+namespace Skep.Planning;
+
+/// <summary>Compares a project with the cluster, and decides what a deployment does.</summary>
+public static class Planner
+{
+    public static DeployPlan Plan(Deployment deployment, ClusterFacts cluster, PlanOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentNullException.ThrowIfNull(options);
+        var findings = new List<Finding>(deployment.Findings);
+        var hasEdgeNetwork = cluster.Networks.Any(network => network.Name == EdgeNames.Network);
+        // Edges that somebody has stopped leave their network, and stay stopped.
+        var startsEdges = deployment.HasAddresses && !hasEdgeNetwork;
+        var services = deployment.Services.Select(service => service with { Spec = ServiceSpecs.Copy(service.Spec) }).ToList();
+        findings.AddRange(services.SelectMany(service => OldApiFields.Remove(service, cluster)));
+        if (hasEdgeNetwork || startsEdges)
+            services.ForEach(service => JoinEdges(service.Spec));
+        if (options.Restores is null)
+            ImageDigests.Apply(services, cluster, findings);
+        deployment = deployment with { Services = services };
+
+        var placement = VolumePlacement.Of(deployment, cluster, options.AbandonedVolumes);
+        var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
+        List<Service> removed = [.. RemovedBy(deployment, cluster), .. ServersInPlaceOfJobs(steps)];
+        steps = StepOrder.Arrange(steps, removed, cluster);
+        var release =
+            deployment with { Services = [.. services.Select(service => Recorded(steps.Find(step => step.Name == service.Name)!))] };
+        var adopted = Adoption.ReleasesOf(deployment.Name, cluster);
+        var plan = new DeployPlan
+        {
+            Release = release,
+            Restores = options.Restores,
+            Networks = MissingNetworks(deployment, cluster),
+            Configs = Missing(deployment.Configs, cluster.Configs, steps, ServiceSpecs.ConfigNames),
+            Secrets = Missing(deployment.Secrets, cluster.Secrets, steps, ServiceSpecs.SecretNames),
+            Services = steps,
+            Removed = removed,
+            Volumes = [.. placement.Volumes, .. DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings)],
+            VolumesToSearch = placement.ToSearch,
+            StartsEdges = startsEdges,
+            Managers = NeededManagers(steps, startsEdges, cluster),
+            Adopted = adopted,
+            IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
+                || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, release),
+        };
+        return plan with { Findings = [.. findings, .. placement.Findings, .. PlanChecks.Of(plan, cluster)] };
+    }
+
+    /// <summary>Plans the way back from a failed deployment: the services that it wrote get their exact former specs.</summary>
+    /// <param name="before">The cluster before the deployment.</param>
+    /// <param name="written">The names of the services that it created, updated or removed.</param>
+    public static DeployPlan PlanUndo(DeployPlan failed, ClusterFacts before, IReadOnlySet<string> written, ClusterFacts cluster)
+    {
+        ArgumentNullException.ThrowIfNull(failed);
+        ArgumentNullException.ThrowIfNull(before);
+        ArgumentNullException.ThrowIfNull(written);
+        ArgumentNullException.ThrowIfNull(cluster);
+        var former = before.Services.Select(service => service.Spec).Where(spec => written.Contains(spec.Name));
+        var deployment =
+            Adoption.Snapshot(failed.Project, former, before, keepsPins: true) with { IsAddon = failed.Release.IsAddon };
+        var steps = deployment.Services.Select(service => ServiceSteps.OfUndo(service, before, cluster)).ToList();
+        var created = cluster.Services.Where(
+            service => written.Contains(service.Spec.Name) && before.FindService(service.Spec.Name) is null).ToList();
+        created.AddRange(ServersInPlaceOfJobs(steps));
+        steps = StepOrder.Arrange(steps, created, cluster);
+        // A migration is not stopped halfway, unless it keeps a former service from starting.
+        bool MayFinish(Service service) => service.Spec.IsJob() && before.Services.Count > 0
+            && cluster.Tasks[service.ID].Any(task => task.IsRunning())
+            && !steps.Exists(step => step.RemovesFirst.Contains(service));
+        return new() { Release = deployment, Services = steps, Removed = [.. created.Where(service => !MayFinish(service))] };
+    }
+
+    /// <summary>Services with the labels of another proxy get their requests from the edges.</summary>
+    private static void JoinEdges(ServiceSpec service)
+    {
+        var networks = service.TaskTemplate.Networks ?? [];
+        if (!RouteLabels.IsRouted(service.Labels)
+            || networks.Exists(network => network.Target is EdgeNames.Network or "host" or "none"))
+            return;
+        service.TaskTemplate.Networks = [.. networks, new() { Target = EdgeNames.Network }];
+        if (service.Labels!.ContainsKey(Labels.Version))
+            service.Labels[Labels.Version] += "-edge";
+    }
+
+    private static List<Service> RemovedBy(Deployment deployment, ClusterFacts cluster) =>
+    [
+        .. cluster.Services
+            .Where(service => deployment.Services.All(wanted => wanted.Name != service.Spec.Name))
+            .Where(service => !deployment.Inactive.Contains(service.Spec.Name))
+            .OrderBy(service => service.Spec.Name, StringComparer.Ordinal),
+    ];
+
+    /// <summary>A job that is not run again leaves no service in its place.</summary>
+    private static IEnumerable<Service> ServersInPlaceOfJobs(List<ServiceStep> steps) =>
+        steps.Where(step => step.IsSkipped).Select(step => step.Present).OfType<Service>()
+            .Where(service => !service.Spec.IsJob());
+
+    /// <summary>An unchanged service keeps its version label, and the release says so. See <see cref="Adoption.IsNeeded"/>.</summary>
+    private static WantedService Recorded(ServiceStep step)
+    {
+        var spec = ServiceSpecs.Copy(step.Wanted.Spec);
+        if (step is { IsChange: false, Present: { } present, Changes.Count: 0 })
+        {
+            spec.Labels!.Remove(Labels.Version);
+            if (present.Spec.Labels?.GetValueOrDefault(Labels.Version) is { } version)
+                spec.Labels[Labels.Version] = version;
+        }
+        return step.Wanted with { Spec = spec };
+    }
+
+    private static List<NetworkCreateRequest> MissingNetworks(Deployment deployment, ClusterFacts cluster) =>
+        [.. deployment.Networks.Where(network => cluster.Networks.All(present => present.Name != network.Name))];
+
+    private static List<WantedFile> Missing(
+        IReadOnlyList<WantedFile> files, IReadOnlySet<string> present, List<ServiceStep> steps, Func<ServiceSpec, IEnumerable<string>> namesOf)
+    {
+        var used = steps.Where(step => step.IsChange).SelectMany(step => namesOf(step.Spec)).ToHashSet(StringComparer.Ordinal);
+        return [.. files.Where(file => used.Contains(file.Name) && !present.Contains(file.Name))];
+    }
+
+    private static List<NodeTraits> NeededManagers(List<ServiceStep> steps, bool startsEdges, ClusterFacts cluster)
+    {
+        var usable = cluster.Nodes
+            .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
+            .Where(node => node.Spec.Role != "manager" || SpareManagers.IsSpare(node));
+        var placements = steps.Where(step => step.IsChange || step.IsUnfinished).Select(step => step.Spec.Constraints());
+        var needed = NodeTraits.NeededManagers(
+            usable.Select(NodeTraits.Of), placements.Append(startsEdges ? [Constraint.OnManager] : []));
+        return [.. needed.OrderBy(node => node.Hostname, StringComparer.Ordinal)];
+    }
+}

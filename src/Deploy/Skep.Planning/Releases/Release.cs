@@ -1,0 +1,91 @@
+using System.Globalization;
+
+namespace Skep.Planning.Releases;
+
+/// <summary>One deployment of a project. The config's labels hold these properties, and its data the content.</summary>
+public sealed record Release(string Project, int Number)
+{
+    public const string Deploying = "deploying";
+    public const string Succeeded = "succeeded";
+    public const string Failed = "failed";
+    public const string Interrupted = "interrupted";
+
+    public const string Deploy = "deploy";
+    public const string Rollback = "rollback";
+
+    /// <summary>The action of a release that records what ran already.</summary>
+    public const string Adopt = "adopt";
+
+    private const string Label = $"{RecordLabels.Prefix}release";
+
+    public string Outcome { get; init; } = Deploying;
+
+    public string Action { get; init; } = Deploy;
+
+    /// <summary>The release that a rollback restored; 0 for other actions.</summary>
+    public int Restored { get; init; }
+
+    /// <summary>The release that a rollback from this one restores; 0 if there is none.</summary>
+    public int Previous { get; init; }
+
+    public string User { get; init; } = "";
+
+    public DateTimeOffset Time { get; init; }
+
+    public string Commit { get; init; } = "";
+
+    /// <summary>How many successful releases the project keeps.</summary>
+    public int Keep { get; init; } = ReleaseHistory.DefaultKeep;
+
+    /// <summary>Jobs that still ran when the next release began. They are servers, and a rollback starts them again.</summary>
+    public IReadOnlyList<string> RunningJobs { get; init; } = [];
+
+    /// <summary>The specs with image digests and without volume pins; null if the user may not read configs.</summary>
+    /// <remarks>Secrets and large configs have a name but no content.</remarks>
+    public Deployment? Content { get; init; }
+
+    public string ConfigName => RecordLabels.NameOf(Project, FormattableString.Invariant($"{RecordLabels.Release}-{Number}"));
+
+    public WantedService? FindService(string name) => Content?.Services.FirstOrDefault(service => service.Name == name);
+
+    /// <returns>Null for another config.</returns>
+    public static Release? Parse(ConfigSpec config)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        var labels = config.Labels ?? [];
+        string Text(string name) => labels.GetValueOrDefault($"{Label}{name}", "");
+        int Count(string name) =>
+            int.TryParse(Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
+        if (labels.GetValueOrDefault(RecordLabels.Kind) != RecordLabels.Release || Count("") == 0)
+            return null;
+        var project = labels.GetValueOrDefault(RecordLabels.Project, "");
+        return new(project, Count(""))
+        {
+            Outcome = Text(".outcome"),
+            Action = Text(".action"),
+            Restored = Count(".restored"),
+            Previous = Count(".previous"),
+            User = Text(".user"),
+            Time = DateTimeOffset.TryParse(Text(".time"), CultureInfo.InvariantCulture, out var time) ? time : default,
+            Commit = Text(".commit"),
+            Keep = Count(".keep") is > 0 and var keep ? keep : ReleaseHistory.DefaultKeep,
+            RunningJobs = Text(".running-jobs").Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            Content = config.Data is { Length: > 0 } data ? ReleaseContent.Read(project, data) : null,
+        };
+    }
+
+    public Dictionary<string, string> ToLabels()
+    {
+        var labels =
+            new Dictionary<string, string> { [RecordLabels.Kind] = RecordLabels.Release, [RecordLabels.Project] = Project };
+        (string Name, object Value)[] values =
+        [
+            ("", Number), (".outcome", Outcome), (".action", Action), (".restored", Restored), (".previous", Previous),
+            (".user", User), (".time", Time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)), (".commit", Commit),
+            (".keep", Keep), (".running-jobs", string.Join(' ', RunningJobs)),
+        ];
+        foreach (var (name, value) in values.Where(pair => pair.Value is not (0 or "")))
+            labels[$"{Label}{name}"] = Convert.ToString(value, CultureInfo.InvariantCulture)!;
+        return labels;
+    }
+}

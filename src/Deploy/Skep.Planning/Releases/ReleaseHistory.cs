@@ -1,0 +1,76 @@
+namespace Skep.Planning.Releases;
+
+/// <summary>The recorded releases of one project.</summary>
+public sealed class ReleaseHistory(IEnumerable<Release> releases)
+{
+    public const int DefaultKeep = 10;
+
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyList<Release> All { get; } = [.. releases.OrderBy(release => release.Number)];
+
+    public Release? Latest => All.Count > 0 ? All[^1] : null;
+
+    /// <summary>The last successful release.</summary>
+    public Release? Current => All.LastOrDefault(release => release.Outcome == Release.Succeeded);
+
+    /// <summary>The current release and the later attempts. Any of them may have written what runs.</summary>
+    public IEnumerable<Release> SinceCurrent => All.Where(release => release.Number >= (Current?.Number ?? 0));
+
+    public int NextNumber => (Latest?.Number ?? 0) + 1;
+
+    /// <summary>The services that a release has added, changed or removed, compared with the successful one before it.</summary>
+    public IEnumerable<WantedService> ChangedBy(Release release)
+    {
+        ArgumentNullException.ThrowIfNull(release);
+        var before = All.LastOrDefault(other => other.Number < release.Number && other.Outcome == Release.Succeeded);
+        bool IsChanged(WantedService service) =>
+            before?.FindService(service.Name) is not { } old || Specs.SpecDiff.Of(old.Spec, service.Spec, new()).Count > 0;
+        var removed = (before?.Content?.Services ?? [])
+            .Where(old => release.FindService(old.Name) is null && release.Content?.Inactive.Contains(old.Name) == false);
+        return (release.Content?.Services ?? []).Where(IsChanged).Concat(removed);
+    }
+
+    public ReleaseHistory With(Release release) => new(All.Where(other => other.Number != release.Number).Append(release));
+
+    /// <summary>
+    /// Chooses the release that a rollback restores. By default that is the current one after a failed deployment, and
+    /// otherwise the one before it. Repeated rollbacks go further back.
+    /// </summary>
+    /// <param name="number">The release that the user asked for; null for the default.</param>
+    /// <exception cref="InvalidDataException">There is none. The message says why.</exception>
+    public Release RollbackTarget(string project, int? number)
+    {
+        var listing = $"See: skep releases {project}";
+        if (Latest is null)
+            throw new InvalidDataException($"project {project} has no releases. See: docker stack ls");
+        if (Current is null)
+            throw new InvalidDataException($"project {project} has no successful release to roll back to. {listing}");
+        var lastDeploymentFailed = SinceCurrent.Any(release => release != Current && release.Action == Release.Deploy);
+        var wanted = number ?? (lastDeploymentFailed ? Current.Number : Current.Previous);
+        if (wanted == 0 && number is null)
+            throw new InvalidDataException($"project {project} has no earlier release to roll back to. {listing}");
+        return All.FirstOrDefault(release => release.Number == wanted) switch
+        {
+            null when wanted > 0 && wanted < NextNumber =>
+                throw new InvalidDataException($"release {wanted} of {project} is no longer kept. {listing}"),
+            null => throw new InvalidDataException($"project {project} has no release {wanted}. {listing}"),
+            { Outcome: not Release.Succeeded } => throw new InvalidDataException(
+                $"release {wanted} of {project} did not succeed. Choose another one. {listing}"),
+            { Content: null } => throw new InvalidDataException(
+                $"release {wanted} of {project} cannot be read: it is damaged, or your role may not read configs"),
+            var release => release,
+        };
+    }
+
+    /// <summary>
+    /// The releases beyond the limit. Failed ones are counted separately, so that they push out no successful one.
+    /// </summary>
+    public IReadOnlyList<Release> Expired()
+    {
+        var keep = Latest?.Keep ?? DefaultKeep;
+        var successful = All.Where(release => release.Outcome == Release.Succeeded).ToList();
+        var oldestKept = successful.Count > keep ? successful[^keep].Number : 0;
+        var others = All.Except(successful).Where(release => release.Number > oldestKept).SkipLast(keep);
+        return [.. All.Where(release => release.Number < oldestKept).Concat(others)];
+    }
+}

@@ -1,0 +1,69 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning;
+
+/// <summary>How far a service's tasks are from its spec. Only tasks of the present spec count.</summary>
+/// <param name="Desired">How many tasks must run or complete.</param>
+/// <param name="Running">The IDs of those that run. A task with a health check runs once it is healthy.</param>
+/// <param name="Completed">How many have exited with 0. For a server, only those without a health check.</param>
+/// <param name="Failed">Those that have failed, as far as the managers remember them.</param>
+public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running, int Completed, IReadOnlyList<SwarmTask> Failed)
+{
+    /// <summary>Whether the managers are replacing tasks, or still have tasks of another spec.</summary>
+    public bool IsUpdating { get; init; }
+
+    /// <summary>Whether the managers have stopped an update or a rollback, because a task failed.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>Whether a task has failed, and the restart policy allows no other.</summary>
+    public bool HasGivenUp { get; init; }
+
+    /// <summary>Whether an update waits for a new task that will never start, because its node was lost.</summary>
+    public bool IsStuck { get; init; }
+
+    public bool IsReady { get; init; }
+
+    public static ServiceProgress Of(Service service, IEnumerable<SwarmTask> tasks, ClusterFacts cluster)
+    {
+        ArgumentNullException.ThrowIfNull(service);
+        var spec = service.Spec;
+        var byVersion = tasks.ToLookup(task => SpecDiff.IsCurrent(task, service, cluster));
+        var slots = byVersion[true].GroupBy(SlotOf).ToList();
+        var wanted = byVersion[true].Where(task => task.IsWanted()).ToList();
+        var desired = spec.IsGlobal()
+            ? wanted.DistinctBy(SlotOf).Count()
+            : (int)Math.Min(spec.Mode.ReplicatedJob?.TotalCompletions ?? spec.Replicas() ?? 1, int.MaxValue);
+        var running = wanted.Where(task => task.IsRunning()).Select(task => task.ID).Order(StringComparer.Ordinal).ToList();
+        var hasHealthCheck = spec.TaskTemplate.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..];
+        var completed = spec.IsJob() ? byVersion[true].Count(task => task.Status.State == "complete")
+            : hasHealthCheck ? 0
+            : slots.Count(slot => !slot.Any(task => task.IsRunning()) && LastEnded(slot)?.Status.State == "complete");
+        var isUpdating = service.UpdateStatus?.State is "updating" or "rollback_started"
+            || (!spec.IsJob() && byVersion[false].Any(task => task.IsWanted() && !task.HasEnded()));
+        var isReady = spec.IsJob() ? completed >= desired : !isUpdating && running.Count + completed >= desired;
+        return new(desired, running, completed, [.. byVersion[true].Where(task => task.HasFailed())])
+        {
+            IsUpdating = isUpdating,
+            IsPaused = service.UpdateStatus?.State is "paused" or "rollback_paused",
+            HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec.TaskTemplate.RestartPolicy)),
+            IsStuck = isUpdating
+                && byVersion[true].Any(task => !task.IsWanted() && !task.HasEnded() && task.Status.State != "running"
+                && cluster.FindNode(task.NodeID)?.Status.State == "down"),
+            IsReady = isReady,
+        };
+    }
+
+    public static (long Slot, string Node) SlotOf(SwarmTask task) =>
+        task is { Slot: > 0 } ? (task.Slot, "") : (0, task?.NodeID ?? "");
+
+    private static SwarmTask? LastEnded(IEnumerable<SwarmTask> slot) =>
+        slot.Where(task => task.Status.State == "complete" || task.HasFailed()).MaxBy(task => task.CreatedAt?.ToDateTimeOffset());
+
+    private static bool IsExhausted(IEnumerable<SwarmTask> slot, RestartPolicy? policy)
+    {
+        var attempts =
+            policy?.Condition == "none" ? 1 : policy?.MaxAttempts is > 0 and var retries ? retries + 1 : ulong.MaxValue;
+        return slot.All(task => task.HasEnded()) && LastEnded(slot)?.HasFailed() == true
+            && (ulong)slot.Count(task => task.HasFailed()) >= attempts;
+    }
+}

@@ -1,0 +1,172 @@
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+
+namespace Skep.Planning;
+
+/// <summary>Decides what happens to one service.</summary>
+internal static class ServiceSteps
+{
+    /// <summary>Labels that skep commands set on a running service.</summary>
+    private static readonly string[] s_commandLabels = ["skep.scale", "skep.rebalance", "skep.volume."];
+
+    /// <param name="node">The node with its data.</param>
+    public static ServiceStep Of(WantedService wanted, NodeTraits? node, ClusterFacts cluster, PlanOptions options)
+    {
+        var (spec, present) = (ServiceSpecs.Copy(wanted.Spec), cluster.FindService(wanted.Name));
+        List<string> kept = present is null
+            ? []
+            : [.. KeepLabels(spec, present, cluster.Releases), .. KeepReplicas(spec, present)];
+        // A hostname would also match a reinstalled host. Release 0.2.0 added no pin to one, and that alone is no change.
+        var isPinnedByFile = VolumeLabels.NodeIn(spec.Constraints()) is { } named
+            && (named == node?.Id || !Compare(wanted, ServiceSpecs.Copy(spec), present, cluster).IsChange);
+        if (node is { } home && !isPinnedByFile)
+            ((spec.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(ServiceSpecs.PinPrefix + home.Id);
+        var step = Compare(wanted, spec, present, cluster) with { Node = node, Kept = kept };
+        var isServer = options.Restores is { } target
+            ? target.RunningJobs.Contains(wanted.Name)
+                || (target.Number >= cluster.Releases.Latest?.Number && IsRunning(present, cluster))
+            : IsRunning(present, cluster);
+        step = step with
+        {
+            IsServer = wanted.RunsOnce && isServer,
+            IsStranded = node is not null && ClusterFacts.WhyUnavailable(cluster.FindNode(node.Value.Id)) is not null,
+        };
+        if (wanted.RunsOnce && !step.IsServer && (options.Restores is not null || HasRun(step, cluster)))
+            return LeaveJob(step);
+        return (step.IsChange ? step : Resume(step, cluster)) with { IsReleased = IsReleased(step, cluster) };
+    }
+
+    /// <summary>The step that gives a service the spec that it had before a failed deployment.</summary>
+    public static ServiceStep OfUndo(WantedService former, ClusterFacts before, ClusterFacts cluster)
+    {
+        var (spec, present) = (ServiceSpecs.Copy(former.Spec), cluster.FindService(former.Name));
+        if (present is not null && Labels.IsScaled(present.Spec.Labels))
+            KeepReplicas(spec, present);
+        var step = Compare(former, spec, present, cluster, isExact: true) with
+        {
+            IsServer = former.RunsOnce && IsRunning(before.FindService(former.Name), before),
+            Node = cluster.FindNode(spec.PinnedNode()) is { } node ? NodeTraits.Of(node) : null,
+        };
+        if (former.RunsOnce && !step.IsServer)
+            return LeaveJob(step);
+        return step.IsChange ? step : Resume(step, cluster) with { IsUnfinished = !former.IsScheduled };
+    }
+
+    /// <summary>Whether the last successful release has the service as it is wanted now.</summary>
+    private static bool IsReleased(ServiceStep step, ClusterFacts cluster) =>
+        cluster.Releases.Current?.FindService(step.Name) is { } recorded
+            && SpecDiff.Of(recorded.Spec, step.Wanted.Spec, cluster).Count == 0;
+
+    private static ServiceStep Compare(
+        WantedService wanted, ServiceSpec spec, Service? present, ClusterFacts cluster, bool isExact = false)
+    {
+        if (present is null)
+            return new(wanted, spec, null, ServiceAction.Create) { RestartsTasks = true };
+        var changes = SpecDiff.Of(present.Spec, spec, cluster);
+        if (!isExact && ImageDigests.RunsAlready(spec.Image(), present, cluster) && changes.Count(change => change.RestartsTasks) == 1)
+            changes = [.. changes.Where(change => change.Field != SpecFields.Image)];
+        if (changes.Count == 0)
+            return new(wanted, present.Spec, present, ServiceAction.None);
+
+        var restarts = changes.Any(change => change.RestartsTasks);
+        if (!restarts)
+            KeepTasks(spec, present.Spec);
+        var tasks = cluster.Tasks[present.ID].Where(task => task.IsWanted() && !task.HasEnded()).ToList();
+        restarts |= tasks.Exists(task => cluster.FindNode(task.NodeID) is { } node && !spec.Fits(node));
+        // Managers refuse a new mode, and start a job's new tasks without waiting for the old ones.
+        var mustReplace = spec.ModeName() != present.Spec.ModeName() || (wanted.RunsOnce && tasks.Count > 0)
+            || GivesUpVolume(present.Spec, spec);
+        return new(wanted, spec, present, mustReplace ? ServiceAction.Replace : ServiceAction.Update)
+        {
+            Changes = changes,
+            RestartsTasks = restarts || wanted.RunsOnce,
+        };
+    }
+
+    /// <summary>Such an update starts new tasks first. If they failed, its rollback would start a second writer.</summary>
+    private static bool GivesUpVolume(ServiceSpec present, ServiceSpec wanted) =>
+        (wanted.UpdateConfig?.Order == "start-first" || wanted.RollbackConfig?.Order == "start-first")
+        && present.TaskTemplate.LocalVolumes().Intersect(present.TaskTemplate.WrittenSources())
+            .Except(wanted.TaskTemplate.WrittenSources())
+            .Any();
+
+    /// <summary>Managers restart tasks for any difference in the template, even one that means nothing.</summary>
+    private static void KeepTasks(ServiceSpec spec, ServiceSpec present)
+    {
+        var placement = spec.TaskTemplate.Placement;
+        spec.TaskTemplate = ServiceSpecs.Copy(present.TaskTemplate);
+        spec.TaskTemplate.Placement = placement;
+        spec.EndpointSpec = present.EndpointSpec;
+    }
+
+    /// <summary>Keeps the skep.* labels that the file does not set, and did not set before either.</summary>
+    private static List<string> KeepLabels(ServiceSpec spec, Service present, ReleaseHistory releases)
+    {
+        var deployed = releases.SinceCurrent.Where(release => release.Action != Release.Adopt)
+            .Select(release => release.FindService(spec.Name)?.Spec.Labels)
+            .OfType<Dictionary<string, string>>()
+            .ToList();
+        var isSameFile = present.Spec.Labels?.GetValueOrDefault(Labels.Version) == spec.Labels?.GetValueOrDefault(Labels.Version);
+        // Without a release, nobody knows what the former file had.
+        bool IsSetByHand(string name) => deployed.Count > 0
+            ? !deployed.Exists(labels => labels.ContainsKey(name))
+            : isSameFile || Array.Exists(s_commandLabels, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+
+        var kept = new List<string>();
+        foreach (var (name, value) in (present.Spec.Labels ?? []).OrderBy(label => label.Key, StringComparer.Ordinal))
+        {
+            var isSkeps = name.StartsWith("skep.", StringComparison.Ordinal) && name is not (Labels.Version or Labels.Deployed);
+            if (isSkeps && IsSetByHand(name) && (spec.Labels ??= []).TryAdd(name, value))
+                kept.Add($"the label {name}");
+        }
+        return kept;
+    }
+
+    /// <summary>An autoscaler or a cron schedule decides the replicas of its service.</summary>
+    private static List<string> KeepReplicas(ServiceSpec spec, Service present)
+    {
+        if (!Labels.HasAutomaticReplicas(spec.Labels) || spec.Mode.Replicated is null
+            || present.Spec.Mode.Replicated is null || spec.Replicas() == present.Spec.Replicas())
+            return [];
+        spec.Mode.Replicated.Replicas = present.Spec.Replicas();
+        return [FormattableString.Invariant($"replicas: {spec.Replicas()} (autoscaled)")];
+    }
+
+    private static bool IsRunning(Service? service, ClusterFacts cluster) =>
+        service?.Spec.IsJob() == true && cluster.Tasks[service.ID].Any(task => task.IsRunning());
+
+    /// <summary>Whether the current release has this version of a job, and a later attempt has left another one.</summary>
+    private static bool HasRun(ServiceStep step, ClusterFacts cluster)
+    {
+        return step is { Action: ServiceAction.Update, Present: { } present }
+            && IsReleased(step, cluster)
+            && cluster.Releases.All.Any(release => release.FindService(step.Name) is { } other
+                && other.Spec.Labels?.GetValueOrDefault(Labels.Version) == present.Spec.Labels?.GetValueOrDefault(Labels.Version)
+                && other.Spec.Image() == present.Spec.Image()
+                && SpecDiff.Of(other.Spec, step.Wanted.Spec, cluster).Count > 0);
+    }
+
+    /// <summary>Any update starts a job again, and an old migration must not run against a new schema.</summary>
+    private static ServiceStep LeaveJob(ServiceStep step) => step with
+    {
+        Action = ServiceAction.None,
+        IsSkipped = true,
+        RestartsTasks = false,
+        Spec = step.Present?.Spec ?? step.Spec,
+        Kept = step.IsChange && step.Present?.Spec.IsJob() != false ? ["the job is not run again"] : step.Kept,
+    };
+
+    /// <summary>For a service whose spec is right: finds whether its tasks are.</summary>
+    private static ServiceStep Resume(ServiceStep step, ClusterFacts cluster)
+    {
+        if (step.Wanted.IsScheduled || step.IsStranded)
+            return step;
+        var progress = ServiceProgress.Of(step.Present!, cluster.Tasks[step.Present!.ID], cluster);
+        if (progress.HasGivenUp || progress.IsStuck || (progress.IsPaused && !progress.IsReady))
+            return step with { Action = ServiceAction.Retry, RestartsTasks = true };
+        // An interrupted deployment has written it, and has not seen whether it stays up.
+        var isUnverified = cluster.Releases.Latest != cluster.Releases.Current && !step.Wanted.IsJob
+            && !IsReleased(step, cluster);
+        return step with { IsUnfinished = isUnverified || (!progress.IsReady && !(step.Wanted.IsJob && progress.Running.Count > 0)) };
+    }
+}

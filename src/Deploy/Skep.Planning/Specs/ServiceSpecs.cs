@@ -1,0 +1,99 @@
+using System.Text.Json;
+using Skep.Docker.Json;
+
+namespace Skep.Planning.Specs;
+
+/// <summary>Small questions about service specs and tasks.</summary>
+public static class ServiceSpecs
+{
+    /// <summary>The beginning of the constraint that pins a service to the node with its data.</summary>
+    public const string PinPrefix = "node.id==";
+
+    public static T Copy<T>(T value) =>
+        JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, GoJson.TypeOf<T>()), GoJson.TypeOf<T>())!;
+
+    public static bool IsJob(this ServiceSpec spec) => spec?.Mode is { ReplicatedJob: not null } or { GlobalJob: not null };
+
+    public static bool IsGlobal(this ServiceSpec spec) => spec?.Mode is { Global: not null } or { GlobalJob: not null };
+
+    public static string ModeName(this ServiceSpec spec) => spec?.Mode switch
+    {
+        { Global: not null } => "global",
+        { GlobalJob: not null } => "global-job",
+        { ReplicatedJob: not null } => "replicated-job",
+        _ => "replicated",
+    };
+
+    /// <summary>How many tasks run at once; null for a global service.</summary>
+    public static ulong? Replicas(this ServiceSpec spec) =>
+        spec.IsGlobal() ? null : spec.Mode.ReplicatedJob?.MaxConcurrent ?? spec.Mode.Replicated?.Replicas ?? 1;
+
+    public static string Image(this ServiceSpec spec) => spec?.TaskTemplate.ContainerSpec?.Image ?? "";
+
+    public static string WithoutDigest(string image) => image?.Split('@')[0] ?? "";
+
+    public static bool HasDigest(string image) => image?.Contains('@', StringComparison.Ordinal) == true;
+
+    public static IReadOnlyList<Mount> Mounts(this ServiceSpec spec) => spec?.TaskTemplate.ContainerSpec?.Mounts ?? [];
+
+    /// <summary>The names of the volumes that can have a record.</summary>
+    public static IEnumerable<string> LocalVolumes(this TaskSpec spec) =>
+        (spec?.ContainerSpec?.Mounts ?? []).Where(VolumeRecord.AppliesTo).Select(mount => mount.Source).Distinct();
+
+    /// <summary>The names of the volumes and the paths of the host folders that it mounts.</summary>
+    public static IEnumerable<string> Sources(this TaskSpec spec) => DataMounts(spec).Select(mount => mount.Source);
+
+    /// <summary>Those that it can write to. Sockets hold no data.</summary>
+    public static IEnumerable<string> WrittenSources(this TaskSpec spec) => DataMounts(spec)
+        .Where(mount => !mount.ReadOnly && !mount.Source.EndsWith(".sock", StringComparison.Ordinal))
+        .Select(mount => mount.Source);
+
+    /// <summary>Whether its tasks are meant for several nodes, each with a copy of its own of every local volume.</summary>
+    public static bool IsPerNode(this ServiceSpec spec) =>
+        spec.IsGlobal() || (spec.TaskTemplate.Placement?.MaxReplicas is > 0 and var perNode && spec.Replicas() > perNode);
+
+    public static bool Fits(this ServiceSpec spec, Node node) =>
+        Constraint.Match(Constraint.Of(spec.Constraints()), NodeTraits.Of(node));
+
+    public static string? Stack(this ServiceSpec spec) => spec?.Labels?.GetValueOrDefault(DockerLabels.Stack);
+
+    public static IReadOnlyList<string> Constraints(this ServiceSpec spec) => spec?.TaskTemplate.Placement?.Constraints ?? [];
+
+    /// <returns>The ID of the node that it is pinned to; null if there is none.</returns>
+    public static string? PinnedNode(this ServiceSpec spec) =>
+        spec.Constraints()
+            .FirstOrDefault(constraint => constraint.StartsWith(PinPrefix, StringComparison.Ordinal))?[PinPrefix.Length..];
+
+    /// <summary>The ports that the spec chooses itself.</summary>
+    public static IEnumerable<PortConfig> PublishedPorts(this ServiceSpec spec) =>
+        (spec?.EndpointSpec?.Ports ?? []).Where(port => port.PublishedPort > 0);
+
+    public static bool IsSamePort(PortConfig first, PortConfig second) =>
+        first?.PublishedPort == second?.PublishedPort && ProtocolOf(first) == ProtocolOf(second);
+
+    public static string ProtocolOf(PortConfig? port) => port?.Protocol is { Length: > 0 } protocol ? protocol : "tcp";
+
+    public static IEnumerable<string> ConfigNames(this ServiceSpec spec) =>
+        (spec?.TaskTemplate.ContainerSpec?.Configs ?? []).Select(config => config.ConfigName);
+
+    public static IEnumerable<string> SecretNames(this ServiceSpec spec) =>
+        (spec?.TaskTemplate.ContainerSpec?.Secrets ?? []).Select(secret => secret.SecretName);
+
+    public static bool HasEnded(this SwarmTask task) =>
+        task?.Status.State is "complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned";
+
+    public static bool HasFailed(this SwarmTask task) => task?.Status.State is "failed" or "rejected";
+
+    /// <summary>Whether its container runs, or has run.</summary>
+    public static bool HasStarted(this SwarmTask task) =>
+        task?.Status.State is "starting" or "running" or "complete" or "failed"
+        || task?.Status.ContainerStatus?.ContainerID is { Length: > 0 };
+
+    /// <summary>Whether the managers want it to run now.</summary>
+    public static bool IsWanted(this SwarmTask task) => task?.DesiredState is "ready" or "running" or "complete";
+
+    public static bool IsRunning(this SwarmTask task) => task.IsWanted() && task.Status.State == "running";
+
+    private static IEnumerable<Mount> DataMounts(TaskSpec spec) =>
+        (spec?.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume" or "bind", Source.Length: > 0 });
+}

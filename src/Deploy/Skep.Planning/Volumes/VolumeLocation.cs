@@ -1,0 +1,107 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning.Volumes;
+
+/// <summary>Where the data of a volume or host folder is now, by its record, its services and the nodes' answers.</summary>
+internal sealed record VolumeLocation(string Source)
+{
+    /// <summary>The node with the current copy; null if there is none, or no single one.</summary>
+    public NodeTraits? Home { get; init; }
+
+    /// <summary>Why the current copy is in doubt, and what the user can do; null if it is not.</summary>
+    public string? Doubt { get; init; }
+
+    /// <summary>Whether tasks run on several nodes, each on a copy of its own.</summary>
+    public bool IsSpread { get; init; }
+
+    /// <summary>Whether the recorded node has answered that it has no such volume.</summary>
+    public bool IsMissing { get; init; }
+
+    /// <summary>Whether only the nodes can confirm it.</summary>
+    public bool NeedsSearch { get; init; }
+
+    /// <param name="canHaveRecord">False for host folders, and for volumes with driver options.</param>
+    public static VolumeLocation Of(string source, bool canHaveRecord, ClusterFacts cluster)
+    {
+        var users = cluster.UsersOf(source).Where(service => !service.Spec.IsPerNode());
+        // Many projects mount the same host folder, each on its own node.
+        users = canHaveRecord ? users.ToList() : users.Where(cluster.Services.Contains).ToList();
+        var started = users.SelectMany(service => cluster.Tasks[service.ID])
+            .Where(task => task.HasStarted() && task.Spec.Sources().Contains(source))
+            .ToList();
+        var active = started.Where(task => task.IsWanted() && !task.HasEnded()).Select(task => task.NodeID).Distinct().ToList();
+        if (canHaveRecord && cluster.VolumeRecords.GetValueOrDefault(source) is { } record)
+        {
+            // A task that is about to start may create the volume just after its node has denied having it.
+            var starting = users.SelectMany(service => cluster.Tasks[service.ID])
+                .Where(task => !task.HasEnded() && task.Spec.Sources().Contains(source));
+            var isUsedThere = started.Concat(starting).Any(task => task.NodeID == record.NodeId);
+            return OfRecord(record, active, isUsedThere, cluster);
+        }
+
+        var nodes = active.Count > 0
+            ? active
+            : [.. users.Select(service => service.Spec.PinnedNode()).OfType<string>().Distinct()];
+        if (nodes.Count == 0 && started.MaxBy(task => task.CreatedAt?.ToDateTimeOffset()) is { } last)
+            nodes = [last.NodeID];
+        if (nodes.Count > 0)
+            return OfNodes(source, nodes, cluster) with { IsSpread = nodes.Count > 1 };
+        if (!canHaveRecord)
+            return new(source);
+        return OfNodes(source, [.. cluster.VolumeSearches.GetValueOrDefault(source)?.Found ?? new HashSet<string>()],
+            cluster) with
+        { NeedsSearch = true };
+    }
+
+    public static string HostnamesOf(IEnumerable<string> ids, ClusterFacts cluster) =>
+        string.Join(", ", ids.Select(id => cluster.FindNode(id)?.Description.Hostname ?? id).Order(StringComparer.Ordinal));
+
+    private static VolumeLocation OfNodes(string source, List<string> nodes, ClusterFacts cluster) => nodes switch
+    {
+        [] => new(source),
+        [var id] => new(source) { Home = cluster.FindNode(id) is { } node ? NodeTraits.Of(node) : new NodeTraits(id, id) },
+        _ => new(source)
+        {
+            Doubt = $"{HostnamesOf(nodes, cluster)} each have a copy of {source}, and nothing records which one is current. "
+                + $"Choose one with the constraint node.hostname==NODE, and add {PlanOptions.AbandonOption} {source}",
+        },
+    };
+
+    private static VolumeLocation OfRecord(VolumeRecord record, List<string> active, bool wasUsedThere, ClusterFacts cluster)
+    {
+        var (name, search) = (record.Volume, cluster.VolumeSearches.GetValueOrDefault(record.Volume));
+        var node = cluster.FindNode(record.NodeId);
+        var rejoined = node?.Status.State == "ready" ? null : RejoinedHost(record, node, cluster);
+        if (rejoined is not null && search?.Found.Contains(rejoined.ID) == true)
+            node = rejoined;
+        var location = new VolumeLocation(name)
+        {
+            Home = node is null ? new NodeTraits(record.NodeId, record.Hostname) : NodeTraits.Of(node),
+            NeedsSearch = rejoined is not null || (!wasUsedThere && node?.Status.State == "ready"),
+        };
+        var (home, hostname) = (location.Home!.Value.Id, location.Home.Value.Hostname);
+        if (active.Where(id => id != home).ToList() is [_, ..] strays)
+        {
+            return location with
+            {
+                Doubt = $"{name} is recorded on {hostname}, but a service runs on another copy on {HostnamesOf(strays, cluster)}. "
+                    + $"To keep using that copy: skep volume forget {name}. To return to the recorded one: {PlanOptions.AbandonOption} {name}",
+            };
+        }
+        if (wasUsedThere || search?.Missing.Contains(home) != true)
+            return location;
+        return location with
+        {
+            IsMissing = true,
+            Doubt = search.Found.Count == 0 ? null
+                : $"{name} is no longer on {hostname}, and the copy on {HostnamesOf(search.Found, cluster)} may be stale. "
+                    + $"To use that copy: skep volume forget {name}. To start empty: {PlanOptions.AbandonOption} {name}",
+        };
+    }
+
+    /// <summary>A host that leaves the cluster and joins again has a new node ID.</summary>
+    private static Node? RejoinedHost(VolumeRecord record, Node? former, ClusterFacts cluster) => cluster.Nodes
+        .Where(node => node.Description.Hostname == record.Hostname && node.Status.State == "ready")
+        .Where(node => !(node.CreatedAt?.ToDateTimeOffset() < former?.CreatedAt?.ToDateTimeOffset()))
+        .ToList() is [var only] ? only : null;
+}

@@ -1,0 +1,242 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning.Volumes;
+
+/// <summary>
+/// Chooses the node of each service with data: the node that has the data, or for new data the fitting node with the
+/// fewest volumes. Services that share a volume or host folder get the same node.
+/// </summary>
+internal sealed class VolumePlacement
+{
+    private const int MaxNamedNodes = 5;
+
+    private readonly ClusterFacts _cluster;
+    private readonly IReadOnlySet<string> _abandoned;
+    private readonly Dictionary<string, NodeTraits> _nodes = [];
+    private readonly Dictionary<string, int> _volumeCounts;
+
+    private VolumePlacement(ClusterFacts cluster, IReadOnlySet<string> abandoned)
+    {
+        (_cluster, _abandoned) = (cluster, abandoned);
+        _volumeCounts = cluster.VolumeRecords.Values.CountBy(record => record.NodeId).ToDictionary();
+    }
+
+    public List<VolumeStep> Volumes { get; } = [];
+
+    public List<string> ToSearch { get; } = [];
+
+    public List<Finding> Findings { get; } = [];
+
+    public static VolumePlacement Of(Deployment deployment, ClusterFacts cluster, IReadOnlySet<string> abandoned)
+    {
+        var placement = new VolumePlacement(cluster, abandoned);
+        var services = deployment.Services.Where(service => service.Data.Count > 0).ToLookup(service => service.Spec.IsPerNode());
+        foreach (var group in GroupsOf(services[false]))
+            placement.Place(group);
+        foreach (var service in services[true])
+            placement.CheckPerNode(service);
+        return placement;
+    }
+
+    public NodeTraits? NodeOf(WantedService service) => _nodes.TryGetValue(service.Name, out var node) ? node : null;
+
+    private static List<List<WantedService>> GroupsOf(IEnumerable<WantedService> services)
+    {
+        var groups = new List<List<WantedService>>();
+        foreach (var service in services)
+        {
+            var sharing = groups.FindAll(group => group.Exists(other => other.Data.Intersect(service.Data).Any()));
+            groups.RemoveAll(sharing.Contains);
+            groups.Add([.. sharing.SelectMany(group => group), service]);
+        }
+        return groups;
+    }
+
+    private void Place(List<WantedService> group)
+    {
+        var place = $"services.{group[0].Key}.volumes";
+        var local = group.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes()).ToHashSet();
+        var locations = group.SelectMany(service => service.Data).Distinct()
+            .Select(source => VolumeLocation.Of(source, local.Contains(source), _cluster))
+            .ToList();
+        ToSearch.AddRange(locations.Where(location => location.NeedsSearch).Select(location => location.Source));
+        if (locations.Find(location => location.IsSpread) is { } spread
+            && group.Sum(service => (double)(service.Spec.Replicas() ?? 1)) > 1)
+        {
+            Note(place, $"the tasks run on several nodes, and each node has its own copy of {spread.Source}");
+            return;
+        }
+
+        var anchors = locations.Where(location => Anchors(location, local.Contains(location.Source), group, place)).ToList();
+        if (anchors.Exists(location => !_abandoned.Contains(location.Source)))
+            anchors.RemoveAll(location => _abandoned.Contains(location.Source));
+        else
+            anchors = [.. anchors.Take(1)];
+        if (anchors.DistinctBy(location => location.Home!.Value.Id).ToList() is [var first, var second, ..])
+        {
+            Refuse(place,
+                $"{first.Source} is on {first.Home!.Value.Hostname} and {second.Source} on {second.Home!.Value.Hostname}, but their "
+                + $"services need one node. First run: skep volume move {second.Source} {first.Home.Value.Hostname}");
+        }
+        if ((anchors.Count > 0 ? anchors[0].Home : Choose(group, locations, place)) is not { } node)
+            return;
+        foreach (var service in group)
+            _nodes[service.Name] = node;
+        foreach (var location in locations.Where(location => local.Contains(location.Source)))
+            Volumes.Add(StepOf(location, node, group, place));
+        NoteWriters(group);
+    }
+
+    /// <summary>Whether the services must run where this data is. It refuses the plan if they cannot.</summary>
+    private bool Anchors(VolumeLocation location, bool isVolume, List<WantedService> group, string place)
+    {
+        var (source, isAbandoned) = (location.Source, _abandoned.Contains(location.Source));
+        if (location.Doubt is { } doubt && isVolume && !isAbandoned)
+            Refuse(place, doubt);
+        if (location.Home is not { } home)
+            return false;
+        var node = _cluster.FindNode(home.Id);
+        if (ClusterFacts.WhyUnavailable(node) is not null && (isAbandoned || location.IsMissing))
+            return false;
+        if (node is null || group.Find(service => !service.Spec.Fits(node)) is not { } misfit)
+            return true;
+        var constraint = Constraint.Of(misfit.Spec.Constraints()).First(one => !Constraint.Match([one], home));
+        if (!isVolume)
+        {
+            Note(place, $"{misfit.Name} leaves {home.Hostname} because of the constraint {constraint}; the data in {source} stays there");
+            return false;
+        }
+        if (isAbandoned || location.IsMissing)
+            return false;
+        // Only the node can say that the volume was never created.
+        if (!ToSearch.Contains(source))
+            ToSearch.Add(source);
+        Refuse($"services.{misfit.Key}.deploy.placement",
+            $"the data of {source} is on {home.Hostname}, which does not meet the constraint "
+            + $"{constraint}. Change the constraint, or move the data first: skep volume move {source} NODE. To start without the data: "
+            + $"{PlanOptions.AbandonOption} {source}");
+        return true;
+    }
+
+    private NodeTraits? Choose(List<WantedService> group, List<VolumeLocation> locations, string place)
+    {
+        // A user who abandons one of several unrecorded copies wants another one. Elsewhere, other copies are stale.
+        var wantsCopy = locations.Exists(location => location is { Home: null, Doubt: not null });
+        bool HasCopy(Node node) => locations.Exists(
+            location => _cluster.VolumeSearches.GetValueOrDefault(location.Source)?.Found.Contains(node.ID) == true);
+        var formerPins = group.Select(service => _cluster.FindService(service.Name)?.Spec.PinnedNode()).ToHashSet();
+        var chosen = _cluster.Nodes
+            .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
+            .Where(node => group.TrueForAll(service => service.Spec.Fits(node) && HasPlatform(service.Spec, node)))
+            .OrderBy(node => HasCopy(node) != wantsCopy)
+            .ThenBy(SpareManagers.IsSpare)
+            .ThenBy(node => !formerPins.Contains(node.ID))
+            .ThenBy(node => _volumeCounts.GetValueOrDefault(node.ID))
+            .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)
+            .FirstOrDefault();
+        if (chosen is null)
+        {
+            var constraints =
+                string.Join(" and ", Constraint.Of(group.SelectMany(service => service.Spec.Constraints()).Distinct()));
+            var who = group.Count == 1 ? $"{group[0].Key} needs a node for its data"
+                : $"{string.Join(" and ", group.Select(service => service.Key))} share data, so they must be on one node";
+            Refuse(place,
+                $"{who}, and none {(constraints.Length > 0 ? $"fits {constraints}" : "is available")}. See: docker node ls");
+            return null;
+        }
+        ToSearch.AddRange(locations.Select(location => location.Source).Where(_abandoned.Contains).Except(ToSearch).ToList());
+        _volumeCounts[chosen.ID] = _volumeCounts.GetValueOrDefault(chosen.ID) + locations.Count;
+        return NodeTraits.Of(chosen);
+    }
+
+    private static bool HasPlatform(ServiceSpec spec, Node node)
+    {
+        static string Normal(string architecture) =>
+            architecture switch { "x86_64" => "amd64", "aarch64" => "arm64", _ => architecture };
+        return spec.TaskTemplate.Placement?.Platforms is not { Count: > 0 } platforms || platforms.Exists(platform =>
+            platform.Architecture.Length == 0 || Normal(platform.Architecture) == Normal(node.Description.Platform.Architecture));
+    }
+
+    private VolumeStep StepOf(VolumeLocation location, NodeTraits node, List<WantedService> group, string place)
+    {
+        var (name, old) = (location.Source, _cluster.VolumeRecords.GetValueOrDefault(location.Source));
+        var search = _cluster.VolumeSearches.GetValueOrDefault(name);
+        var isAtHome = location.Home?.Id == node.Id;
+        var state = location switch
+        {
+            { Doubt: null } and ({ Home: null } or { IsMissing: true }) => VolumeState.New,
+            { Doubt: null } when isAtHome => VolumeState.Existing,
+            { IsMissing: false } when isAtHome => VolumeState.OtherCopy,
+            _ => search?.Found.Contains(node.Id) == true ? VolumeState.OtherCopy : VolumeState.Empty,
+        };
+        if (state == VolumeState.New && old is null && search is not null)
+            NoteSilentNodes(name, search, group, place);
+        var isKnown = old is not null || _cluster.FindNode(node.Id) is not null;
+        var record = new VolumeRecord(name, isAtHome ? old?.Id ?? "" : "", node.Id, node.Hostname);
+        return new(name, state, node.Hostname) { OldRecord = old, NewRecord = isKnown ? record : null };
+    }
+
+    /// <summary>A drained manager has run no task, so it does not count.</summary>
+    private void NoteSilentNodes(string volume, VolumeSearch search, List<WantedService> group, string place)
+    {
+        var silent = _cluster.Nodes.Where(node => !search.Missing.Contains(node.ID) && !SpareManagers.IsSpare(node)).ToList();
+        if (silent.Count == 0 || _cluster.Namespace.Length > 0)
+            return;
+        var names = VolumeLocation.HostnamesOf(silent.Take(MaxNamedNodes).Select(node => node.ID), _cluster)
+            + (silent.Count > MaxNamedNodes ? $" and {silent.Count - MaxNamedNodes} more" : "");
+        var isExternal = group.SelectMany(service => service.Spec.Mounts())
+            .Any(mount => mount.Source == volume && mount.VolumeOptions?.Labels is null);
+        if (isExternal && silent.Exists(node => ClusterFacts.WhyUnavailable(node) is not null) && !_abandoned.Contains(volume))
+        {
+            Refuse(place,
+                $"the external volume {volume} was not found, but {names} could not be asked. Bring the node back, or start "
+                + $"with an empty volume: {PlanOptions.AbandonOption} {volume}");
+            return;
+        }
+        Note(place, $"{names} could not be asked for the volume {volume}. If it has data there, do not continue");
+    }
+
+    private void NoteWriters(List<WantedService> group)
+    {
+        foreach (var service in group.Where(service => !service.IsJob))
+        {
+            if (service.Spec.TaskTemplate.WrittenSources().FirstOrDefault(service.Data.Contains) is not { } source)
+                continue;
+            if (service.Spec.Replicas() > 1)
+                Note($"services.{service.Key}.deploy.replicas",
+                    $"all {service.Spec.Replicas()} replicas run on one node and write to {source}");
+            else if (service.Spec.UpdateConfig?.Order == "start-first")
+                Note($"services.{service.Key}.deploy.update_config",
+                    $"with start-first, the old and the new task write to {source} at the same time");
+        }
+    }
+
+    /// <summary>Tasks on other nodes would start on empty copies of a volume that has its data on one.</summary>
+    private void CheckPerNode(WantedService service)
+    {
+        var present = _cluster.FindService(service.Name)?.Spec;
+        foreach (var name in service.Spec.TaskTemplate.LocalVolumes())
+        {
+            var (wasUser, record) =
+                (present?.TaskTemplate.Sources().Contains(name) == true, _cluster.VolumeRecords.GetValueOrDefault(name));
+            var isShared = Volumes.Exists(volume => volume.Name == name);
+            if ((wasUser ? present!.IsPerNode() : isShared)
+                || VolumeLocation.Of(name, canHaveRecord: true, _cluster).Home is not { } home)
+                continue;
+            if (_cluster.Nodes.All(node => node.ID == home.Id || !service.Spec.Fits(node)))
+                continue;
+            if (!_abandoned.Contains(name))
+            {
+                Refuse($"services.{service.Key}.deploy",
+                    $"the data of {name} is on {home.Hostname}, and tasks on other nodes would start on empty "
+                    + $"volumes. If each node is to have its own: {PlanOptions.AbandonOption} {name}");
+            }
+            if (!isShared)
+                Volumes.Add(new(name, VolumeState.Empty, "") { OldRecord = record });
+        }
+    }
+
+    private void Note(string place, string text) => Findings.Add(new(place, text, IsRefusal: false));
+
+    private void Refuse(string place, string text) => Findings.Add(new(place, text, IsRefusal: true));
+}

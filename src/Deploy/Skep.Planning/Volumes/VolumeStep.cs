@@ -1,0 +1,35 @@
+namespace Skep.Planning.Volumes;
+
+public enum VolumeState
+{
+    /// <summary>The services get the current copy.</summary>
+    Existing,
+
+    /// <summary>No node is known to have it.</summary>
+    New,
+
+    /// <summary>It has data, which the user has abandoned for an empty volume.</summary>
+    Empty,
+
+    /// <summary>It has data, which the user has abandoned for another node's copy.</summary>
+    OtherCopy,
+
+    /// <summary>No service uses it any more. Its data and its record stay.</summary>
+    Detached,
+}
+
+/// <summary>What happens to a local volume.</summary>
+/// <param name="Hostname">Its node; empty if that is unknown, or if each node has a copy.</param>
+public sealed record VolumeStep(string Name, VolumeState State, string Hostname)
+{
+    /// <summary>The record before the deployment.</summary>
+    public VolumeRecord? OldRecord { get; init; }
+
+    /// <summary>The record after it. An empty ID asks for a new one.</summary>
+    public VolumeRecord? NewRecord { get; init; }
+
+    public bool ChangesRecord => OldRecord != NewRecord;
+
+    /// <summary>Whether the record changes only when a service starts on the volume, and changes back if that fails.</summary>
+    public bool IsAbandoned => State is VolumeState.Empty or VolumeState.OtherCopy;
+}

@@ -1,0 +1,120 @@
+using System.Security.Cryptography;
+using System.Text;
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks;
+
+/// <summary>
+/// Describes services of one of Skep's own stacks, and hands them to the deployment engine. The stack's other services
+/// are left alone.
+/// </summary>
+/// <param name="report">Gets the plan and the progress.</param>
+public sealed class AddonStack(DockerApi api, string stack, Action<string> report)
+{
+    private readonly List<Types.NetworkCreateRequest> _networks = [];
+    private readonly List<WantedFile> _configs = [];
+    private readonly List<WantedFile> _secrets = [];
+    private readonly List<WantedService> _services = [];
+    private readonly List<string> _retired = [];
+
+    public string FullName(string name) => $"{stack}_{name}";
+
+    /// <summary>
+    /// A service's spec, from which its options are remembered: as it runs, or else in the last successful release.
+    /// </summary>
+    /// <returns>Null if it was never deployed.</returns>
+    public async Task<Types.ServiceSpec?> LastSpecAsync(string name, CancellationToken cancellation) =>
+        (await api.ListAsync<Types.Service>("/services", cancellation, ("name", FullName(name))))
+            .FirstOrDefault(service => service.Spec.Name == FullName(name))?.Spec
+        ?? (await new ReleaseStore(api).ReadAsync(stack, cancellation)).Current?.FindService(FullName(name))?.Spec;
+
+    /// <returns>The word after an option in a service's arguments; null if there is none.</returns>
+    public static string? ArgumentOf(Types.ServiceSpec? spec, string option) =>
+        spec?.TaskTemplate.ContainerSpec?.Args?.SkipWhile(word => word != option).Skip(1).FirstOrDefault();
+
+    /// <returns>Its name.</returns>
+    public string AddNetwork(Types.NetworkCreateRequest network)
+    {
+        ArgumentNullException.ThrowIfNull(network);
+        (network.Driver, network.Labels) = ("overlay", Labels.Of(stack));
+        if (!_networks.Exists(other => other.Name == network.Name))
+            _networks.Add(network);
+        return network.Name;
+    }
+
+    /// <summary>Adds a file. Configs cannot change, so its name has a hash of the content.</summary>
+    /// <param name="isKey">Whether it must outlive docker stack rm, and so gets no stack label.</param>
+    public Types.ConfigReference AddConfig(string path, string content, bool isKey = false)
+    {
+        var bytes = Encoding.UTF8.GetBytes(content);
+        var name = FullName($"{Path.GetFileName(path)}-{Convert.ToHexStringLower(SHA256.HashData(bytes))[..8]}");
+        _configs.Add(new(name, bytes, isKey ? [] : Labels.Of(stack)));
+        return new() { ConfigName = name, File = new() { Name = path, UID = "0", GID = "0", Mode = 0b100_100_100 } };
+    }
+
+    /// <summary>Adds a secret that is created once and then kept. It has no stack label, so docker stack rm leaves it.</summary>
+    public void AddKey(string name, byte[] content) => _secrets.Add(new(name, content, new Dictionary<string, string>()));
+
+    public void AddService(string name, Types.ServiceSpec spec)
+    {
+        ArgumentNullException.ThrowIfNull(spec);
+        spec = ServiceSpecs.Copy(spec);
+        (spec.Name, spec.Labels) = (FullName(name), Labels.Of(stack, spec.Labels));
+        _services.Add(new(name, spec, new Dictionary<string, Readiness>(), Data: []));
+    }
+
+    /// <summary>Removes a service that an earlier version had.</summary>
+    public void Retire(string name) => _retired.Add(FullName(name));
+
+    /// <param name="credentials">With which nodes pull from one registry; null if they need none.</param>
+    /// <inheritdoc cref="DeployEngine.DeployAsync"/>
+    public Task<DeployPlan> DeployAsync(RegistryCredentials? credentials, bool isDryRun, CancellationToken cancellation)
+    {
+        var context = new DeployContext(api, TimeProvider.System, new LineProgress(report))
+        {
+            FindCredentials = (registry, _) => Task.FromResult(registry == credentials?.Registry ? credentials : null),
+        };
+        var deployment = new Deployment
+        {
+            Name = stack,
+            IsAddon = true,
+            Networks = _networks,
+            Configs = _configs,
+            Secrets = _secrets,
+            Services = _services,
+            Retired = _retired,
+            Findings = [],
+        };
+        return new DeployEngine(context).DeployAsync(deployment, new() { IsDryRun = isDryRun }, cancellation);
+    }
+
+    /// <summary>Takes the stack label off the keys and certificates that release 0.2.0 created with it.</summary>
+    /// <param name="isKey">Chooses among the stack's configs and secrets by name.</param>
+    public async Task ProtectAsync(Func<string, bool> isKey, CancellationToken cancellation)
+    {
+        var ofStack = ("label", $"{DockerLabels.Stack}={stack}");
+        foreach (var config in (await api.ListAsync<Types.Config>("/configs", cancellation, ofStack))
+            .Where(config => isKey(config.Spec.Name)))
+            await UnlabelAsync<Types.ConfigSpec>($"/configs/{config.ID}", cancellation);
+        foreach (var secret in (await api.ListAsync<Types.Secret>("/secrets", cancellation, ofStack))
+            .Where(secret => isKey(secret.Spec.Name)))
+            await UnlabelAsync<Types.SecretSpec>($"/secrets/{secret.ID}", cancellation);
+    }
+
+    private async Task UnlabelAsync<TSpec>(string path, CancellationToken cancellation)
+        where TSpec : Types.AnnotatedSpec
+    {
+        try
+        {
+            await api.UpdateAsync<TSpec>(path, spec => spec.Labels?.Remove(DockerLabels.Stack), cancellation);
+        }
+        catch (CommandException e) when (e.HttpStatus == 404)
+        {
+            // A certificate has just been renewed.
+        }
+    }
+}

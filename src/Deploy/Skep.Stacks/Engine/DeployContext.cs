@@ -1,0 +1,76 @@
+using System.Security.Cryptography;
+using Skep.Planning;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>All that the engine needs of its surroundings. A simulation replaces each part.</summary>
+public sealed record DeployContext(DockerApi Api, TimeProvider Clock, IDeployProgress Progress)
+{
+    /// <summary>Who deploys, for releases and leases.</summary>
+    public string User { get; init; } = $"{Environment.UserName}@{Environment.MachineName}";
+
+    /// <summary>Makes a random ID of letters and digits.</summary>
+    public Func<string> NewId { get; init; } = RandomId;
+
+    /// <summary>Finds the credentials for a registry's host; null if there are none.</summary>
+    public Func<string, CancellationToken, Task<RegistryCredentials?>> FindCredentials { get; init; } =
+        RegistryCredentials.FindAsync;
+
+    internal static string RandomId() => RandomNumberGenerator.GetHexString(16, lowercase: true);
+}
+
+/// <summary>Hears what a deployment does.</summary>
+public interface IDeployProgress
+{
+    /// <summary>Gets the plan before any change, and again if it has changed while the engine waited for a lease.</summary>
+    void Planned(DeployPlan plan);
+
+    /// <summary>Gets a step that is done.</summary>
+    void Report(string line);
+
+    /// <summary>Gets what the engine waits for, at every poll.</summary>
+    void Waiting(string line);
+}
+
+/// <summary>What the user asks of one deployment or rollback.</summary>
+public sealed record DeployOptions
+{
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(5);
+
+    public bool IsDryRun { get; init; }
+
+    /// <summary>How long to wait for each service, and for a lease.</summary>
+    public TimeSpan Timeout { get; init; } = DefaultTimeout;
+
+    /// <inheritdoc cref="PlanOptions.AbandonedVolumes"/>
+    public IReadOnlySet<string> AbandonedVolumes { get; init; } = new HashSet<string>();
+
+    /// <summary>False for GitOps. See <see cref="ImageDigests.ToResolve"/>.</summary>
+    public bool ResolvesAllImages { get; init; } = true;
+
+    /// <summary>The Git commit that the release records.</summary>
+    public string Commit { get; init; } = "";
+
+    /// <summary>How many successful releases to keep from now on; null leaves that as it is.</summary>
+    public int? KeepReleases { get; init; }
+
+    /// <summary>Called once for each plan that is about to be applied, before any change. It throws to decline.</summary>
+    public Func<DeployPlan, CancellationToken, Task> Approve { get; init; } = (_, _) => Task.CompletedTask;
+}
+
+/// <summary>The plan has refusals. Nothing was changed.</summary>
+public sealed class DeployRefusedException(DeployPlan plan) : CommandException(
+    $"cannot deploy {plan.Project}: {string.Join("; ", plan.Refusals.Select(refusal => $"{refusal.Place}: {refusal.Text}"))}")
+{
+    public DeployPlan Plan => plan;
+}
+
+/// <summary>A deployment has failed after its first write. The message says why, and what runs now.</summary>
+public sealed class DeployFailedException(string message) : CommandException(message)
+{
+    /// <summary>Whether the release stays deployed, though one of its services lacks tasks.</summary>
+    public bool IsDeployed { get; init; }
+
+    /// <summary>The services that differ from the last successful release, or may.</summary>
+    public IReadOnlyList<string> Differences { get; init; } = [];
+}

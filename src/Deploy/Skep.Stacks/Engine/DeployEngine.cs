@@ -1,0 +1,122 @@
+using Skep.Planning;
+using Skep.Planning.Releases;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>Deploys projects and rolls them back: observe, plan, lock, apply, wait, and undo after a failure.</summary>
+public sealed class DeployEngine(DeployContext context)
+{
+    /// <returns>The plan that was carried out, or in a dry run would be.</returns>
+    /// <exception cref="DeployRefusedException">The plan has refusals.</exception>
+    /// <exception cref="DeployFailedException">It has failed after its first write.</exception>
+    public Task<DeployPlan> DeployAsync(Deployment deployment, DeployOptions options, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(deployment);
+        ArgumentNullException.ThrowIfNull(options);
+        return RunAsync(deployment.Name, deployment.IsAddon ? "a skep command" : "skep deploy", options,
+            loop => loop.PlanAsync(deployment, restores: null, cancellation), cancellation);
+    }
+
+    /// <summary>Deploys an earlier successful release.</summary>
+    /// <param name="release">Its number; null for the default of <see cref="ReleaseHistory.RollbackTarget"/>.</param>
+    /// <inheritdoc cref="DeployAsync"/>
+    public Task<DeployPlan> RollBackAsync(string project, int? release, DeployOptions options, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return RunAsync(project, "skep rollback", options, async loop =>
+        {
+            var target = TargetOf(await HistoryAsync(project, cancellation), project, release);
+            return await loop.PlanAsync(target.Content!, target, cancellation);
+        }, cancellation);
+    }
+
+    /// <summary>
+    /// Oldest first, with those that the next deployment records for what docker stack deploy or 0.2.0 has deployed.
+    /// </summary>
+    public async Task<IReadOnlyList<Release>> ReleasesAsync(string project, CancellationToken cancellation)
+    {
+        await using var leases = new Leases(context, "");
+        var (releases, isLocked) =
+            ((await HistoryAsync(project, cancellation)).All, await leases.HolderAsync(project, cancellation) is not null);
+        return [.. releases.Select(release => release.Outcome == Release.Deploying && !isLocked ? release with { Outcome = Release.Interrupted } : release)];
+    }
+
+    private static Release TargetOf(ReleaseHistory history, string project, int? release)
+    {
+        try
+        {
+            return history.RollbackTarget(project, release);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new CommandException(e.Message);
+        }
+    }
+
+    private async Task<ReleaseHistory> HistoryAsync(string project, CancellationToken cancellation)
+    {
+        var nothing = new Deployment { Name = project, Networks = [], Configs = [], Secrets = [], Services = [], Findings = [] };
+        var cluster = await new ClusterReader(context, project).ReadAsync(nothing, cancellation);
+        return new([.. cluster.Releases.All, .. Adoption.ReleasesOf(project, cluster)]);
+    }
+
+    private async Task<DeployPlan> RunAsync(
+        string project, string activity, DeployOptions options, Func<PlanLoop, Task<(DeployPlan, ClusterFacts)>> planAsync, CancellationToken cancellation)
+    {
+        await using var leases = new Leases(context, activity);
+        var registries = new Registries(context);
+        var loop = new PlanLoop(context, project, options, leases, registries);
+        if (await leases.HolderAsync(project, cancellation) is { } holder)
+        {
+            if (options.IsDryRun)
+                context.Progress.Report($"note: {holder} is changing {project}, so this plan may be outdated");
+            else
+                await leases.LockProjectAsync(project, options.Timeout, cancellation);
+        }
+
+        // The user may take long to answer, so the plan is made again under the leases.
+        for (DeployPlan? approved = null; ;)
+        {
+            var (plan, cluster) = await planAsync(loop);
+            if (approved?.IsSameAs(plan) != true || plan.Refusals.Any())
+            {
+                if (approved is not null)
+                    context.Progress.Report($"{project} has changed meanwhile. The new plan:");
+                context.Progress.Planned(plan);
+                if (plan.Refusals.Any())
+                    throw new DeployRefusedException(plan);
+                if (options.IsDryRun)
+                    return plan;
+                await options.Approve(plan, cancellation);
+                if (plan is { IsEmpty: true, HasRecords: false }
+                    && (options.KeepReleases ?? cluster.Releases.Latest?.Keep) == cluster.Releases.Latest?.Keep)
+                    return plan with { Number = cluster.Releases.Current?.Number ?? 0 };
+                approved = plan;
+                await LockAsync(leases, plan, options.Timeout, cancellation);
+            }
+            else if (!await LockAsync(leases, plan, options.Timeout, cancellation))
+            {
+                return plan with { Number = await new ReleaseRun(context, plan, cluster, options, leases, registries).RunAsync(cancellation) };
+            }
+        }
+    }
+
+    /// <returns>Whether a lease was not held before, so that the cluster may have changed.</returns>
+    private static async Task<bool> LockAsync(Leases leases, DeployPlan plan, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            await leases.KeepAsync(cancellation);
+        }
+        catch (LeaseLostException)
+        {
+            await leases.ReleaseAsync();
+        }
+        var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.Data).ToHashSet();
+        var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || started.Contains(volume.Name))
+            .Select(volume => volume.Name);
+        return await leases.LockProjectAsync(plan.Project, timeout, cancellation) | await leases.LockVolumesAsync(
+            volumes, timeout, cancellation);
+    }
+}

@@ -1,0 +1,86 @@
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Releases;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>
+/// Observes as much as the plan needs: little for an unchanged project, and nodes and managers for a changed one.
+/// </summary>
+internal sealed class PlanLoop(DeployContext context, string project, DeployOptions options, Leases leases, Registries registries)
+{
+    /// <summary>Release 0.2.0 stops services for a backup without a lease, usually for less than this.</summary>
+    private static readonly TimeSpan PauseTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly ClusterReader _reader = new(context, project);
+    private readonly Dictionary<string, VolumeSearch> _searches = [];
+    private int _searchedBeforeRelease;
+
+    /// <param name="restores">The release that a rollback restores; null for a deployment.</param>
+    public async Task<(DeployPlan Plan, ClusterFacts Cluster)> PlanAsync(
+        Deployment deployment, Release? restores, CancellationToken cancellation)
+    {
+        var planOptions = new PlanOptions { AbandonedVolumes = options.AbandonedVolumes, Restores = restores };
+        var cluster = await ReadUnpausedAsync(deployment, cancellation);
+        if (restores is null && !deployment.IsAddon)
+            cluster = cluster with { Images = await registries.ResolveAsync(ImageDigests.ToResolve(deployment, cluster, options.ResolvesAllImages), cancellation) };
+        var plan = Planner.Plan(deployment, cluster, planOptions);
+        if (plan is { IsEmpty: true, HasRecords: false, VolumesToSearch: [] } && !plan.Refusals.Any()
+            && !plan.Services.Any(step => step.IsStranded))
+            return (plan, cluster);
+
+        if (_searchedBeforeRelease != cluster.Releases.NextNumber)
+            _searches.Clear();
+        _searchedBeforeRelease = cluster.Releases.NextNumber;
+        cluster = await _reader.WithAllNodesAsync(cluster, cancellation) with { VolumeSearches = _searches };
+        while ((plan = Planner.Plan(deployment, cluster, planOptions)).VolumesToSearch.Except(_searches.Keys)
+            .ToList() is [_, ..] unknown)
+        {
+            foreach (var (volume, search) in await new VolumeProbe(context, leases).SearchAsync(unknown, cluster, cancellation))
+                _searches[volume] = search;
+        }
+        if (await AdmissionAsync(plan, cluster, cancellation) is not { } admission)
+            return (plan, cluster);
+        cluster = cluster with { Admission = admission };
+        return (Planner.Plan(deployment, cluster, planOptions), cluster);
+    }
+
+    /// <summary>A deployment would start a service while its data is being copied.</summary>
+    private async Task<ClusterFacts> ReadUnpausedAsync(Deployment deployment, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        {
+            var cluster = await _reader.ReadAsync(deployment, cancellation);
+            if (cluster.Services
+                .FirstOrDefault(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true) is not { } paused)
+                return cluster;
+            var state = $"{paused.Spec.Name} is stopped while its data is moved, backed up or restored";
+            if (context.Clock.GetElapsedTime(began) > PauseTimeout)
+                throw new CommandException($"{state}: try again later. If that command was interrupted, repeat it");
+            context.Progress.Waiting(state);
+        }
+    }
+
+    /// <returns>Null if the managers cannot tell. They then refuse the write itself.</returns>
+    private async Task<Types.AdmissionResult?> AdmissionAsync(
+        DeployPlan plan, ClusterFacts cluster, CancellationToken cancellation)
+    {
+        if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any())
+            return null;
+        var request = new Types.AdmissionRequest
+        {
+            Services = [.. plan.Services.Where(step => step.IsChange).Select(step => step.Spec)],
+            Removed = [.. plan.Removed.Select(service => service.Spec.Name)],
+        };
+        try
+        {
+            return await context.Api.AskAsync<Types.AdmissionRequest, Types.AdmissionResult>(
+                "/skep/admission", request, cancellation);
+        }
+        catch (CommandException e) when (e.HttpStatus is 403 or 404 or 413)
+        {
+            return null;
+        }
+    }
+}

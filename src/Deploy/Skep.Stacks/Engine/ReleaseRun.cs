@@ -1,0 +1,215 @@
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>
+/// Carries out an approved plan under its leases: records the release, applies it, and undoes it if it fails. A run that
+/// is killed leaves only what it has done, and the next one continues from there.
+/// </summary>
+/// <param name="before">The cluster as the plan saw it.</param>
+internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, ClusterFacts before,
+    DeployOptions options, Leases leases, Registries registries)
+{
+    private readonly ReleaseStore _store = new(context.Api);
+    private readonly VolumeRecordStore _volumes = new(context.Api, context.NewId);
+    private readonly ClusterReader _reader = new(context, plan.Project);
+    private readonly ProjectWriter _writer = new(context, plan.Project, leases, registries);
+    private ReleaseHistory _releases = before.Releases;
+
+    /// <returns>The number of the release that runs now.</returns>
+    /// <exception cref="DeployFailedException">It has failed.</exception>
+    public async Task<int> RunAsync(CancellationToken cancellation)
+    {
+        var release = await BeginAsync(cancellation);
+        CommandException? unrelated;
+        try
+        {
+            unrelated = await ApplyAsync(cancellation);
+            if (release is not null)
+                await SaveAsync(release with { Outcome = Release.Succeeded }, CancellationToken.None);
+        }
+        catch (Exception e) when (e is CommandException or OperationCanceledException)
+        {
+            throw await UndoAsync(release, e);
+        }
+        await PruneAsync();
+        var number = _releases.Current!.Number;
+        if (unrelated is null)
+            return number;
+        throw new DeployFailedException($"{unrelated.Message}, so release {number} stays deployed")
+        {
+            Details = unrelated.Details,
+            IsDeployed = true,
+        };
+    }
+
+    /// <returns>Null if the current release only needs to be waited for.</returns>
+    private async Task<Release?> BeginAsync(CancellationToken cancellation)
+    {
+        foreach (var killed in _releases.All.Where(release => release.Outcome == Release.Deploying))
+            await SaveAsync(killed with { Outcome = Release.Interrupted }, cancellation);
+        foreach (var adopted in plan.Adopted)
+            await CreateAsync(adopted, cancellation);
+        // Only now is it known which jobs do not end. See Release.RunningJobs.
+        var servers = before.Services.Where(service => service.Spec.IsJob()
+            && before.Tasks[service.ID].Any(task => task.IsRunning())).Select(service => service.Spec.Name).ToList();
+        if (_releases.Current is { } current && current == _releases.Latest && servers.Except(current.RunningJobs).Any())
+            await SaveAsync(current with { RunningJobs = servers }, cancellation);
+        foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: false }))
+        {
+            await leases.KeepAsync(cancellation);
+            await _volumes.WriteAsync(volume.Name, volume.NewRecord, cancellation);
+        }
+
+        var keep = options.KeepReleases ?? _releases.Latest?.Keep ?? ReleaseHistory.DefaultKeep;
+        if (!plan.IsNewRelease && !plan.HasChanges && keep == _releases.Latest?.Keep)
+            return null;
+        var isSame = ReleaseContent.AreEqual(_releases.Current?.Content, plan.Release)
+            || (plan.Adopted.Count > 0 && !plan.HasChanges);
+        var release = new Release(plan.Project, _releases.NextNumber)
+        {
+            Action = plan.Restores is null ? Release.Deploy : Release.Rollback,
+            Restored = plan.Restores?.Number ?? 0,
+            // Rolling back to the same specs would do nothing, and a second rollback goes further back.
+            Previous = plan.Restores?.Previous ?? (isSame ? _releases.Current?.Previous : _releases.Current?.Number) ?? 0,
+            User = context.User,
+            Time = context.Clock.GetUtcNow(),
+            Commit = plan.Restores?.Commit ?? options.Commit,
+            Keep = keep,
+            RunningJobs = plan.Restores?.RunningJobs ?? [],
+            Content = plan.Release,
+        };
+        await CreateAsync(release, cancellation);
+        return release;
+    }
+
+    private async Task<CommandException?> ApplyAsync(CancellationToken cancellation)
+    {
+        foreach (var manager in plan.Managers)
+        {
+            await leases.KeepAsync(cancellation);
+            await DrainedNodes.UseAgainAsync(context.Api, manager.Id, cancellation);
+        }
+        await _writer.CreateObjectsAsync(plan, cancellation);
+        return await new Rollout(context, plan, before, _writer, leases, options.Timeout).RunAsync(cancellation);
+    }
+
+    private async Task<DeployFailedException> UndoAsync(Release? release, Exception failure)
+    {
+        var isInterrupted = failure is OperationCanceledException;
+        var (reason, details) =
+            (isInterrupted ? "interrupted" : failure.Message.TrimEnd('.'), (failure as CommandException)?.Details ?? []);
+        try
+        {
+            if (failure is LeaseLostException)
+                throw new CommandException("that command decides what runs");
+            if (release is not null)
+                await SaveAsync(release with { Outcome = isInterrupted ? Release.Interrupted : Release.Failed },
+                    CancellationToken.None);
+            await RestoreAsync(waits: !isInterrupted);
+            await PruneAsync();
+            var differences = await DifferencesAsync();
+            var state = (_releases.Current, differences) switch
+            {
+                (null, _) when before.Services.Count > 0 => "Rolled back",
+                (null, []) => $"Nothing of {plan.Project} is left running",
+                (null, _) => $"Still deployed: {string.Join(", ", differences)}",
+                ({ } current, []) => $"Rolled back to release {current.Number}",
+                ({ } current, _) =>
+                    $"Rolled back, but these services differ from release {current.Number}: {string.Join(", ", differences)}",
+            };
+            return new($"{reason}. {state}") { Details = details, Differences = differences };
+        }
+        catch (CommandException e)
+        {
+            List<string> unknown =
+            [
+                .. before.Services.Select(service => service.Spec.Name).Union(_writer.Written)
+                    .Union(_releases.Current?.Content?.Services.Select(service => service.Name) ?? [])
+                    .Order(StringComparer.Ordinal),
+            ];
+            return new($"{reason}. Not rolled back: {e.Message.TrimEnd('.')}. Check these services, or deploy again: {string.Join(", ", unknown)}")
+            {
+                Details = details,
+                Differences = unknown,
+            };
+        }
+    }
+
+    private async Task RestoreAsync(bool waits)
+    {
+        foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: true }))
+        {
+            await leases.KeepAsync(CancellationToken.None);
+            await _volumes.WriteAsync(volume.Name, volume.OldRecord, CancellationToken.None);
+        }
+        if (_writer.Written.Count > 0)
+        {
+            context.Progress.Report($"rolling back {plan.Project}");
+            var cluster = await ReadAsync(plan.Release);
+            var undo = Planner.PlanUndo(plan, before, _writer.Written, cluster);
+            await new Rollout(context, undo, cluster, _writer, leases, options.Timeout).UndoAsync(waits);
+        }
+        foreach (var manager in plan.Managers)
+            await DrainAgainAsync(manager.Id);
+    }
+
+    /// <summary>Drains a manager that this run has activated, unless a service that stays needs it.</summary>
+    private async Task DrainAgainAsync(string id)
+    {
+        var services = await context.Api.ListAsync<Types.Service>("/services", CancellationToken.None);
+        var needed = NodeTraits.NeededManagers(
+            before.Nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.Constraints()));
+        if (needed.Any(manager => manager.Id == id))
+            return;
+        await leases.KeepAsync(CancellationToken.None);
+        await context.Api.UpdateAsync<Types.NodeSpec>($"/nodes/{id}", spec =>
+        {
+            if (spec.Availability == "active")
+                (spec.Availability, (spec.Labels ??= [])[DockerLabels.Drained]) = ("drain", "active");
+        }, CancellationToken.None);
+    }
+
+    private async Task<List<string>> DifferencesAsync()
+    {
+        var (current, cluster) = (_releases.Current, await ReadAsync(_releases.Current?.Content ?? plan.Release));
+        if (current?.Content is not { } content)
+            return [.. cluster.Services.Select(service => service.Spec.Name).Order(StringComparer.Ordinal)];
+        var back = Planner.Plan(content, cluster, new() { Restores = current });
+        var changed = back.Services.Where(step => step.Present is null || step.Changes.Count > 0).Select(step => step.Name);
+        return [.. changed.Concat(back.Removed.Select(service => service.Spec.Name)).Order(StringComparer.Ordinal)];
+    }
+
+    private async Task<ClusterFacts> ReadAsync(Deployment deployment) =>
+        await _reader.WithAllNodesAsync(await _reader.ReadAsync(deployment, CancellationToken.None), CancellationToken.None);
+
+    private async Task PruneAsync()
+    {
+        try
+        {
+            await new Pruning(context, plan.Project, leases).RunAsync(_releases, CancellationToken.None);
+        }
+        catch (CommandException e)
+        {
+            context.Progress.Report($"note: old releases were not removed; the next deployment retries: {e.Message}");
+        }
+    }
+
+    private async Task CreateAsync(Release release, CancellationToken cancellation)
+    {
+        await leases.KeepAsync(cancellation);
+        await _store.CreateAsync(release, cancellation);
+        _releases = _releases.With(release);
+    }
+
+    private async Task SaveAsync(Release release, CancellationToken cancellation)
+    {
+        await leases.KeepAsync(cancellation);
+        await _store.UpdateAsync(release, cancellation);
+        _releases = _releases.With(release);
+    }
+}

@@ -1,0 +1,170 @@
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
+using Skep.Routes;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>
+/// Applies the service steps of a plan in order: each when its dependencies are ready and its volumes are free.
+/// </summary>
+/// <param name="cluster">As the plan saw it, with the networks that have been created since.</param>
+internal sealed class Rollout(
+    DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout)
+{
+    private readonly ClusterReader _reader = new(context, plan.Project);
+    private readonly ServiceWait _wait = new(context, plan, cluster, leases, timeout);
+    private readonly HashSet<string> _removed = [];
+
+    /// <returns>
+    /// A failure that the release survives: of a service that has not changed since the last successful one, or of an
+    /// add-on on some of its nodes. Null if all are ready.
+    /// </returns>
+    /// <exception cref="CommandException">The release has failed.</exception>
+    public async Task<CommandException?> RunAsync(CancellationToken cancellation)
+    {
+        var pending = plan.Services.Where(step => step.IsChange).ToList();
+        foreach (var step in pending.ToList())
+        {
+            foreach (var (key, readiness) in step.Wanted.After)
+                await _wait.UntilReadyAsync(
+                    plan.Services.Where(other => other.Wanted.Key == key).Except(pending), readiness, cancellation);
+            await ApplyAsync(step, cancellation);
+            pending.Remove(step);
+        }
+        var open = plan.Services.Where(step => step.IsChange || step.IsUnfinished)
+            .ToLookup(step => step is { Changes: [], IsReleased: true, Present: not null });
+        var partial = await UntilChangesAreReadyAsync([.. open[false]], cancellation);
+        foreach (var step in plan.Services.Where(step => step.TakesOverRoutes))
+            await writer.UpdateAsync(await ReadAsync(step, cancellation), step.Spec, restartsTasks: false, cluster, cancellation);
+        foreach (var service in plan.Removed)
+            await RemoveAsync(service, cancellation);
+        try
+        {
+            await _wait.UntilReadyAsync(open[true], readiness: null, cancellation);
+            return partial;
+        }
+        catch (ServiceFailedException e)
+        {
+            return new($"{e.Message.TrimEnd('.')}. That service is unchanged") { Details = e.Details };
+        }
+    }
+
+    /// <summary>Applies a plan that undoes another. What fails is reported, and the rest goes on.</summary>
+    /// <param name="waits">False if the user has interrupted the deployment, and wants the command to end.</param>
+    public async Task UndoAsync(bool waits)
+    {
+        var restored = new List<ServiceStep>();
+        foreach (var step in plan.Services)
+        {
+            if (!step.IsChange || await TryAsync(() => ApplyAsync(step, CancellationToken.None)))
+                restored.Add(step);
+        }
+        foreach (var service in plan.Removed)
+            await TryAsync(() => RemoveAsync(service, CancellationToken.None));
+        while (waits && restored.Count > 0)
+        {
+            try
+            {
+                await _wait.UntilReadyAsync(restored, Readiness.Healthy, CancellationToken.None);
+                return;
+            }
+            catch (ServiceFailedException e)
+            {
+                context.Progress.Report($"warning: {e.Message}");
+                restored.Remove(e.Step);
+            }
+        }
+    }
+
+    /// <summary>One node that cannot run an add-on must not take it from the others.</summary>
+    private async Task<CommandException?> UntilChangesAreReadyAsync(List<ServiceStep> steps, CancellationToken cancellation)
+    {
+        try
+        {
+            await _wait.UntilReadyAsync(steps, readiness: null, cancellation);
+            return null;
+        }
+        catch (ServiceFailedException e) when (plan.Release.IsAddon && _wait.RunsPartly(e.Step))
+        {
+            return await UntilChangesAreReadyAsync([.. steps.Where(step => step != e.Step)], cancellation)
+                ?? new($"{e.Message.TrimEnd('.')}. It runs on other nodes") { Details = e.Details };
+        }
+    }
+
+    private async Task<bool> TryAsync(Func<Task> action)
+    {
+        try
+        {
+            await action();
+            return true;
+        }
+        catch (CommandException e) when (e is not LeaseLostException)
+        {
+            context.Progress.Report($"warning: cannot roll back: {e.Message}");
+            return false;
+        }
+    }
+
+    private async Task ApplyAsync(ServiceStep step, CancellationToken cancellation)
+    {
+        foreach (var service in step.RemovesFirst)
+            await RemoveAsync(service, cancellation);
+        await UntilVolumesAreFreeAsync(step, cancellation);
+        foreach (var volume in plan.Volumes.Where(volume => volume.IsAbandoned && step.Wanted.Data.Contains(volume.Name)))
+        {
+            await leases.KeepAsync(cancellation);
+            await new VolumeRecordStore(context.Api, context.NewId).WriteAsync(volume.Name, volume.NewRecord, cancellation);
+        }
+        await new HostFolders(context, writer, leases, timeout).CreateAsync(step, cancellation);
+
+        var isNew = step.Action is ServiceAction.Create or ServiceAction.Replace;
+        if (isNew)
+            await writer.CreateAsync(
+                step.TakesOverRoutes ? WithoutRoutes(step.Spec) : step.Spec, plan.Release.Networks, cancellation);
+        else
+            await writer.UpdateAsync(
+                step.Present!, step.Spec, restartsTasks: step.Action == ServiceAction.Retry, cluster, cancellation);
+        _wait.Expect(await ReadAsync(step, cancellation));
+        context.Progress.Report(
+            $"{(isNew ? "created" : step.Action == ServiceAction.Retry ? "restarted" : "updated")} {step.Name}");
+    }
+
+    private async Task<Types.Service> ReadAsync(ServiceStep step, CancellationToken cancellation) =>
+        await context.Api.FindAsync<Types.Service>($"/services/{step.Name}", cancellation)
+        ?? throw new CommandException($"somebody has removed {step.Name} during the deployment");
+
+    private static Types.ServiceSpec WithoutRoutes(Types.ServiceSpec spec)
+    {
+        var copy = ServiceSpecs.Copy(spec);
+        copy.Labels = copy.Labels!.Where(label => !RouteLabels.Matter(label.Key)).ToDictionary();
+        return copy;
+    }
+
+    private async Task RemoveAsync(Types.Service service, CancellationToken cancellation)
+    {
+        if (!_removed.Add(service.ID))
+            return;
+        await writer.RemoveAsync(service.Spec.Name, service.ID, cancellation);
+        context.Progress.Report($"removed {service.Spec.Name}");
+    }
+
+    /// <summary>
+    /// Waits until the tasks that are giving up the step's volumes have stopped, whoever ended them: this run, an
+    /// interrupted one, docker stack rm or docker service scale.
+    /// </summary>
+    private async Task UntilVolumesAreFreeAsync(ServiceStep step, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); VolumeHandover.IsNeeded(step); await leases.PauseAsync(cancellation))
+        {
+            var services = await _reader.ServicesAsync(cancellation);
+            if (VolumeHandover.BusySource(step, services, await _reader.AllTasksAsync(cancellation), cluster) is not { } busy)
+                return;
+            if (context.Clock.GetElapsedTime(began) > timeout)
+                throw new CommandException(
+                    $"{step.Name} was not started: a former task still uses {busy} after {timeout.TotalSeconds:0} s");
+            context.Progress.Waiting($"{step.Name}: waiting until the former task has released {busy}");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+using Skep.Client.View;
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>A service has not become ready.</summary>
+internal sealed class ServiceFailedException(ServiceStep step, string message) : CommandException(message)
+{
+    public ServiceStep Step => step;
+}
+
+/// <summary>Waits for the services of a plan, shows how far they are, and says why one does not become ready.</summary>
+/// <param name="timeout">How long each may take.</param>
+internal sealed class ServiceWait(DeployContext context, DeployPlan plan, ClusterFacts cluster, Leases leases, TimeSpan timeout)
+{
+    /// <summary>Managers that elect a leader do not answer for a moment. That says nothing against a service.</summary>
+    private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly ClusterReader _reader = new(context, plan.Project);
+    private readonly long _began = context.Clock.GetTimestamp();
+    private readonly Dictionary<string, Types.ServiceSpec> _specs = [];
+    private readonly Dictionary<string, ServiceWatch> _watches = plan.Services.ToDictionary(step => step.Name, step =>
+        new ServiceWatch(step, plan.Services.Any(
+            other => other.Wanted.After.GetValueOrDefault(step.Wanted.Key) == Readiness.Completed), plan.Release.IsAddon));
+
+    /// <summary>Whether a service has its new spec for good, and some of its tasks run.</summary>
+    public bool RunsPartly(ServiceStep step) =>
+        _watches[step.Name].Progress is { Running.Count: > 0, IsUpdating: false, IsPaused: false };
+
+    /// <summary>Notes a service's spec as the managers have stored it. Any later change is somebody else's.</summary>
+    public void Expect(Types.Service service) => _specs[service.Spec.Name] = service.Spec;
+
+    /// <param name="readiness">Null for the end of the deployment. See <see cref="ServiceWatch.Observe"/>.</param>
+    /// <exception cref="ServiceFailedException">One does not become ready.</exception>
+    public async Task UntilReadyAsync(IEnumerable<ServiceStep> steps, Readiness? readiness, CancellationToken cancellation)
+    {
+        var open = steps.Where(step => step is { Wanted.IsScheduled: false, IsStranded: false, IsSkipped: false }).ToList();
+        open.ForEach(step => _watches[step.Name].Restart());
+        var (progressedAt, mostRunning) = (context.Clock.GetTimestamp(), new Dictionary<string, int>());
+        while (open.Count > 0)
+        {
+            var (services, tasks) = await PollAsync(open, cancellation);
+            foreach (var step in open.ToList())
+            {
+                var service = services.FirstOrDefault(service => service.Spec.Name == step.Name)
+                    ?? throw new ServiceFailedException(step, $"somebody has removed {step.Name} during the deployment");
+                var watch = _watches[step.Name];
+                var isReady = watch.Observe(service, tasks[service.ID], cluster, context.Clock.GetElapsedTime(_began), readiness);
+                // An add-on is updated node by node, however many there are.
+                if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
+                    (mostRunning[step.Name], progressedAt) = (watch.Progress.Running.Count, context.Clock.GetTimestamp());
+                var isChanged = ProjectWriter.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
+                if (watch.HasFailed
+                    || (isChanged && service.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true))
+                    throw await FailureAsync(step, service, tasks[service.ID], "", cancellation);
+                if (isChanged)
+                    throw new ServiceFailedException(step, $"somebody else has changed {step.Name} during the deployment");
+                if (isReady)
+                {
+                    open.Remove(step);
+                    progressedAt = context.Clock.GetTimestamp();
+                    if (readiness is null)
+                        context.Progress.Report(OutcomeOf(step, watch.Progress));
+                }
+                else if (context.Clock.GetElapsedTime(progressedAt) > timeout && !watch.Progress.IsReady)
+                {
+                    throw await FailureAsync(step, service, tasks[service.ID],
+                        $" within the timeout of {timeout.TotalSeconds:0} s", cancellation);
+                }
+            }
+            if (open.Count == 0)
+                return;
+            context.Progress.Waiting(string.Join("; ", open.Select(step => StateOf(step, _watches[step.Name].Progress))));
+            await leases.PauseAsync(cancellation);
+        }
+    }
+
+    private async Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> PollAsync(
+        List<ServiceStep> steps, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(1), context.Clock, cancellation))
+        {
+            try
+            {
+                return await _reader.ServicesAsync(service => steps.Exists(step => step.Name == service.Spec.Name), cancellation);
+            }
+            catch (CommandException e) when (e.HttpStatus is 0 or >= 500 && context.Clock.GetElapsedTime(began) < OutageTimeout)
+            {
+                context.Progress.Waiting($"retrying: {e.Message}");
+            }
+        }
+    }
+
+    private static string StateOf(ServiceStep step, ServiceProgress progress) => step.Wanted.IsJob
+        ? $"{step.Name}: {progress.Completed}/{progress.Desired} completed"
+        : $"{step.Name}: {progress.Running.Count}/{progress.Desired} running{(progress.Running.Count >= progress.Desired ? ", monitoring" : "")}";
+
+    private static string OutcomeOf(ServiceStep step, ServiceProgress progress) => (step.Wanted.IsJob, progress) switch
+    {
+        (true, { IsReady: true }) => $"{step.Name} has completed",
+        (true, _) when !step.IsServer =>
+            $"{step.Name} is still running, and nothing waits for it. Check its result later: docker service ps {step.Name}",
+        (false, { Completed: > 0 }) => $"warning: {step.Name} exited with code 0. If it is a one-off job, set restart: \"no\"",
+        (false, { Desired: 0 }) => $"{step.Name} has no tasks",
+        _ => $"{step.Name} is ready",
+    };
+
+    private async Task<ServiceFailedException> FailureAsync(
+        ServiceStep step, Types.Service service, IEnumerable<Types.Task> tasks, string when, CancellationToken cancellation)
+    {
+        var progress = _watches[step.Name].Progress;
+        var what = $"{step.Name} did not {(step.Wanted.IsJob ? "complete" : "become ready")}{when}";
+        // The failures of earlier versions would explain nothing.
+        if (when.Length > 0 && progress.Failed.Count == 0
+            && !tasks.Any(task => task.IsWanted() && task.Status.State is "new" or "pending"))
+            return new(step, $"{what}: {StateOf(step, progress)[(step.Name.Length + 2)..]}");
+
+        IReadOnlyList<View.Trouble> reasons = [];
+        try
+        {
+            var view = await ClusterViews.OpenAsync(context.Api, cancellation);
+            reasons = [.. (await view.WhyAsync(service.ID, "", cancellation)).Skip(1).Where(reason => reason is { Severity: not "good", Cause: not View.DataTroubles.Backups })];
+        }
+        catch (CommandException)
+        {
+            // The tasks' own errors remain.
+        }
+        var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
+            .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
+        var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text))
+            : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
+        return new(step, $"{what}: {why}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
+    }
+}

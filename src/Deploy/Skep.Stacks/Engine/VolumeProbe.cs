@@ -1,0 +1,159 @@
+using System.Text.Json.Nodes;
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>
+/// Asks the nodes whether they have a volume, without running anything. A global job bind-mounts the volume's folder
+/// and names an image that cannot exist. An engine checks the mounts first, so the error with which it rejects the task
+/// is the answer.
+/// </summary>
+public sealed class VolumeProbe(DeployContext context, Leases leases)
+{
+    private const string DefaultDataRoot = "/var/lib/docker";
+    private const string MissingPath = "bind source path does not exist: ";
+
+    /// <summary>Engines do not try to pull an image ID.</summary>
+    private static readonly string s_noImage = $"sha256:{new string('0', 64)}";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>An older probe was left by a command that was killed.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(10);
+
+    private readonly DockerApi _api = context.Api;
+
+    /// <returns>By volume. Nodes that take no tasks cannot answer, and none does if the user may not mount host paths.</returns>
+    public async Task<Dictionary<string, VolumeSearch>> SearchAsync(
+        IReadOnlyList<string> volumes, ClusterFacts cluster, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(volumes);
+        ArgumentNullException.ThrowIfNull(cluster);
+        var answers = volumes.ToDictionary(volume => volume, _ => new Dictionary<string, bool>());
+        try
+        {
+            // The volumes of a namespace have other names on the nodes.
+            if (cluster.Namespace.Length == 0)
+                await AskAsync(answers, cluster, cancellation);
+        }
+        catch (CommandException e) when (e.HttpStatus == 403)
+        {
+            // The plan says which nodes were not asked.
+        }
+        static HashSet<string> Nodes(Dictionary<string, bool> answers, bool hasVolume) =>
+            [.. answers.Keys.Where(node => answers[node] == hasVolume)];
+        return answers.ToDictionary(
+            volume => volume.Key, volume => new VolumeSearch(Nodes(volume.Value, true), Nodes(volume.Value, false)));
+    }
+
+    /// <param name="answers">By volume and node ID: whether the node has it.</param>
+    private async Task AskAsync(
+        Dictionary<string, Dictionary<string, bool>> answers, ClusterFacts cluster, CancellationToken cancellation)
+    {
+        // The manager's own engine answers directly, also while it is drained.
+        var engine = await _api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+        foreach (var (volume, nodes) in answers.Where(_ => cluster.FindNode(engine.Swarm.NodeID) is not null))
+        {
+            if (await IsOnManagerAsync(volume, cancellation) is { } isThere)
+                nodes[engine.Swarm.NodeID] = isThere;
+        }
+
+        var active = cluster.Nodes.Where(node => node is { Status.State: "ready", Spec.Availability: "active" }
+            && DockerLabels.NamespaceOf(node) is null)
+            .Select(node => node.ID)
+            .ToList();
+        foreach (var left in cluster.Others.Where(IsLeftover))
+            await _api.EnsureDeletedAsync($"/services/{left.ID}", cancellation);
+        var began = context.Clock.GetTimestamp();
+        foreach (var root in DataRootsOf(engine))
+        {
+            if (answers.Where(volume => !active.TrueForAll(volume.Value.ContainsKey)).ToDictionary() is { Count: > 0 } open)
+                await ProbeAsync(root, open, active, began, cancellation);
+        }
+    }
+
+    /// <returns>Null if the manager has no engine that answers.</returns>
+    private async Task<bool?> IsOnManagerAsync(string volume, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _api.FindAsync<JsonNode>($"/volumes/{Uri.EscapeDataString(volume)}", cancellation) is not null;
+        }
+        catch (CommandException e) when (e.HttpStatus >= 500)
+        {
+            return null;
+        }
+    }
+
+    private bool IsLeftover(Types.Service service) =>
+        service.Spec.Name.StartsWith(VolumeLabels.ProbePrefix, StringComparison.Ordinal)
+            && context.Clock.GetUtcNow() - service.CreatedAt?.ToDateTimeOffset() > MaxAge;
+
+    /// <summary>Managers do not know the nodes' data roots. Most are like the manager's, with their own hostname in it.</summary>
+    private static IEnumerable<string> DataRootsOf(Types.SystemInfo engine) =>
+        new[] { string.Join('/', engine.DockerRootDir.Split('/').Select(part => part.Length > 0 && part == engine.Name ? "{{.Node.Hostname}}" : part)), DefaultDataRoot }
+            .Where(root => root.Length > 0)
+            .Distinct();
+
+    private async Task ProbeAsync(
+        string root, Dictionary<string, Dictionary<string, bool>> answers, List<string> nodes, long began, CancellationToken cancellation)
+    {
+        var volumes = new Dictionary<string, string>();
+        try
+        {
+            foreach (var volume in answers.Keys)
+                volumes[await _api.CreateAsync("/services/create", SpecOf(root, volume), cancellation)] = volume;
+            var reader = new ClusterReader(context, VolumeLabels.Stack);
+            do
+            {
+                context.Progress.Waiting($"asking the nodes for {string.Join(", ", answers.Keys)}");
+                await leases.PauseAsync(cancellation);
+                var ended = (await reader.ListAsync<Types.Task>("/tasks", "service", volumes.Keys, cancellation))
+                    .Where(task => task.HasFailed()).ToList();
+                foreach (var task in ended)
+                {
+                    if (AnswerOf(task.Status.Err, volumes[task.ServiceID]) is { } hasVolume)
+                        answers[volumes[task.ServiceID]].TryAdd(task.NodeID, hasVolume);
+                }
+                var heard = ended.Select(task => (task.ServiceID, task.NodeID)).ToHashSet();
+                if (volumes.All(probe => nodes.TrueForAll(node => heard.Contains((probe.Key, node))
+                    || answers[probe.Value].ContainsKey(node))))
+                    return;
+            }
+            while (context.Clock.GetElapsedTime(began) < Timeout);
+        }
+        finally
+        {
+            foreach (var service in volumes.Keys)
+                await _api.EnsureDeletedAsync($"/services/{service}", CancellationToken.None);
+        }
+    }
+
+    /// <returns>Null if the node has another data root.</returns>
+    private static bool? AnswerOf(string error, string volume)
+    {
+        if (error.Contains(MissingPath, StringComparison.Ordinal))
+            return error.TrimEnd().EndsWith($"/volumes/{volume}", StringComparison.Ordinal) ? false : null;
+        return error.Contains("No such image", StringComparison.OrdinalIgnoreCase) ? true : null;
+    }
+
+    private Types.ServiceSpec SpecOf(string root, string volume) => new()
+    {
+        Name = VolumeLabels.ProbePrefix + context.NewId(),
+        Labels = new() { [DockerLabels.Stack] = VolumeLabels.Stack },
+        Mode = new() { GlobalJob = new() },
+        TaskTemplate = new()
+        {
+            ContainerSpec =
+                new() { Image = s_noImage, Mounts = [MountOf($"{root}/volumes", "/all"), MountOf($"{root}/volumes/{volume}", "/one")] },
+            RestartPolicy = new() { Condition = "none" },
+        },
+    };
+
+    /// <summary>An engine allows no other propagation for its own folders.</summary>
+    private static Types.Mount MountOf(string source, string target) =>
+        new() { Type = "bind", Source = source, Target = target, ReadOnly = true, BindOptions = new() { Propagation = "rslave" } };
+}

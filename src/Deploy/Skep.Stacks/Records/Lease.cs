@@ -1,0 +1,129 @@
+using System.Globalization;
+using Skep.Docker;
+using Skep.Stacks.Engine;
+
+namespace Skep.Stacks.Records;
+
+/// <summary>The holder has not renewed its lease in time, and somebody else has taken it. It must write no more.</summary>
+public sealed class LeaseLostException(string message) : CommandException(message);
+
+/// <summary>Another command holds a lease, and has not released it in time.</summary>
+public class LeaseBusyException(string message) : CommandException(message);
+
+/// <summary>
+/// Lets one command at a time change a project or a volume. A lease is a config whose labels change only by
+/// compare-and-swap. It has expired when a waiting command has seen the same version for <see cref="Duration"/>, so no
+/// two clocks need to agree. A released lease is never taken again, so anybody may delete it.
+/// </summary>
+/// <param name="kind">project, volume or stack.</param>
+internal sealed class Lease(DeployContext context, string kind, string subject)
+{
+    public static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);
+
+    private const string Label = $"{RecordLabels.Prefix}{RecordLabels.Lease}";
+    private const string HolderLabel = $"{Label}.holder";
+    private const string TokenLabel = $"{Label}.token";
+    private const string RenewalsLabel = $"{Label}.renewals";
+
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(5);
+
+    private readonly string _name = RecordLabels.NameOf(subject, $"{kind}.{RecordLabels.Lease}");
+    private readonly string _token = context.NewId();
+    private string _holder = "";
+    private long _renewedAt;
+    private long _renewals;
+
+    public string Title => $"{kind} {subject}";
+
+    /// <returns>Who holds it, or did until it expired; null if it is free.</returns>
+    public async Task<string?> HolderAsync(CancellationToken cancellation) =>
+        await ReadAsync(cancellation) is { } config && TokenOf(config).Length > 0 ? HolderOf(config) : null;
+
+    /// <param name="activity">What the holder does, for those who wait: "skep deploy".</param>
+    /// <param name="pause">Waits between two attempts.</param>
+    /// <exception cref="LeaseBusyException">Somebody else still holds it after the timeout.</exception>
+    public async Task AcquireAsync(
+        string activity, TimeSpan timeout, Func<CancellationToken, Task> pause, CancellationToken cancellation)
+    {
+        var clock = context.Clock;
+        var (began, seen, seenSince) = (clock.GetTimestamp(), default((string, ulong)), 0L);
+        _holder = $"{activity} by {context.User}";
+        for (; ; await pause(cancellation))
+        {
+            var config = await ReadAsync(cancellation);
+            if (config is not null && TokenOf(config).Length == 0)
+            {
+                await context.Api.EnsureDeletedAsync($"/configs/{config.ID}", cancellation);
+                config = null;
+            }
+            if (config is not null && seen != (config.ID, config.Version.Index))
+                (seen, seenSince) = ((config.ID, config.Version.Index), clock.GetTimestamp());
+            if ((config is null || clock.GetElapsedTime(seenSince) > Duration) && await TryWriteAsync(config, _token, cancellation))
+                return;
+            if (config is null)
+                continue;
+            if (clock.GetElapsedTime(began) > timeout + Duration)
+                throw new LeaseBusyException(
+                    $"{Title} is locked: {HolderOf(config)} is still running. Nothing was changed; try again later");
+            context.Progress.Waiting($"waiting for {HolderOf(config)}, which has locked {Title}");
+        }
+    }
+
+    /// <summary>Renews it if that is due. Call it before each write, and every few seconds.</summary>
+    /// <exception cref="LeaseLostException">Somebody else has taken it.</exception>
+    public async Task KeepAsync(CancellationToken cancellation)
+    {
+        while (context.Clock.GetElapsedTime(_renewedAt) >= RenewalInterval)
+        {
+            var config = await ReadAsync(cancellation);
+            if (config is null || TokenOf(config) != _token)
+                throw new LeaseLostException(
+                    $"the lock on {Title} expired, and {(config is null ? "another command" : HolderOf(config))} took it");
+            var began = context.Clock.GetTimestamp();
+            // A slow answer leaves less of the lease, but enough.
+            if (await TryWriteAsync(config, _token, cancellation) && context.Clock.GetElapsedTime(began) < Duration / 2)
+                return;
+        }
+    }
+
+    /// <summary>Does nothing if somebody else holds it. If the managers do not answer, it expires by itself.</summary>
+    public async Task ReleaseAsync()
+    {
+        try
+        {
+            var config = await ReadAsync(CancellationToken.None);
+            if (config is not null && TokenOf(config) == _token && await TryWriteAsync(config, token: "", CancellationToken.None))
+                await context.Api.EnsureDeletedAsync($"/configs/{config.ID}", CancellationToken.None);
+        }
+        catch (CommandException e)
+        {
+            context.Progress.Report($"note: the lock on {Title} expires in {Duration.TotalSeconds:0} s: {e.Message}");
+        }
+    }
+
+    private static string TokenOf(Types.Config config) => config.Spec.Labels?.GetValueOrDefault(TokenLabel) ?? "";
+
+    private static string HolderOf(Types.Config config) =>
+        config.Spec.Labels?.GetValueOrDefault(HolderLabel) ?? "another command";
+
+    private Task<Types.Config?> ReadAsync(CancellationToken cancellation) =>
+        RecordConfigs.FindAsync(context.Api, _name, cancellation);
+
+    /// <returns>False if somebody else wrote first.</returns>
+    private async Task<bool> TryWriteAsync(Types.Config? present, string token, CancellationToken cancellation)
+    {
+        var began = context.Clock.GetTimestamp();
+        var labels = new Dictionary<string, string>
+        {
+            [RecordLabels.Kind] = RecordLabels.Lease,
+            [HolderLabel] = _holder,
+            [TokenLabel] = token,
+            [RenewalsLabel] = (++_renewals).ToString(CultureInfo.InvariantCulture),
+        };
+        if (!await RecordConfigs.TryWriteAsync(
+            context.Api, present, _name, labels, "A running skep command holds this lock.\n"u8.ToArray(), cancellation))
+            return false;
+        _renewedAt = began;
+        return true;
+    }
+}

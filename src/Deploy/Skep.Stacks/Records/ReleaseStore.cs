@@ -1,0 +1,51 @@
+using Skep.Docker;
+using Skep.Planning.Releases;
+
+namespace Skep.Stacks.Records;
+
+/// <summary>Reads and writes releases. Only the holder of the project's lease writes.</summary>
+public sealed class ReleaseStore(DockerApi api)
+{
+    private static readonly (string, string) IsRelease = ("label", $"{RecordLabels.Kind}={RecordLabels.Release}");
+
+    public async Task<ReleaseHistory> ReadAsync(string project, CancellationToken cancellation)
+    {
+        var configs = await api.ListAsync<Types.Config>(
+            "/configs", cancellation, IsRelease, ("label", $"{RecordLabels.Project}={project}"));
+        // An admin also sees those of namespaces, whose names have a suffix.
+        return new(configs.Select(config => Release.Parse(config.Spec) is { } release
+            && release.ConfigName == config.Spec.Name ? release : null).OfType<Release>());
+    }
+
+    /// <summary>The releases of all projects.</summary>
+    public async Task<IReadOnlyList<Release>> ReadAllAsync(CancellationToken cancellation) =>
+        [.. (await api.ListAsync<Types.Config>("/configs", cancellation, IsRelease)).Select(config => Release.Parse(config.Spec)).OfType<Release>()];
+
+    /// <summary>The names of the projects that have releases.</summary>
+    public async Task<IReadOnlyList<string>> ProjectsAsync(CancellationToken cancellation) =>
+        [.. (await ReadAllAsync(cancellation)).Select(release => release.Project).Distinct().Order(StringComparer.Ordinal)];
+
+    internal async Task CreateAsync(Release release, CancellationToken cancellation)
+    {
+        if (!await RecordConfigs.TryWriteAsync(api, present: null, release.ConfigName, release.ToLabels(),
+            ReleaseContent.Write(release.Content!), cancellation))
+            throw new CommandException(
+                $"cannot record release {release.Number} of {release.Project}: a config named {release.ConfigName} exists");
+    }
+
+    /// <summary>Writes all but the content.</summary>
+    internal async Task UpdateAsync(Release release, CancellationToken cancellation)
+    {
+        var present = await RecordConfigs.FindAsync(api, release.ConfigName, cancellation);
+        if (present is null
+            || !await RecordConfigs.TryWriteAsync(api, present, release.ConfigName, release.ToLabels(), [], cancellation))
+            throw new CommandException(
+                $"cannot record release {release.Number} of {release.Project}: somebody has changed the config {release.ConfigName}");
+    }
+
+    internal async Task DeleteAsync(Release release, CancellationToken cancellation)
+    {
+        if (await RecordConfigs.FindAsync(api, release.ConfigName, cancellation) is { } config)
+            await api.EnsureDeletedAsync($"/configs/{config.ID}", cancellation);
+    }
+}

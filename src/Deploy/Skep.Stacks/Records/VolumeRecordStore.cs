@@ -1,0 +1,39 @@
+using Skep.Docker;
+
+namespace Skep.Stacks.Records;
+
+/// <summary>Reads and writes volume records. Only the holder of the volume's lease writes.</summary>
+public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
+{
+    /// <returns>By volume.</returns>
+    public async Task<IReadOnlyDictionary<string, VolumeRecord>> ReadAllAsync(CancellationToken cancellation)
+    {
+        var records = new Dictionary<string, VolumeRecord>(StringComparer.Ordinal);
+        foreach (var config in await api.ListAsync<Types.Config>(
+            "/configs", cancellation, ("label", $"{RecordLabels.Kind}={RecordLabels.Volume}")))
+        {
+            // An admin also sees those of namespaces, whose names have a suffix.
+            if (VolumeRecord.Parse(config.Spec.Labels) is { } record && record.ConfigName == config.Spec.Name)
+                records[record.Volume] = record;
+        }
+        return records;
+    }
+
+    /// <param name="record">Null to delete it. An empty ID is replaced by a new one.</param>
+    public async Task WriteAsync(string volume, VolumeRecord? record, CancellationToken cancellation)
+    {
+        var name = RecordLabels.NameOf(volume, RecordLabels.Volume);
+        var present = await RecordConfigs.FindAsync(api, name, cancellation);
+        if (present is not null && VolumeRecord.Parse(present.Spec.Labels) is null)
+            throw new CommandException($"cannot record the volume {volume}: another config is named {name}. Rename one of them");
+        if (record is null)
+        {
+            if (present is not null)
+                await api.EnsureDeletedAsync($"/configs/{present.ID}", cancellation);
+            return;
+        }
+        var labels = (record.Id.Length > 0 ? record : record with { Id = (newId ?? Engine.DeployContext.RandomId)() }).ToLabels();
+        if (!await RecordConfigs.TryWriteAsync(api, present, name, labels, VolumeRecord.Content.ToArray(), cancellation))
+            throw new CommandException($"another command has just changed the record of the volume {volume}. Try again");
+    }
+}

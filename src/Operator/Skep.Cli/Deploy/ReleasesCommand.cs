@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Skep.Client;
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
+
+namespace Skep.Cli.Deploy;
+
+/// <summary>skep releases lists the recorded deployments.</summary>
+internal static class ReleasesCommand
+{
+    private const int CommitLength = 7;
+
+    public static Command Create(Option<string?> host)
+    {
+        var name = new Argument<string?>(
+            "PROJECT")
+        { Description = "Project name (default: the latest release of every project)", Arity = ArgumentArity.ZeroOrOne };
+        var json = CommonOptions.Json();
+        return new Command("releases", """
+            List a project's releases: who deployed what and when, and whether it succeeded.
+
+            Example:
+              skep releases shop
+            """) { name, json }.Does(async (arguments, cancellation) =>
+        {
+            using var api = DockerApi.Connect(arguments.GetValue(host));
+            var engine = new DeployEngine(new(api, TimeProvider.System, new PlanPrinter(Console.Error)));
+            var project = arguments.GetValue(name);
+            var projects = project is null ? await new ReleaseStore(api).ProjectsAsync(cancellation) : [project];
+            var rows = new List<(Release Release, ReleaseHistory History)>();
+            foreach (var one in projects)
+            {
+                var history = new ReleaseHistory(await engine.ReleasesAsync(one, cancellation));
+                rows.AddRange(history.All.TakeLast(project is null ? 1 : int.MaxValue).Select(release => (release, history)));
+            }
+            if (project is not null && rows.Count == 0)
+                throw new CommandException($"project {project} has no releases. See: skep releases");
+            if (arguments.GetValue(json))
+                Console.WriteLine(new JsonArray([.. rows.Select(row => ToJson(row.Release, row.History))]).ToJsonString());
+            else
+                TextTable.Write(["PROJECT", "RELEASE", "STATUS", "DEPLOYED (UTC)", "BY", "COMMIT", "CHANGES"],
+                    rows.Select(row => RowOf(row.Release, row.History)));
+        });
+    }
+
+    public static string ShortCommit(Release release) => release.Commit[..Math.Min(release.Commit.Length, CommitLength)];
+
+    private static string[] RowOf(Release release, ReleaseHistory history) =>
+    [
+        release.Project,
+        release.Number.ToString(CultureInfo.InvariantCulture),
+        release == history.Current ? "current" : release.Outcome,
+        release.Time > DateTimeOffset.UnixEpoch
+            ? release.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
+            : "",
+        release.User,
+        ShortCommit(release),
+        release.Action switch
+        {
+            Release.Rollback => $"rollback to {release.Restored}",
+            Release.Adopt => "deployed without a release record",
+            _ => string.Join(", ", history.ChangedBy(release).Select(service => service.Key)),
+        },
+    ];
+
+    private static JsonObject ToJson(Release release, ReleaseHistory history) => new()
+    {
+        ["project"] = release.Project,
+        ["number"] = release.Number,
+        ["outcome"] = release.Outcome,
+        ["current"] = release == history.Current,
+        ["action"] = release.Action,
+        ["restores"] = release.Restored > 0 ? release.Restored : null,
+        ["time"] = release.Time > DateTimeOffset.UnixEpoch ? release.Time : null,
+        ["user"] = release.User,
+        ["commit"] = release.Commit,
+        ["services"] = release.Content is null ? null
+            : new JsonArray(
+                [.. release.Content.Services.Select(service => new JsonObject { ["name"] = service.Name, ["image"] = service.Spec.Image() })]),
+    };
+}

@@ -1,0 +1,62 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
+using Skep.Cli.Images;
+using Skep.Client;
+using Skep.Edge;
+using Skep.Images;
+
+namespace Skep.Cli.Edge;
+
+/// <summary>skep edge up deploys the reverse proxy. Options that are left out keep their values.</summary>
+internal static class EdgeUpCommand
+{
+    public static Command Create(Option<string?> host, Option<bool> accessLog)
+    {
+        var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
+        var socket =
+            new Option<string?>(
+                "--docker-socket")
+            { Description = $"Path of the Docker socket on the managers (default: {EdgeOptions.DefaultSocket})" };
+        var constraints = new Option<string[]>("--constraint")
+        {
+            Description = "Run only on nodes that match, such as node.labels.edge==true. Pass '' for all nodes (default: all)",
+        };
+        var (authority, dryRun, json) = (new AuthorityOptions(), CommonOptions.DryRun(), CommonOptions.Json());
+        return new Command("up", """
+            Start, reconfigure or upgrade the reverse proxy, and wait until it runs. Options that you leave out keep their
+            values. By running it, you accept the CA's terms of service.
+            """) { image, authority.Directory, authority.IsStaging, authority.Email, constraints, accessLog, socket, dryRun, json }.Does(async (arguments, cancellation) =>
+        {
+            bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
+            var (given, isDryRun, output) =
+                (authority.Of(arguments), arguments.GetValue(dryRun), CommonOptions.TextOutput(arguments.GetValue(json)));
+            using var api = DockerApi.Connect(arguments.GetValue(host));
+            using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
+            var edges = new EdgeStack(api, cluster);
+            var former = await edges.OptionsAsync(cancellation);
+            var options = new EdgeOptions
+            {
+                Authority = new(
+                    (IsGiven(authority.Directory) || IsGiven(authority.IsStaging) ? given : former.Authority).Directory,
+                    (IsGiven(authority.Email) ? given : former.Authority).Email),
+                Roots = TrustedAuthorities.Read(),
+                Socket = arguments.GetValue(socket) ?? former.Socket,
+                HasAccessLog = IsGiven(accessLog) ? arguments.GetValue(accessLog) : former.HasAccessLog,
+                Constraints = IsGiven(constraints)
+                    ? [.. arguments.GetValue(constraints)!.Where(text => text.Length > 0)]
+                    : former.Constraints,
+            };
+            var store = new StoreService(cluster, arguments.GetValue(host), output.WriteLine);
+            var program = await store.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun);
+            var plans = await edges.UpAsync(program, options, isDryRun, output.WriteLine, cancellation);
+            if (isDryRun)
+                Confirmation.ReportDryRun();
+            else
+                output.WriteLine(
+                    $"The reverse proxy runs on {(options.Constraints.Count > 0 ? "the matching nodes" : "every node")}. Point your DNS records at them. See: skep edge routes");
+            if (arguments.GetValue(json))
+                Console.WriteLine(new JsonArray([.. plans.Select(plan => PlanJson.Of(plan))]).ToJsonString());
+        });
+    }
+}

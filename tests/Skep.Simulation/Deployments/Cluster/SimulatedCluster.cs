@@ -1,0 +1,126 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Docker;
+using Skep.Leader;
+using Skep.Manager;
+using Skep.Simulation.Engine;
+using Skep.State;
+
+namespace Skep.Simulation.Deployments.Cluster;
+
+/// <summary>One real leader with all its reconcilers and a log that commits at once, and three simulated hosts.</summary>
+internal sealed class SimulatedCluster : IProposer, IProposalSequence
+{
+    private const string Self = "manager";
+
+    private readonly StateStore _store = new();
+
+    public SimulatedCluster(EventLoop loop, Random random, Trace trace)
+    {
+        (Loop, Random, Trace) = (loop, random, trace);
+        Clock = new MachineClock(loop, 1);
+        Inline = new InlineContext(loop);
+        Hosts = [new(this, "h1"), new(this, "h2"), new(this, "h3")];
+        Manager = new(new(Self, Self), _store, this, ManagerRules.Create, NewSeed, Clock.ForProcess(() => true),
+            NullLogger<ManagerService>.Instance);
+        Manager.Failed += fault => loop.Fail("no exceptions", $"{fault}");
+        _store.SubscriberFailed += fault => loop.Fail("no exceptions", $"{fault}");
+        _store.Subscribe(OnChanges);
+    }
+
+    /// <summary>Raised before the container's first write.</summary>
+    public event Action<Container>? ContainerStarting;
+
+    public event Action<Wire.Config>? ConfigCreated;
+
+    public EventLoop Loop { get; }
+
+    public Random Random { get; }
+
+    public Trace Trace { get; }
+
+    public MachineClock Clock { get; }
+
+    public InlineContext Inline { get; }
+
+    public ManagerService Manager { get; }
+
+    public Registry Registry { get; } = new();
+
+    /// <summary>The first one is the manager's host, which never fails.</summary>
+    public IReadOnlyList<SimulatedHost> Hosts { get; }
+
+    /// <summary>Every container that has started, oldest first.</summary>
+    public List<Container> Containers { get; } = [];
+
+    /// <summary>A mutant's nodes deny that they have volumes.</summary>
+    public bool DeniesVolumes { get; set; }
+
+    /// <summary>Whether a host has ever left, so that its node ID is gone for good.</summary>
+    public bool HasLostNodes { get; set; }
+
+    /// <summary>There is one thread, so the state needs no lock.</summary>
+    public ClusterState State => _store.Read(state => state);
+
+    public bool NeedsReadBarrier => false;
+
+    public IEnumerable<Wire.Service> ServicesOf(string stack) => State.Services.Values
+        .Where(service => service.Spec.Annotations.Labels.GetValueOrDefault(DockerLabels.Stack) == stack)
+        .OrderBy(service => service.Spec.Annotations.Name, StringComparer.Ordinal);
+
+    public Wire.Service? FindService(string nameOrId) => State.Services.Values
+        .FirstOrDefault(service => service.Id == nameOrId || service.Spec.Annotations.Name == nameOrId);
+
+    public async Task StartAsync()
+    {
+        Manager.StartLeading();
+        var spec = Leader.Control.ClusterSpecs.Complete(new());
+        await Manager.SubmitAsync(new InitCluster(
+            new() { Id = Self, Spec = spec, RootCa = new() { JoinTokens = new() } },
+            new() { Id = Self, RaftId = 1, Addr = "10.0.0.1:2377", Run = Self, FormatRun = Self, Format = ClusterState.Format }));
+        foreach (var host in Hosts)
+            await host.JoinAsync();
+    }
+
+    public Task ArriveAsync(string nodeId, Wire.NodeDescription description) =>
+        Manager.SubmitAsync(new NodeArrived(nodeId, description, "10.0.1.1", Self, nodeId));
+
+    public void OnStarting(Container container)
+    {
+        Containers.Add(container);
+        ContainerStarting?.Invoke(container);
+    }
+
+    public TimeSpan Between(double minSeconds, double maxSeconds) =>
+        TimeSpan.FromSeconds(minSeconds + ((maxSeconds - minSeconds) * Random.NextDouble()));
+
+    public string NewId() => Random.GetString("abcdefghijklmnopqrstuvwxyz0123456789", 25);
+
+    public IProposalSequence BeginSequence() => this;
+
+    public Task ReadBarrierAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task ProposeAsync(ReadOnlyMemory<byte> entry, BatchChanges? made, CancellationToken cancellation)
+    {
+        if (made is null || !_store.TryTakeOver(made))
+            _store.Apply(Batch.Parser.ParseFrom(entry.Span));
+        return Task.CompletedTask;
+    }
+
+    private byte[] NewSeed()
+    {
+        var seed = new byte[32];
+        Random.NextBytes(seed);
+        return seed;
+    }
+
+    private void OnChanges(IReadOnlyList<Change> changes)
+    {
+        foreach (var change in changes)
+        {
+            if (change is TaskChange task)
+                Hosts.FirstOrDefault(host => host.NodeId == task.Either.NodeId)?.Assign(task.Either.Id, task.New);
+            else if (change is ConfigChange { Old: null, New: { } config })
+                ConfigCreated?.Invoke(config);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using Skep.Leader;
+using Skep.State;
+
+namespace Skep.Simulation.Deployments.Cluster;
+
+/// <summary>A volume's directory on one host.</summary>
+internal sealed class VolumeCopy(string name, SimulatedHost host)
+{
+    public string Name => name;
+
+    public SimulatedHost Host => host;
+
+    /// <summary>The contents: the ID of each task that has written here.</summary>
+    public List<string> Writes { get; } = [];
+
+    /// <summary>Whether it went with the host's disk.</summary>
+    public bool IsDestroyed => host.Volumes.GetValueOrDefault(name) != this;
+}
+
+/// <summary>
+/// A machine with an engine and a disk. It can lose power, leave the cluster, and join under a new node ID.
+/// </summary>
+internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
+{
+    private const string VolumesPath = "/var/lib/docker/volumes";
+
+    private readonly Dictionary<string, Container> _containers = [];
+    private int _boots;
+
+    public string Name => name;
+
+    /// <summary>Empty while it is not in the cluster.</summary>
+    public string NodeId { get; private set; } = "";
+
+    public bool IsUp { get; private set; }
+
+    public Dictionary<string, VolumeCopy> Volumes { get; } = [];
+
+    public bool TakesTasks =>
+        IsUp && cluster.State.Nodes[NodeId].Spec.Availability == Wire.NodeSpec.Types.Availability.Active;
+
+    public async Task JoinAsync()
+    {
+        _containers.Clear();
+        NodeId = cluster.NewId();
+        await cluster.Manager.SubmitAsync(
+            new CertificateIssued(NodeId, new() { Cn = NodeId }, Wire.NodeSpec.Types.Availability.Active));
+        await BootAsync();
+    }
+
+    public async Task BootAsync()
+    {
+        _boots++;
+        IsUp = true;
+        var tasks = cluster.State.Tasks.OnNode(NodeId).OrderBy(task => task.Id, StringComparer.Ordinal).ToList();
+        await cluster.ArriveAsync(NodeId, new()
+        {
+            Hostname = name,
+            Platform = new() { Os = "linux", Architecture = "x86_64" },
+            Engine = new()
+            {
+                EngineVersion = InMemoryApi.EngineVersion,
+                Plugins = { new Wire.PluginDescription { Type = "Network", Name = "overlay" } },
+            },
+            Resources = new() { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },
+        });
+        foreach (var container in _containers.Values.ToList())
+            container.Report();
+        foreach (var task in tasks)
+            Assign(task.Id, cluster.State.Tasks.Find(task.Id));
+    }
+
+    /// <summary>Its containers end at once. The manager notices after the heartbeat timeout.</summary>
+    public async Task PowerOffAsync()
+    {
+        var (node, boots) = (NodeId, _boots);
+        IsUp = false;
+        foreach (var container in _containers.Values)
+            container.Kill();
+        await cluster.Loop.Delay(TimeSpan.FromSeconds(15));
+        if (boots == _boots)
+            await cluster.Manager.SubmitAsync(new NodeLost(node, node, "heartbeat failure"));
+    }
+
+    /// <summary>Forgets its node ID, as after docker swarm leave. It must be off.</summary>
+    public void Leave() => NodeId = "";
+
+    /// <param name="task">Null if the manager has deleted it.</param>
+    public void Assign(string taskId, TaskRecord? task)
+    {
+        if (!IsUp)
+            return;
+        if (_containers.TryGetValue(taskId, out var known))
+            known.SetDesiredState(task?.DesiredState ?? Wire.TaskState.Remove);
+        else if (task is { State: >= Wire.TaskState.Assigned, IsTerminal: false })
+            (_containers[taskId] = new Container(cluster, this, task)).Advance();
+        if (task is null && known?.HasEnded == true)
+            _containers.Remove(taskId);
+    }
+
+    public bool HasPath(string path) => path == VolumesPath
+        || (!cluster.DeniesVolumes && Volumes.Keys.Any(volume => path == $"{VolumesPath}/{volume}"));
+
+    /// <summary>Engines create a missing volume without a word.</summary>
+    public VolumeCopy EnsureVolume(string volume) =>
+        Volumes.TryGetValue(volume, out var copy) ? copy : Volumes[volume] = new(volume, this);
+}

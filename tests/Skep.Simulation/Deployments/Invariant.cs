@@ -1,0 +1,18 @@
+namespace Skep.Simulation.Deployments;
+
+/// <summary>The names under which violations are reported.</summary>
+internal static class Invariant
+{
+    public const string CurrentCopy = "no service starts on an empty or stale copy unless asked to";
+    public const string OneWriter = "no two writers on a volume that the file gives to one";
+    public const string Success = "exit 0 means that the cluster matches the release";
+    public const string Failure = "a failure means the previous release, or a message naming what differs";
+    public const string Idempotent = "a second deploy changes nothing";
+    public const string TruePlan = "the plan shown is what happens";
+    public const string SafeEdit = "every safe edit succeeds";
+    public const string NoJobAgain = "rollback and undo start no job";
+    public const string OneClient = "one client changes a project at a time";
+}
+
+/// <summary>Ends a sequence at its first violation.</summary>
+internal delegate void Violated(string invariant, string message);

@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using Skep.Simulation.Engine;
+
+namespace Skep.Simulation.Deployments;
+
+/// <summary>The command line of the deployment simulation.</summary>
+internal static class SimulateDeployments
+{
+    private const string Usage = """
+        simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
+
+          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
+
+          --seeds N      the number of sequences (default 100)
+          --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
+          --trace FILE   write every command, write and container (with --seeds 1)
+          --mutant NAME  inject a bug (Deployments/Mutant.cs), which must be found
+          --keep-going   report every sequence that fails, not only the first
+
+        Exit code 0: no violation; 1: a violation, printed with the command that repeats it; 2: wrong usage.
+        """;
+
+    public static int Run(string[] args)
+    {
+        int seeds = 100, first = Environment.TickCount & 0xFFFFFF;
+        string? trace = null, mutant = null;
+        var keepsGoing = false;
+        for (var i = 0; i < args.Length; i++)
+        {
+            var value = i + 1 < args.Length ? args[i + 1] : "";
+            var isValid = args[i] switch
+            {
+                "--seeds" => int.TryParse(value, out seeds) && seeds > 0 && ++i > 0,
+                "--seed" => int.TryParse(value, out first) && ++i > 0,
+                "--trace" => (trace = value).Length > 0 && ++i > 0,
+                "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
+                "--keep-going" => keepsGoing = true,
+                _ => false,
+            };
+            if (!isValid)
+            {
+                Console.Error.WriteLine(args[i] is "-h" or "--help"
+                    ? Usage
+                    : $"simulate: invalid argument {args[i]}\n\n{Usage}");
+                return 2;
+            }
+        }
+        using var text = trace is null ? null : new StreamWriter(trace);
+        return Run(first, seeds, keepsGoing,
+            seed => new Sequence(seed, mutant is null ? null : Mutant.All[mutant](), text));
+    }
+
+    public static string Describe(SequenceResult result) => result.Failure is not { } failure ? "" : $"""
+        VIOLATED: {failure.Invariant}
+          at {failure.At.TotalSeconds:0.000} s of seed {result.Seed}: {failure.Message}
+          repeat: ./test simulate deployments --seed {result.Seed} --seeds 1 --trace /tmp/run.txt
+        """;
+
+    private static int Run(int first, int seeds, bool keepsGoing, Func<int, Sequence> sequenceOf)
+    {
+        var (watch, counts, simulated) = (Stopwatch.StartNew(), new FaultCount(), TimeSpan.Zero);
+        var (done, failed) = (0, 0);
+        while (done < seeds && (failed == 0 || keepsGoing))
+        {
+            var result = sequenceOf(first + done++).Run();
+            counts.Add(result.Counts);
+            simulated += result.Simulated;
+            if (result.Failure is not null)
+            {
+                failed++;
+                Console.WriteLine(Describe(result));
+            }
+            if (done % 500 == 0)
+                Console.WriteLine($"{done} sequences in {watch.Elapsed.TotalSeconds:0} s");
+        }
+        foreach (var (name, count) in counts.Counts)
+            Console.WriteLine($"  {count,10} {name}");
+        Console.WriteLine($"{done} sequences from seed {first}, {simulated.TotalHours:0.0} simulated hours "
+            + $"in {watch.Elapsed.TotalSeconds:0.0} s: {failed} failed");
+        return failed == 0 ? 0 : 1;
+    }
+}

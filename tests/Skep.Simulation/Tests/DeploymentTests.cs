@@ -1,0 +1,54 @@
+using Skep.Simulation.Deployments;
+using Xunit;
+
+namespace Skep.Simulation.Tests;
+
+/// <summary>Runs the deployment simulation: some seeds always, some new ones each time, and every mutant.</summary>
+public sealed class DeploymentTests(ITestOutputHelper output)
+{
+    private const int MaxSeedsForMutant = 200;
+
+    public static TheoryData<string> Mutants => [.. Mutant.All.Keys];
+
+    [Fact]
+    public void A_few_sequences_hold() => Hold(1, 10);
+
+    [Fact]
+    [Trait("Category", "slow")]
+    public void Fixed_sequences_hold() => Hold(11, 140);
+
+    [Fact]
+    [Trait("Category", "long")]
+    public void Fresh_sequences_hold() => Hold(Environment.TickCount & 0xFFFFFF, 50);
+
+    [Fact]
+    public void A_sequence_repeats_exactly()
+    {
+        Assert.Equal(new Sequence(2).Run().TraceHash, new Sequence(2).Run().TraceHash);
+        Assert.NotEqual(new Sequence(2).Run().TraceHash, new Sequence(4).Run().TraceHash);
+    }
+
+    [Theory]
+    [Trait("Category", "slow")]
+    [MemberData(nameof(Mutants))]
+    public void A_mutant_is_caught_by_its_invariant(string name)
+    {
+        var found = Enumerable.Range(1, MaxSeedsForMutant)
+            .Select(seed => new Sequence(seed, Mutant.All[name]()).Run())
+            .FirstOrDefault(result => result.Failure is not null);
+        Assert.True(found is not null, $"{name} was not found in {MaxSeedsForMutant} sequences");
+        output.WriteLine(SimulateDeployments.Describe(found));
+        Assert.True(Mutant.All[name]().Breaks == found.Failure!.Invariant, SimulateDeployments.Describe(found));
+    }
+
+    [Fact]
+    public void Every_invariant_has_a_mutant() => Assert.Equal(
+        typeof(Invariant).GetFields().Select(invariant => (string?)invariant.GetValue(null)).Order(),
+        Mutant.All.Values.Select(create => create().Breaks).Distinct().Order());
+
+    private static void Hold(int first, int seeds)
+    {
+        foreach (var result in Enumerable.Range(first, seeds).Select(seed => new Sequence(seed).Run()))
+            Assert.True(result.Failure is null, SimulateDeployments.Describe(result));
+    }
+}

@@ -1,0 +1,75 @@
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Releases;
+using Xunit;
+
+namespace Skep.UnitTests.Planning;
+
+/// <summary>How releases are stored, chosen for a rollback, and expired.</summary>
+public sealed class ReleaseTests : PlanFixture
+{
+    [Fact]
+    public void A_release_is_read_back_from_its_config_with_configs_but_without_secrets()
+    {
+        var content = Project(Wanted("db", "data"),
+            Wanted("web") with { After = new Dictionary<string, Readiness> { ["db"] = Readiness.Healthy } }) with
+        {
+            Configs = [new("site.1", "text"u8.ToArray(), Labels.Of("shop"))],
+            Secrets = [new("key.1", "password"u8.ToArray(), Labels.Of("shop"))],
+        };
+        var release =
+            new Release(
+                "shop", 7)
+            { Outcome = Release.Failed, Previous = 5, User = "a@b", Commit = "abc", Time = DateTimeOffset.UnixEpoch.AddDays(1) };
+        var read = Release.Parse(new() { Labels = release.ToLabels(), Data = ReleaseContent.Write(content) })!;
+        Assert.Equal(release, read with { Content = null, RunningJobs = release.RunningJobs });
+        Assert.True(ReleaseContent.AreEqual(read.Content, content));
+        Assert.Equal("text"u8.ToArray(), read.Content!.Configs[0].Content);
+        Assert.Empty(read.Content.Secrets[0].Content);
+        Assert.DoesNotContain(DockerLabels.Stack, release.ToLabels().Keys);
+        Assert.Null(Release.Parse(new() { Labels = release.ToLabels(), Data = [1, 2, 3] })!.Content);
+    }
+
+    [Fact]
+    public void A_rollback_never_chooses_a_failed_release_and_a_second_one_goes_further_back()
+    {
+        Release Of(int number, string outcome, int previous, string action = Release.Deploy) =>
+            new("shop", number) { Outcome = outcome, Previous = previous, Action = action, Content = Project() };
+        var history = new ReleaseHistory([Of(1, Release.Succeeded, 0), Of(2, Release.Succeeded, 1), Of(3, Release.Succeeded, 2)]);
+        Assert.Equal(2, history.RollbackTarget("shop", null).Number);
+        Assert.Equal(1, history.With(Of(4, Release.Succeeded, 1, Release.Rollback)).RollbackTarget("shop", null).Number);
+
+        history = history.With(Of(4, Release.Failed, 3));
+        Assert.Equal(3, history.RollbackTarget("shop", null).Number);
+        Assert.StartsWith("release 4 of shop did not succeed",
+            Assert.Throws<InvalidDataException>(() => history.RollbackTarget("shop", 4)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Failed_releases_push_out_no_successful_one()
+    {
+        var history = new ReleaseHistory(Enumerable.Range(1, 30)
+            .Select(number => new Release("shop", number) { Outcome = number <= 12 ? Release.Succeeded : Release.Failed }));
+        Assert.Equal([1, 2, .. Enumerable.Range(13, 8)], history.Expired().Select(release => release.Number));
+    }
+
+    [Fact]
+    public void A_rollback_is_refused_if_a_secret_of_the_release_is_gone()
+    {
+        Deploy(With(Wanted("web"), spec =>
+            spec.TaskTemplate.ContainerSpec!.Secrets = [new() { SecretName = "key.1", File = new() { Name = "key" } }]));
+        Deploy(Wanted("web"));
+        Assert.StartsWith("its secret key.1 has been removed", Refusal(PlanRollback(1)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("shop_data", "shop_data.volume")]
+    [InlineData("Shop_Data", "shop_data-")]
+    [InlineData("a_very_long_name_of_a_volume_that_is_longer_than_any_name_of_a_config", "a_very_long_name")]
+    public void The_name_of_a_record_is_a_valid_config_name(string volume, string beginning)
+    {
+        var name = RecordLabels.NameOf(volume, RecordLabels.Volume);
+        Assert.StartsWith(beginning, name, StringComparison.Ordinal);
+        Assert.Matches("^[a-z0-9][a-z0-9_.-]{0,62}[a-z]$", name);
+    }
+}

@@ -1,0 +1,107 @@
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Routes;
+using Xunit;
+
+namespace Skep.UnitTests.Planning;
+
+/// <summary>What a plan says about routes and the reverse proxy.</summary>
+public sealed class RoutePlanTests : PlanFixture
+{
+    [Fact]
+    public void Services_with_the_labels_of_a_proxy_join_the_edges_where_there_are_some()
+    {
+        var web = Labelled(
+            "web", ("traefik.http.routers.web.rule", "Host(`a`)"), ("traefik.http.routers.web.middlewares", "shared"));
+        RunOther("proxy", ("traefik.http.middlewares.shared.compress", "true"));
+        Deploy(web, Wanted("db"));
+        Assert.True(Plan(web, Wanted("db")) is { IsEmpty: true, Findings: [] });
+
+        StartEdges();
+        var plan = Plan(web, Wanted("db"));
+        Assert.Equal([EdgeNames.Network], plan.Services[0].Spec.TaskTemplate.Networks!.Select(network => network.Target));
+        Assert.Equal([true, false], plan.Services.Select(step => step.IsChange));
+        Assert.Contains("its port is not known", Assert.Single(plan.Findings, finding => !finding.IsRefusal).Text,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_first_route_starts_the_edges_unless_they_were_stopped_or_their_port_is_taken()
+    {
+        var project = Project(Labelled("web", (RouteLabels.Ports, "a.test:80"))) with { HasAddresses = true };
+        Assert.True(Plan(project) is { StartsEdges: true, IsEmpty: false, Findings: [] });
+        RunOther("proxy").Spec.EndpointSpec = new() { Ports = [new() { PublishedPort = 443 }] };
+        Assert.Contains("proxy publishes port 443", Refusal(Plan(project)), StringComparison.Ordinal);
+        Networks.Add(new() { Id = "edge", Name = EdgeNames.Network });
+        Assert.True(Plan(project) is { StartsEdges: false, Findings: [{ Place: "x-ports", IsRefusal: false }] });
+    }
+
+    [Fact]
+    public void A_new_invalid_label_is_refused()
+    {
+        StartEdges();
+        Deploy(Labelled("web", (RouteLabels.Ports, "a.test:80")));
+        Assert.Contains(
+            "max-bdy", Refusal(Plan(
+                Labelled(
+                    "web", (RouteLabels.Ports, "a.test:80"), ("skep.edge.max-bdy", "10m")))), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("prod.test:80/http", true)]
+    [InlineData("PROD.test:9000/https", true)]
+    [InlineData("prod.test/api:80/http", false)]
+    [InlineData("copy.test:80/http", false)]
+    public void The_host_and_path_of_another_project_are_refused_unless_they_are_deployed(string route, bool conflicts)
+    {
+        StartEdges();
+        RunOther("prod_web", ("traefik.http.routers.p.rule", "Host(`prod.test`) && PathPrefix(`/`)"),
+            ("traefik.http.services.p.loadbalancer.server.port", "80"));
+        var web = Labelled("web", (RouteLabels.Ports, route));
+        Assert.Equal(conflicts ? ["prod.test is already routed to prod_web of project prod"] : [],
+            Plan(web).Refusals.Select(refusal => refusal.Text.Split(". ")[0]));
+        Run(web.Spec);
+        Assert.Equal(conflicts ? [false] : [], Plan(web).Findings.Select(finding => finding.IsRefusal));
+    }
+
+    [Fact]
+    public void Two_projects_may_share_a_route_to_one_Traefik_service()
+    {
+        (string, string)[] labels =
+            [("traefik.http.routers.p.rule", "Host(`prod.test`)"), ("traefik.http.services.p.loadbalancer.server.port", "80")];
+        StartEdges();
+        RunOther("prod_web", labels);
+        Assert.Empty(Plan(Labelled("web", labels)).Refusals);
+    }
+
+    [Fact]
+    public void A_renamed_service_gets_the_route_when_it_is_ready()
+    {
+        StartEdges();
+        Deploy(Labelled("web", (RouteLabels.Ports, "a.test:80")));
+        Assert.True(
+            Plan(Labelled("site", (RouteLabels.Ports,
+                "a.test:80"))) is { Findings: [], Services: [{ TakesOverRoutes: true, RemovesFirst: [] }] });
+    }
+
+    [Fact]
+    public void A_port_of_the_reverse_proxy_is_refused_with_the_route_to_use_instead()
+    {
+        RunOther(EdgeNames.Edge).Spec.EndpointSpec = new() { Ports = [new() { PublishedPort = 80, PublishMode = "host" }] };
+        var web = With(
+            Wanted("web"), spec => spec.EndpointSpec = new() { Ports = [new() { PublishedPort = 80, TargetPort = 3000 }] });
+        Assert.EndsWith("x-ports: [\"HOSTNAME:3000/https\"]", Refusal(Plan(web)), StringComparison.Ordinal);
+    }
+
+    private static WantedService Labelled(string name, params (string Name, string Value)[] labels) =>
+        With(Wanted(name), spec => Array.ForEach(labels, label => spec.Labels![label.Name] = label.Value));
+
+    private Docker.Types.Service RunOther(string name, params (string, string)[] labels) =>
+        Run(Labelled(name, [.. labels, (DockerLabels.Stack, "prod")]).Spec);
+
+    private void StartEdges()
+    {
+        Networks.Add(new() { Id = "edge", Name = EdgeNames.Network });
+        RunOther(EdgeNames.Control);
+    }
+}
