@@ -10,8 +10,7 @@ public static class ImageDigests
     public static IReadOnlyList<string> ToResolve(Deployment deployment, ClusterFacts cluster, bool all)
     {
         ArgumentNullException.ThrowIfNull(deployment);
-        static string? VersionOf(ServiceSpec? spec) => spec?.Labels?.GetValueOrDefault(Labels.Version)?.Split('-')[0];
-        bool IsChanged(WantedService service) => VersionOf(cluster.FindService(service.Name)?.Spec) != VersionOf(service.Spec);
+        bool IsChanged(WantedService service) => Labels.VersionOf(cluster.FindService(service.Name)?.Spec) != Labels.VersionOf(service.Spec);
         return
         [
             .. deployment.Services.Where(service => all || service.AlwaysPulls || IsChanged(service))

@@ -21,6 +21,9 @@ internal static class CommonOptions
     /// <summary>With it, stdout carries only JSON. Progress goes to stderr.</summary>
     public static Option<bool> Json() => new("--json") { Description = "Print the result as JSON" };
 
+    /// <summary>Whether the option is on the command line, as opposed to having its default.</summary>
+    public static bool IsGiven(this ParseResult arguments, Option option) => arguments.GetResult(option) is { Implicit: false };
+
     /// <summary>Where a command with --json prints its text.</summary>
     public static TextWriter TextOutput(bool asJson) => asJson ? Console.Error : Console.Out;
 

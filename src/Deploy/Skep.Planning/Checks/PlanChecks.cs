@@ -110,12 +110,10 @@ internal static class PlanChecks
         if (Backups(step, cluster) is { } backups)
             yield return new($"{place}.x-backup", backups, IsRefusal: false);
 
-        static bool Has(ServiceSpec? spec, string label) =>
-            spec?.Labels?.Keys.Any(key => key == label || key.StartsWith($"{label}.", StringComparison.Ordinal)) == true;
-        foreach (var (label, key) in s_automation.Where(pair => !cluster.HasSkepManagers && Has(step.Wanted.Spec, pair.Label)))
+        foreach (var (label, key) in s_automation.Where(pair => !cluster.HasSkepManagers && Labels.Has(step.Wanted.Spec.Labels, pair.Label)))
         {
             // A stock manager runs a scheduled job at every update.
-            var isRefused = step.IsChange && (!Has(step.Present?.Spec, label) || step.Wanted.IsJob);
+            var isRefused = step.IsChange && (!Labels.Has(step.Present?.Spec.Labels, label) || step.Wanted.IsJob);
             yield return new($"{place}.{key}",
                 $"stock Swarm managers ignore {key}. Remove it, or migrate the cluster: skep cluster adopt", isRefused);
         }

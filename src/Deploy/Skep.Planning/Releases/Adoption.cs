@@ -20,7 +20,7 @@ public static class Adoption
     public static IReadOnlyList<Release> ReleasesOf(string project, ClusterFacts cluster)
     {
         if (!IsNeeded(cluster) || cluster.Services.All(
-            service => VolumeLabels.IsSkeps(service.Spec.Labels) && VersionOf(service.Spec) is null))
+            service => VolumeLabels.IsSkeps(service.Spec.Labels) && Labels.VersionOf(service.Spec) is null))
             return [];
         List<IEnumerable<ServiceSpec>> versions = [cluster.Services.Select(service => service.Spec)];
         if (cluster.Releases.Latest is null && BeforeLastDeployment(cluster.Services) is { } before)
@@ -69,12 +69,9 @@ public static class Adoption
     {
         var recorded = releases.All.Select(release => release.FindService(spec.Name)).OfType<WantedService>().ToList();
         return recorded.Count == 0
-            ? VersionOf(spec) is not null && releases.All.All(release => release.Content?.Inactive.Contains(spec.Name) == false)
-            : !recorded.Exists(service => VersionOf(service.Spec) == VersionOf(spec));
+            ? Labels.VersionOf(spec) is not null && releases.All.All(release => release.Content?.Inactive.Contains(spec.Name) == false)
+            : !recorded.Exists(service => Labels.VersionOf(service.Spec) == Labels.VersionOf(spec));
     }
-
-    /// <summary>Release 0.2.0 appended a word to the hash when it attached a service to the edge network.</summary>
-    private static string? VersionOf(ServiceSpec spec) => spec.Labels?.GetValueOrDefault(Labels.Version)?.Split('-')[0];
 
     /// <summary>
     /// Release 0.2.0 rolled back to each service's previous spec. That is the previous release only if it was deployed

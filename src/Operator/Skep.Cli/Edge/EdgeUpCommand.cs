@@ -28,7 +28,6 @@ internal static class EdgeUpCommand
             values. By running it, you accept the CA's terms of service.
             """) { image, authority.Directory, authority.IsStaging, authority.Email, constraints, accessLog, socket, dryRun, json }.Does(async (arguments, cancellation) =>
         {
-            bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
             var (given, isDryRun, output) =
                 (authority.Of(arguments), arguments.GetValue(dryRun), CommonOptions.TextOutput(arguments.GetValue(json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -38,12 +37,12 @@ internal static class EdgeUpCommand
             var options = new EdgeOptions
             {
                 Authority = new(
-                    (IsGiven(authority.Directory) || IsGiven(authority.IsStaging) ? given : former.Authority).Directory,
-                    (IsGiven(authority.Email) ? given : former.Authority).Email),
+                    (arguments.IsGiven(authority.Directory) || arguments.IsGiven(authority.IsStaging) ? given : former.Authority).Directory,
+                    (arguments.IsGiven(authority.Email) ? given : former.Authority).Email),
                 Roots = TrustedAuthorities.Read(),
                 Socket = arguments.GetValue(socket) ?? former.Socket,
-                HasAccessLog = IsGiven(accessLog) ? arguments.GetValue(accessLog) : former.HasAccessLog,
-                Constraints = IsGiven(constraints)
+                HasAccessLog = arguments.IsGiven(accessLog) ? arguments.GetValue(accessLog) : former.HasAccessLog,
+                Constraints = arguments.IsGiven(constraints)
                     ? [.. arguments.GetValue(constraints)!.Where(text => text.Length > 0)]
                     : former.Constraints,
             };

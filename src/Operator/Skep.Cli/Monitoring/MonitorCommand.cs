@@ -80,7 +80,6 @@ internal static class MonitorCommand
             leave out keep their values.
             """) { image, prometheus, grafana, publish, subnet, dockerRoot, port, dryRun, json }.Does(async (arguments, cancellation) =>
         {
-            bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
             var (isDryRun, output) = (arguments.GetValue(dryRun), CommonOptions.TextOutput(arguments.GetValue(json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var (registry, stack) = (new StoreService(api, arguments.GetValue(host), output.WriteLine),
@@ -88,12 +87,12 @@ internal static class MonitorCommand
             var former = await stack.OptionsAsync(cancellation);
             var plan = await stack.UpAsync(new MonitorOptions
             {
-                Prometheus = arguments.GetValue(prometheus) ?? (IsGiven(prometheus) ? PrometheusImage : former.Prometheus),
-                Grafana = arguments.GetValue(grafana) ?? (IsGiven(grafana) ? GrafanaImage : former.Grafana),
-                Publish = IsGiven(publish) ? arguments.GetValue(publish) : former.Publish,
+                Prometheus = arguments.GetValue(prometheus) ?? (arguments.IsGiven(prometheus) ? PrometheusImage : former.Prometheus),
+                Grafana = arguments.GetValue(grafana) ?? (arguments.IsGiven(grafana) ? GrafanaImage : former.Grafana),
+                Publish = arguments.IsGiven(publish) ? arguments.GetValue(publish) : former.Publish,
                 Subnet = arguments.GetValue(subnet),
                 DockerRoot = arguments.GetValue(dockerRoot) ?? former.DockerRoot,
-                MetricsPort = IsGiven(port) ? arguments.GetValue(port) : former.MetricsPort,
+                MetricsPort = arguments.IsGiven(port) ? arguments.GetValue(port) : former.MetricsPort,
             }, () => registry.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun), isDryRun, cancellation);
             if (arguments.GetValue(json))
                 Console.WriteLine(Deploy.PlanJson.Of(plan).ToJsonString());

@@ -42,16 +42,15 @@ internal static class SchedulerCommands
                 work.Done($"enable  scheduled backups to {address}", new() { ["storage"] = address });
                 return;
             }
-            bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
             var (socket, timeout) = await scheduler.OptionsAsync(cancellation);
             var program = await work.SavingProgramAsync(cancellation, isNewStorage: former != address);
-            if (socket is not null && !IsGiven(options.Socket))
+            if (socket is not null && !arguments.IsGiven(options.Socket))
                 program = program with { Socket = socket };
             if (file is not null)
                 await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);
             await StorageOptions.PrepareAsync(work.Api, program, storage, work.Say, cancellation);
             await NodeStorage.UpgradeAsync(work.Api, program, work.Say, cancellation);
-            await scheduler.UpAsync(program, storage, (IsGiven(options.Timeout) ? null : timeout)
+            await scheduler.UpAsync(program, storage, (arguments.IsGiven(options.Timeout) ? null : timeout)
                 ?? work.Pause.Patience, work.Say, cancellation);
             work.Done($"Services with 'x-backup: daily' are saved to {address}.{(file is null ? "" : $" Keep {file} outside of the cluster.")} To try it at once: skep volume backup", new() { ["storage"] = address });
         });
