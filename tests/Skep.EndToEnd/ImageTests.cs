@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Skep.EndToEnd.Lab;
 using Xunit;
@@ -29,6 +30,7 @@ public sealed class ImageTests(SecondCluster second) : SecondClusterTest(second)
         Write("Dockerfile", "FROM box:1\nCOPY page /page\nCMD [\"sh\", \"-c\", \"cat /page; sleep 1d\"]\n");
         Write("page", "first\n");
         Write("compose.yaml", Project);
+        await BuildWhileTheManagerIsOffAsync();
         // The lab's kernel has no routing mesh.
         var program = await Monitoring.LoadAgentAsync(Cluster.Hosts);
         (await SkepAsync("image", "up", "--every-node", "--image", program)).OrFail();
@@ -61,6 +63,22 @@ public sealed class ImageTests(SecondCluster second) : SecondClusterTest(second)
             await Cluster.Docker("stack rm skep-images");
             await Cluster.Docker("config rm skep-images_key");
         }
+    }
+
+    /// <summary>Docker builds where the context points, so skep must move the context before the build.</summary>
+    private async Task BuildWhileTheManagerIsOffAsync()
+    {
+        var (off, on) = ($"unix://{_folder.FullName}/off.sock", Cluster.Peer.Socket(Cluster.Hosts));
+        var settings = _folder.CreateSubdirectory("docker");
+        var context = settings.CreateSubdirectory($"contexts/meta/{Convert.ToHexStringLower(SHA256.HashData("lab"u8))}");
+        Write("docker/config.json", """{ "currentContext": "lab" }""");
+        Write($"{context.FullName}/meta.json", $$"""
+            { "Name": "lab", "Metadata": { "Managers": ["{{off}}", "{{on}}"] }, "Endpoints": { "docker": { "Host": "{{off}}" } } }
+            """);
+        string[] deploy = [SkepTool.Program, "deploy", "--dry-run", "-f", $"{_folder.FullName}/compose.yaml"];
+        string[] environment = ["-u", "DOCKER_HOST", $"PATH={_environment["PATH"]}", $"DOCKER_CONFIG={settings.FullName}"];
+        var result = (await Command.Run("env", [.. environment, .. deploy], TimeSpan.FromMinutes(2))).OrFail();
+        Assert.Contains($"Switched skep and docker to {on}", result.Err, StringComparison.Ordinal);
     }
 
     private void Write(string file, string text) => File.WriteAllText(Path.Combine(_folder.FullName, file), text);

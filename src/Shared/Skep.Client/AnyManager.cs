@@ -5,32 +5,50 @@ namespace Skep.Client;
 /// fails.
 /// </summary>
 /// <param name="managers">For each, where its requests go and the connections that lead there.</param>
-/// <param name="changed">Gets the place of the chosen manager when it is not the first.</param>
-internal sealed class AnyManager(IReadOnlyList<(Uri Address, HttpMessageHandler Connections)> managers, Action<int> changed) : HttpMessageHandler
+/// <param name="changed">Gets the places of the former and the new manager.</param>
+internal sealed class AnyManager(
+    IReadOnlyList<(Uri Address, HttpMessageHandler Connections)> managers, Action<int, int> changed, TimeProvider time)
+    : HttpMessageHandler
 {
     /// <summary>After so long without an answer, the others are asked too.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    /// <summary>The same for a manager that is in use. It may only be busy.</summary>
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>While a read waits, its manager is pinged this often. A host that loses power closes no connection.</summary>
+    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(30);
+
     private readonly HttpMessageInvoker[] _managers = [.. managers.Select(manager => new HttpMessageInvoker(manager.Connections))];
     private readonly Lock _lock = new();
     private Task<int>? _choice;
+    private int _current;
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        Task<int> choice;
-        lock (_lock)
-            choice = _choice ??= ChooseAsync();
-        try
+        while (true)
         {
-            var manager = await choice.WaitAsync(cancellationToken);
-            request.RequestUri = new Uri(managers[manager].Address, request.RequestUri!.PathAndQuery);
-            return await _managers[manager].SendAsync(request, cancellationToken);
-        }
-        catch (HttpRequestException)
-        {
+            Task<int> choice;
             lock (_lock)
-                _choice = _choice == choice ? null : _choice;
-            throw;
+                choice = _choice = _choice is null or { IsFaulted: true } ? ChooseAsync(Patience) : _choice;
+            try
+            {
+                var manager = await choice.WaitAsync(cancellationToken);
+                request.RequestUri = new Uri(managers[manager].Address, request.RequestUri!.PathAndQuery);
+                // A write may have taken effect, so only a read can be repeated elsewhere.
+                if (request.Method != HttpMethod.Get)
+                    return await _managers[manager].SendAsync(request, cancellationToken);
+                if (await ReadAsync(manager, request, cancellationToken) is { } answer)
+                    return answer;
+            }
+            catch (HttpRequestException)
+            {
+                lock (_lock)
+                    _choice = _choice is { IsCompleted: true } ? null : _choice;
+                throw;
+            }
         }
     }
 
@@ -41,17 +59,44 @@ internal sealed class AnyManager(IReadOnlyList<(Uri Address, HttpMessageHandler 
         base.Dispose(disposing);
     }
 
-    /// <returns>The place of a manager that answers.</returns>
-    /// <exception cref="HttpRequestException">None does. The reason is that of the first one.</exception>
-    private async Task<int> ChooseAsync()
+    /// <returns>Null if the manager has fallen silent, and another one is chosen.</returns>
+    private async Task<HttpResponseMessage?> ReadAsync(int manager, HttpRequestMessage request, CancellationToken cancellation)
     {
-        using var end = new CancellationTokenSource();
-        var first = PingAsync(0, end.Token);
-        var pings = new Dictionary<Task<Exception?>, int> { [first] = 0 };
-        await Task.WhenAny(first, Task.Delay(Patience, end.Token));
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var reading = _managers[manager].SendAsync(request, abandon.Token);
+        while (!reading.IsCompleted)
+        {
+            await ((Task)reading).WaitAsync(PingInterval, time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (reading.IsCompleted)
+                break;
+            Task<int> choice;
+            lock (_lock)
+                choice = _choice = _choice is { IsCompleted: false } ? _choice : ChooseAsync(SilenceTimeout);
+            await Task.WhenAny(reading, choice);
+            if (choice.IsCompletedSuccessfully && await choice != manager && !reading.IsCompleted)
+            {
+                await abandon.CancelAsync();
+                await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return reading.IsCompletedSuccessfully ? await reading : null;
+            }
+        }
+        return await reading;
+    }
+
+    /// <param name="headStart">How long only the current manager is asked.</param>
+    /// <returns>The place of a manager that answers.</returns>
+    /// <exception cref="HttpRequestException">None does. The reason is that of the current one.</exception>
+    private async Task<int> ChooseAsync(TimeSpan headStart)
+    {
+        using var end = new CancellationTokenSource(PingTimeout, time);
+        var former = _current;
+        var first = PingAsync(former, end.Token);
+        var pings = new Dictionary<Task<Exception?>, int> { [first] = former };
+        await Task.WhenAny(first, Task.Delay(headStart, time, end.Token));
         if (first is not { IsCompleted: true, Result: null })
         {
-            for (var manager = 1; manager < managers.Count; manager++)
+            foreach (var manager in Enumerable.Range(0, managers.Count).Where(other => other != former))
                 pings[PingAsync(manager, end.Token)] = manager;
         }
         try
@@ -62,12 +107,12 @@ internal sealed class AnyManager(IReadOnlyList<(Uri Address, HttpMessageHandler 
                 pings.Remove(ping, out var manager);
                 if (await ping is not null)
                     continue;
-                if (manager > 0)
-                    changed(manager);
-                return manager;
+                if (manager != former)
+                    changed(former, manager);
+                return _current = manager;
             }
             // One that answers and is no manager just now says best why.
-            return await first is HttpRequestException { StatusCode: not null } ? 0 : throw new HttpRequestException(
+            return await first is HttpRequestException { StatusCode: not null } ? former : throw new HttpRequestException(
                 "no manager is responding", await first);
         }
         finally

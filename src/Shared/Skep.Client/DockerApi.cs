@@ -61,12 +61,12 @@ public sealed class DockerApi : IDisposable
             var (address, handler) = ConnectionsTo(endpoint, ssh);
             return new DockerApi(handler, endpoint.Address, address, own, headers);
         }
-        return new DockerApi(new AnyManager([.. managers.Select(manager => ConnectionsTo(endpoint with { Address = manager }, ssh))], found =>
+        return new DockerApi(new AnyManager([.. managers.Select(manager => ConnectionsTo(endpoint with { Address = manager }, ssh))], (former, found) =>
         {
             Console.Error.WriteLine(
-                $"skep: {managers[0]} is not responding as a manager. Switched skep and docker to {managers[found]}");
+                $"skep: {managers[former]} is not responding as a manager. Switched skep and docker to {managers[found]}");
             endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
-        }), endpoint.Address, ssh: own, headers: headers);
+        }, TimeProvider.System), endpoint.Address, ssh: own, headers: headers);
     }
 
     /// <summary>Where requests to an endpoint go, and the connections that lead there.</summary>

@@ -1,0 +1,87 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
+using Skep.Client;
+using Xunit;
+
+namespace Skep.UnitTests.Hosts;
+
+/// <summary>A client that stays connected, such as the dashboard, while a manager loses power.</summary>
+public sealed class AnyManagerTests : IDisposable
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly FakeManager[] _managers = [new(), new()];
+    private readonly ConcurrentQueue<(int From, int To)> _changes = new();
+    private readonly HttpClient _client;
+
+    public AnyManagerTests() => _client = new(new AnyManager(
+        [.. _managers.Select((manager, index) => (new Uri($"http://m{index}"), (HttpMessageHandler)manager))],
+        (from, to) => _changes.Enqueue((from, to)),
+        _time));
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _client.Dispose();
+
+    [Fact]
+    public async Task A_read_moves_from_a_silent_manager_to_another_and_back()
+    {
+        Assert.Equal("m0", await ReadAsync());
+        _managers[0].IsSilent = true;
+        Assert.Equal("m1", await ReadAsync());
+        (_managers[0].IsSilent, _managers[1].IsSilent) = (false, true);
+        Assert.Equal("m0", await ReadAsync());
+        Assert.Equal([(0, 1), (1, 0)], _changes);
+    }
+
+    [Fact]
+    public async Task A_long_poll_stays_with_a_manager_that_answers_pings()
+    {
+        var poll = _client.GetStringAsync(new Uri("http://docker/poll"), Cancellation);
+        await Eventually.TrueAsync(() => _managers[0].Requests.Count(path => path == "/_ping") > 5, Tick);
+        _managers[0].News.SetResult();
+        Assert.Equal("m0", await poll);
+        Assert.Empty(_managers[1].Requests);
+    }
+
+    [Fact]
+    public async Task A_write_is_not_repeated_on_another_manager()
+    {
+        await ReadAsync();
+        _managers[0].IsSilent = true;
+        using var stop = new CancellationTokenSource();
+        var write = _client.PostAsync(new Uri("http://docker/services/create"), null, stop.Token);
+        Assert.Equal("m1", await ReadAsync());
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
+        Assert.DoesNotContain("/services/create", _managers[1].Requests);
+    }
+
+    private void Tick() => _time.Advance(TimeSpan.FromSeconds(1));
+
+    private async Task<string> ReadAsync()
+    {
+        var read = _client.GetStringAsync(new Uri("http://docker/nodes"), Cancellation);
+        await Eventually.TrueAsync(() => read.IsCompleted, Tick);
+        return await read;
+    }
+
+    private sealed class FakeManager : HttpMessageHandler
+    {
+        public bool IsSilent { get; set; }
+
+        public TaskCompletionSource News { get; } = new();
+
+        public ConcurrentQueue<string> Requests { get; } = new();
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var address = request.RequestUri!;
+            Requests.Enqueue(address.AbsolutePath);
+            if (IsSilent)
+                await Task.Delay(Timeout.Infinite, cancellationToken);
+            if (address.AbsolutePath == "/poll")
+                await News.Task.WaitAsync(cancellationToken);
+            return new() { Content = new StringContent(address.Host) };
+        }
+    }
+}
