@@ -9,6 +9,10 @@ namespace Skep.EndToEnd;
 public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second), IDisposable
 {
     private const int HookPort = 9330;
+    private const string Crash = "exit 3";
+    private const string Page = "curl -s --unix-socket ${DOCKER_HOST#unix://} http://docker/skep/view";
+    private const string CommitAndPush =
+        "git add -A; git -c user.name=test -c user.email=test@example.test commit -qm next; git push -q ../shop.git main";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-repository-");
     private string _path = "";
@@ -19,6 +23,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
     public async Task A_push_runs_and_a_broken_one_is_taken_back()
     {
         await BeginAsync();
+        await ShellAsync("echo '{ name: blog, services: { web: { image: box:1 } } }' >blog.yaml");
         await PushAsync("one", "cat /word; sleep 1d");
         Assert.Contains("create  shop_web", await ShellAsync("skep deploy --follow ../shop.git#main --plan"));
         var hook = (await ShellAsync("skep deploy --follow ../shop.git#main --yes")).Split("POST ")[1].Split('\n')[0];
@@ -29,14 +34,34 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         Cluster.Measure("from a push until it runs", clock.Elapsed.TotalSeconds, "s");
         await SeeAsync("skep status", "deployed (shop_web updated)");
 
+        // Nothing takes the place of a source that works.
+        Assert.Contains("no branch typo", await RefusalAsync("--follow ../shop.git#typo"));
+        await ShellAsync("""
+            git clone -q -b main ../shop.git ../crm; cd ../crm; sed -i '1i name: shop' compose.yaml
+            git -c user.name=test -c user.email=test@example.test commit -qam named
+            """);
+        Assert.Contains("the project shop is already deployed from", await RefusalAsync("--follow ../crm#main"));
+        Assert.Contains("shop deploys the project shop, not blog", await RefusalAsync("--follow ../shop.git#main -f blog.yaml"));
+        Assert.Contains("This replaces", await ShellAsync("git push -q ../shop.git main:staging; skep deploy --follow ../shop.git#staging --plan"));
+        Assert.Matches(@"\A  shop follows \S+#main: \w+ deployed .*\n?\z", await ShellAsync("skep status | grep follows"));
+
+        Assert.Contains("skep deploy --resume shop", await ShellAsync("skep rollback shop --yes"));
+        Assert.Matches(@"\(paused\): \w+ rolled back \(release \d+ runs", await ShellAsync("skep status"));
+        Assert.Contains("rolled back", await ShellAsync($"{Page}/stacks"));
+        Assert.Contains("removed (shop has no services)", await ShellAsync("docker service rm shop_web shop_other; skep status"));
+        await ShellAsync($"sed -i '1i name: renamed' compose.yaml; {CommitAndPush}; skep deploy --resume shop");
+        await ShellAsync($"curl -s --noproxy '*' -X POST http://{Cluster.Hosts.Address("h1")}:{HookPort}{hook}");
+        await SeeAsync("skep status", "failed (the commit renames the project shop to renamed");
+        Assert.DoesNotContain("renamed", await ShellAsync("docker stack ls"));
+
+        await PushAsync("one", "cat /word; sleep 1d");
         await ShellAsync("skep deploy --follow ../shop.git#main --every 1h --yes");
-        await PushAsync("three", "exit 3");
+        await PushAsync("three", Crash);
         using var forge = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{Cluster.Hosts.Address("h1")}:{HookPort}") };
         Assert.Equal(404, (int)(await forge.PostAsync("/follow/wrong", null, TestContext.Current.CancellationToken)).StatusCode);
         Assert.Equal(202, (int)(await forge.PostAsync(hook, null, TestContext.Current.CancellationToken)).StatusCode);
         await SeeAsync("skep history --kind repository", "shop_web did not become ready");
         await Cluster.WaitForReplicas("shop_web", "1/1");
-        const string Page = "curl -s --unix-socket ${DOCKER_HOST#unix://} http://docker/skep/view";
         await SeeAsync(Page, "push a commit that fixes it");
         await SeeAsync($"{Page}/stacks", "shop follows");
         await EndAsync();
@@ -86,7 +111,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
             Assert.Contains("--token-file", await ShellAsync($"{push}; ! skep deploy --follow http://{forge}/team/shop.git --yes 2>&1"));
             await ShellAsync($"skep deploy --follow http://{forge}/team/shop.git --token-file ../token --forge gitea --yes");
             Assert.Contains("\"state\":\"success\"", await ShellAsync(status));
-            await PushAsync("two", "exit 3");
+            await PushAsync("two", Crash);
             await SeeAsync($"{push}; {status}", "\"state\":\"failure\"");
             await EndAsync();
         }
@@ -120,14 +145,17 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
 
     private Task<string> PushAsync(string word, string command, string before = "") => ShellAsync($$"""
         cat >compose.yaml <<'END'
+        x-deploy: &deploy { update_config: { monitor: {{(command == Crash ? "10s" : "1s")}} } }
         services:
-          web: { image: "box:1", command: [sh, -c, "{{command}}"], stop_signal: KILL, secrets: [{ source: word, target: /word }] }
-          other: { image: "box:1", command: "sleep 1d", stop_signal: KILL, volumes: ["./conf:/conf:ro", "./data:/data"] }
+          web: { image: "box:1", command: [sh, -c, "{{command}}"], stop_signal: KILL, deploy: *deploy, secrets: [{ source: word, target: /word }] }
+          other: { image: "box:1", command: "sleep 1d", stop_signal: KILL, deploy: { update_config: { monitor: 1s } }, volumes: ["./conf:/conf:ro", "./data:/data"] }
         secrets: { word: { file: ./word } }
         END
         echo {{word}} >word; echo same >conf; {{before}}
-        git add -A; git -c user.name=test -c user.email=test@example.test commit -qm {{word}}; git push -q ../shop.git main
+        {{CommitAndPush}}
         """);
+
+    private Task<string> RefusalAsync(string options) => ShellAsync($"! skep deploy {options} --yes 2>&1");
 
     private async Task SeeAsync(string script, string words) =>
         TestContext.Current.TestOutputHelper?.WriteLine(await Eventually.SeeAsync(words, 180, () => ShellAsync($"sleep 0.5; {script}"), said => said.Contains(words, StringComparison.Ordinal)));

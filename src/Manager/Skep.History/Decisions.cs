@@ -20,6 +20,8 @@ public static class Decisions
     internal static HistoryEntry? Of(Wire.FollowedRepository now, Wire.FollowedRepository? before, DateTimeOffset at)
     {
         var entry = new HistoryEntry { At = at, Kind = "repository", Name = now.Name, What = now[StateLabel], Why = $"commit {now.ShortCommit}{(now[WhyLabel] is [_, ..] why ? $": {why}" : "")}" };
+        if (before is not null && now.IsPaused != before.IsPaused)
+            return entry with { What = now.IsPaused ? "paused" : "resumed", Why = null };
         if (now[FaultLabel] is [_, ..] fault && before?[FaultLabel] is not [_, ..])
             return entry with { What = "unreachable", Why = fault };
         return entry.What.Length > 0 && (now[CommitLabel], now[StateLabel]) != (before?[CommitLabel], before?[StateLabel]) ? entry : null;

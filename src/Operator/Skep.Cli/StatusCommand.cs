@@ -57,7 +57,7 @@ internal static class StatusCommand
         var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
         return new(await api.ListAsync<Types.Node>("/nodes", cancellation), services, await ErrandsAsync(api, cancellation), StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
         {
-            Followed = await Follow.FollowOptions.ListAsync(api, cancellation),
+            Followed = await Follow.FollowOptions.ObserveAsync(api, services, cancellation),
             IsPaused = SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)),
         };
     }

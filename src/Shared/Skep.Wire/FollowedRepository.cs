@@ -18,6 +18,12 @@ public sealed class FollowedRepository
     /// <summary>The project that it deploys. Release 0.2.0 did not write it.</summary>
     public const string ProjectLabel = "skep.follow.project";
 
+    /// <summary>The release that ran when the commit was deployed. A commit that changes nothing makes no new one.</summary>
+    public const string ReleaseLabel = "skep.follow.release";
+
+    /// <summary>While it has a value, the leader starts no deployment.</summary>
+    public const string PausedLabel = "skep.follow.paused";
+
     /// <summary>Why the last look did not get as far as a deployment.</summary>
     public const string FaultLabel = "skep.follow.fault";
 
@@ -31,6 +37,9 @@ public sealed class FollowedRepository
     public const string Deploying = "deploying";
     public const string Deployed = "deployed";
     public const string Failed = "failed";
+    public const string RolledBack = "rolled back";
+    public const string Replaced = "replaced";
+    public const string Removed = "removed";
 
     private readonly Annotations _annotations;
 
@@ -38,14 +47,35 @@ public sealed class FollowedRepository
 
     public string Name => _annotations.Name[Prefix.Length..];
 
+    /// <summary>Where the project is not recorded yet, it usually has the repository's name.</summary>
+    public string Project => this[ProjectLabel] is [_, ..] project ? project : Name;
+
+    public bool IsPaused => this[PausedLabel].Length > 0;
+
+    /// <summary>The state of the commit. Only <see cref="Observe"/> knows whether a deployed one still runs.</summary>
+    public string State => Undone?.State ?? this[StateLabel];
+
     public TimeSpan Every => TimeSpan.FromSeconds(int.TryParse(this[EveryLabel], CultureInfo.InvariantCulture, out var seconds) ? Math.Clamp(seconds, 1, 86_400) : 60);
 
     public string ShortCommit => string.Concat(this[CommitLabel].Take(8));
 
-    public string Standing => $"{Name} follows {this[AddressLabel]}: {(this[FaultLabel].Length > 0 ? "the last look failed" : this[StateLabel] is [_, ..] state ? $"{ShortCommit} {state}" : "no commit yet")}";
+    public string Standing
+    {
+        get
+        {
+            var commit = State.Length > 0 ? $"{ShortCommit} {State}" : "no commit yet";
+            var standing = this[FaultLabel].Length > 0 ? "the last look failed" : commit;
+            return $"{Name} follows {this[AddressLabel]}{(IsPaused ? " (paused)" : "")}: {standing}";
+        }
+    }
 
-    /// <summary>What failed, or what the commit changed.</summary>
-    public string Why => this[FaultLabel] is [_, ..] fault ? fault : this[WhyLabel];
+    /// <summary>What the commit changed, why it failed, or what runs instead.</summary>
+    public string Outcome => Undone?.Why ?? this[WhyLabel];
+
+    /// <summary>What failed, or else the outcome.</summary>
+    public string Why => this[FaultLabel] is [_, ..] fault ? fault : Outcome;
+
+    private (string State, string Why)? Undone { get; init; }
 
     /// <summary>A label; empty if there is none.</summary>
     public string this[string label] => _annotations.Label(label) ?? "";
@@ -63,6 +93,35 @@ public sealed class FollowedRepository
         foreach (var (name, value) in labels)
             annotations.Labels[name] = value;
         return new() { SecretId = secret.Id, SecretVersion = secret.Meta.Version, Spec = new() { Annotations = annotations } };
+    }
+
+    /// <summary>Compares a deployed commit with what its project runs now.</summary>
+    /// <param name="hasServices">Whether the project has any.</param>
+    /// <param name="configs">The labels of configs, among them the project's releases.</param>
+    public FollowedRepository Observe(bool hasServices, IEnumerable<IReadOnlyDictionary<string, string>?> configs)
+    {
+        if (this[StateLabel] != Deployed)
+            return this;
+        if (!hasServices && this[ProjectLabel].Length > 0)
+            return new(_annotations) { Undone = (Removed, $"{Project} has no services") };
+
+        const string Release = "io.skep.release";
+        var current = configs.OfType<IReadOnlyDictionary<string, string>>()
+            .Where(labels => labels.GetValueOrDefault("io.skep.project") == Project)
+            .Where(labels => labels.GetValueOrDefault($"{Release}.outcome") == "succeeded")
+            .MaxBy(labels => int.TryParse(labels.GetValueOrDefault(Release), CultureInfo.InvariantCulture, out var n) ? n : 0);
+        if (current is null)
+            return this;
+        var (number, restored) = (current.GetValueOrDefault(Release), current.GetValueOrDefault($"{Release}.restored"));
+        var commit = current.GetValueOrDefault($"{Release}.commit", "");
+        // If an older skep deployed the commit, only a rollback is known to have come later.
+        var isOwn = this[ReleaseLabel] is [_, ..] own
+            ? own == number || own == restored
+            : restored is null || commit == this[CommitLabel];
+        if (isOwn)
+            return this;
+        var runs = $"release {number} runs{(commit.Length > 0 ? $", from commit {string.Concat(commit.Take(8))}" : "")}";
+        return new(_annotations) { Undone = (restored is null ? Replaced : RolledBack, runs) };
     }
 
     public string Describe() => Why.Length == 0 ? Standing : $"{Standing} ({Why.TrimEnd('.')})";

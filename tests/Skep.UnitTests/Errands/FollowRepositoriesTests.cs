@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Skep.Cli.Follow;
 using Skep.Errands.Repositories;
 using Skep.Leader;
+using Skep.Planning.Releases;
 using Skep.State;
 using Skep.UnitTests.Leader;
 using Skep.UnitTests.State;
@@ -16,13 +17,15 @@ namespace Skep.UnitTests.Errands;
 public sealed class FollowRepositoriesTests
 {
     [Fact]
-    public async Task A_commit_is_deployed_once_beside_one_that_hangs_and_never_for_a_namespace()
+    public async Task A_commit_is_deployed_once_beside_one_that_hangs_and_never_while_paused_or_for_a_namespace()
     {
         var (time, outside) = (new FakeTimeProvider(), new Repositories());
         using var store = new StateStore();
-        foreach (var name in new[] { "slow", "broken", "app@team" })
+        foreach (var name in new[] { "slow", "broken", "app@team", "paused" })
         {
             var spec = new Wire.SecretSpec { Annotations = new() { Name = Prefix + name, Labels = { [AddressLabel] = name } }, Data = ByteString.CopyFromUtf8(name) };
+            if (name == "paused")
+                spec.Annotations.Labels[PausedLabel] = "true";
             store.Apply(Batches.Of(time.GetUtcNow(), new Mutation { PutSecret = new() { Secret = new() { Id = name, Spec = spec } } }));
         }
         await using var leader = new ManagerService(new("m1", "r1"), store, new CommitsAtOnce(store), () => [], () => new byte[32], time, NullLogger<ManagerService>.Instance, errands: () => [new FollowRepositories(outside, time)]);
@@ -34,6 +37,41 @@ public sealed class FollowRepositoriesTests
 
         await leader.SubmitAsync(new ControlCall(Set(broken, (CalledLabel, Retry))), TestContext.Current.CancellationToken);
         await Eventually.TrueAsync(() => outside.Deployments.Count == 3, () => time.Advance(TimeSpan.FromSeconds(1)));
+
+        var resume = Set(store.Read(state => state.Secrets["paused"]), (PausedLabel, ""));
+        await leader.SubmitAsync(new ControlCall(resume), TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => outside.Deployments.Contains("paused"), () => time.Advance(TimeSpan.FromSeconds(1)));
+    }
+
+    [Theory]
+    [InlineData("2", 0, "c3 deployed (nothing changed)")] // c3 made no release
+    [InlineData("1", 0, "c3 replaced (release 2 runs, from commit c2)")]
+    [InlineData("2", 1, "c3 rolled back (release 3 runs, from commit c1)")]
+    [InlineData("3", 1, "c3 deployed (nothing changed)")] // c3 reverts what was rolled back
+    [InlineData("1", 1, "c3 deployed (nothing changed)")] // the rollback undoes a deployment by hand
+    [InlineData("", 0, "c3 deployed (nothing changed)")]
+    [InlineData("", 1, "c3 rolled back (release 3 runs, from commit c1)")]
+    public void A_commit_is_shown_as_deployed_only_while_its_release_runs(string own, int restored, string expected)
+    {
+        var followed = Of(new()
+        {
+            Name = $"{Prefix}repo",
+            Labels =
+            {
+                [AddressLabel] = "url", [ProjectLabel] = "shop", [ReleaseLabel] = own,
+                [CommitLabel] = "c3", [StateLabel] = Deployed, [WhyLabel] = "nothing changed",
+            },
+        })!;
+        Release[] releases =
+        [
+            new("shop", 1) { Outcome = Release.Succeeded, Commit = "c1" },
+            new("shop", 2) { Outcome = Release.Succeeded, Commit = "c2" },
+            new("shop", 3) { Outcome = restored > 0 ? Release.Succeeded : Release.Failed, Commit = "c1", Restored = restored },
+            new("other", 9) { Outcome = Release.Succeeded },
+        ];
+        var configs = releases.Select(release => release.ToLabels()).ToList();
+        Assert.Equal($"repo follows url: {expected}", followed.Observe(hasServices: true, configs).Describe());
+        Assert.Equal("repo follows url: c3 removed (shop has no services)", followed.Observe(hasServices: false, configs).Describe());
     }
 
     [Theory]

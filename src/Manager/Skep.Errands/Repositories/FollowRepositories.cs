@@ -39,7 +39,7 @@ public sealed class FollowRepositories(IRepositories repositories, TimeProvider 
             _looks.Remove(id);
             await look.Work;
         }
-        foreach (var secret in secrets.Where(_ => !isPaused).OrderBy(secret => _looks.GetValueOrDefault(secret.Id).Began))
+        foreach (var secret in secrets.Where(secret => !isPaused && IsActive(secret)).OrderBy(secret => _looks.GetValueOrDefault(secret.Id).Began))
         {
             var (followed, busy) = (Of(secret.Spec.Annotations)!, _looks.Values.Where(look => !look.Work.IsCompleted).Select(look => look.Name).ToList());
             var isDue = !_looks.TryGetValue(secret.Id, out var last) || time.GetElapsedTime(last.Began) >= (followed[CalledLabel].Length > 0 ? Poll : followed.Every);
@@ -51,6 +51,8 @@ public sealed class FollowRepositories(IRepositories repositories, TimeProvider 
 
     private static Secret? Find(ErrandRun run, string id) => run.Store.Read(state => state.Secrets.GetValueOrDefault(id));
 
+    private static bool IsActive(Secret? secret) => Of(secret?.Spec.Annotations) is { IsPaused: false };
+
     private async Task LookAsync(ErrandRun run, string id)
     {
         if (Find(run, id) is not { } secret || Of(secret.Spec.Annotations) is not { } followed)
@@ -60,7 +62,7 @@ public sealed class FollowRepositories(IRepositories repositories, TimeProvider 
             await NoteAsync(run, id, (CalledLabel, ""));
             var head = await repositories.HeadAsync(secret.Spec.Data, run.Ending);
             var isDone = head == followed[CommitLabel] && (followed[StateLabel] == Deployed || (followed[StateLabel] == Failed && followed[CalledLabel] != Retry));
-            if (!isDone && run.Store.Read(state => state.Secrets.ContainsKey(id) && !state.Cluster.IsPaused()))
+            if (!isDone && IsActive(Find(run, id)) && !run.Store.Read(state => state.Cluster.IsPaused()))
             {
                 await NoteAsync(run, id, (CommitLabel, head), (StateLabel, Deploying), (WhyLabel, ""));
                 var (runs, why) = await repositories.DeployAsync(secret.Spec.Data, head, run.Ending);

@@ -14,27 +14,65 @@ internal sealed class FollowOptions
 {
     private readonly Option<string?> _follow = new("--follow") { Description = "GitOps: have the cluster deploy this branch now and on every push. File options then refer to the repository", HelpName = "url#branch" };
     private readonly Option<string?> _unfollow = new("--unfollow") { Description = "Stop deploying this project from Git. Its services keep running", HelpName = "name" };
+    private readonly Option<string?> _pause = new("--pause")
+    {
+        Description = "Deploy no commits of this GitOps project until --resume",
+        HelpName = "name",
+    };
+
+    private readonly Option<string?> _resume = new("--resume")
+    {
+        Description = "Deploy new commits of this GitOps project again, after --pause or a rollback",
+        HelpName = "name",
+    };
+
     private readonly Option<string?> _every = new("--every") { Description = "With --follow: how often to check for new commits (default: 15s)", HelpName = CommonOptions.DurationValue };
     private readonly Option<string?> _token = new("--token-file") { Description = "With --follow: file with the access token of a private repository", HelpName = "file" };
     private readonly Option<string?> _sopsKey = new("--sops-key") { Description = "With --follow: age key that decrypts sops-encrypted files", HelpName = "file" };
     private readonly Option<string?> _forge = new Option<string?>("--forge") { Description = "With --follow: report commit statuses to this kind of Git host", HelpName = string.Join('|', ForgeStatus.Kinds) }.AcceptOnlyFromAmong(ForgeStatus.Kinds);
 
-    public IEnumerable<Option<string?>> All => [_follow, _unfollow, _every, _token, _sopsKey, _forge];
+    public IEnumerable<Option<string?>> All => [_follow, _unfollow, _pause, _resume, _every, _token, _sopsKey, _forge];
 
     public static async Task<IReadOnlyList<Wire.FollowedRepository>> ListAsync(DockerApi api, CancellationToken cancellation) =>
         [.. (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", AddressLabel))).Select(secret => Of(new() { Name = secret.Spec.Name, Labels = { secret.Spec.Labels ?? [] } })).OfType<Wire.FollowedRepository>()];
 
-    /// <summary>Release 0.2.0 did not record the project. It usually has the repository's name.</summary>
-    public static string ProjectOf(Wire.FollowedRepository followed) =>
-        followed[ProjectLabel] is { Length: > 0 } project ? project : followed.Name;
+    /// <summary>The repositories, compared with what their projects run now.</summary>
+    public static async Task<IReadOnlyList<Wire.FollowedRepository>> ObserveAsync(
+        DockerApi api, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
+    {
+        // An admin also sees the objects of namespaces, whose names have a suffix.
+        static IEnumerable<Dictionary<string, string>?> LabelsOf(IEnumerable<Types.AnnotatedSpec> specs) =>
+            specs.Where(spec => Wire.FullName.NamespaceOf(spec.Name).Length == 0).Select(spec => spec.Labels);
+
+        var stacks = LabelsOf(services.Select(service => service.Spec))
+            .Select(labels => labels?.GetValueOrDefault(Docker.DockerLabels.Stack));
+        List<Wire.FollowedRepository> observed = [];
+        foreach (var followed in await ListAsync(api, cancellation))
+        {
+            var records = await api.ListAsync<Types.Config>(
+                "/configs", cancellation, ("label", $"{Docker.RecordLabels.Project}={followed.Project}"));
+            observed.Add(followed.Observe(stacks.Contains(followed.Project), LabelsOf(records.Select(config => config.Spec))));
+        }
+        return observed;
+    }
+
+    public static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
+        api.UpdateAsync<Types.SecretSpec>($"/secrets/{Prefix}{name}", spec =>
+        {
+            if (isPaused)
+                spec.Labels![PausedLabel] = "true";
+            else
+                spec.Labels!.Remove(PausedLabel);
+        }, cancellation);
 
     public static JsonNode ToJson(Wire.FollowedRepository followed) => new JsonObject
     {
         ["name"] = followed.Name,
         ["address"] = followed[AddressLabel],
         ["commit"] = followed[CommitLabel],
-        ["state"] = followed[StateLabel],
-        ["why"] = followed[WhyLabel],
+        ["state"] = followed.State,
+        ["paused"] = followed.IsPaused,
+        ["why"] = followed.Outcome,
         ["fault"] = followed[FaultLabel],
     };
 
@@ -43,14 +81,14 @@ internal sealed class FollowOptions
         using var api = DockerApi.Connect(wishes.Host);
         await SkepManagers.RequireAsync(api, cancellation);
         var (all, output) = (await ListAsync(api, cancellation), CommonOptions.TextOutput(wishes.IsJson));
-        if (arguments.GetValue(_unfollow) is { } gone)
+        var actions = new[] { _follow, _unfollow, _pause, _resume }.Where(option => arguments.GetValue(option) is not null).ToList();
+        if (actions.Count > 1)
+            throw new CommandException($"{actions[0].Name} cannot be used with {actions[1].Name}");
+        if (actions is [var action] && action != _follow)
         {
-            if (all.All(other => other.Name != gone))
-                throw new CommandException($"no GitOps project is named '{gone}'. See: skep status");
-            if (!wishes.IsPlan)
-                await api.DeleteAsync($"/secrets/{Prefix}{gone}", cancellation);
-            output.WriteLine(
-                $"{gone} {(wishes.IsPlan ? "would be" : "is")} no longer deployed from Git. Its services keep running.");
+            var named = all.FirstOrDefault(other => other.Name == arguments.GetValue(action))
+                ?? throw new CommandException($"no GitOps project is named '{arguments.GetValue(action)}'. See: skep status");
+            output.WriteLine(await ChangeAsync(api, action, named.Name, wishes.IsPlan, cancellation));
             return;
         }
         var (settings, seconds) = (SettingsOf(arguments, wishes), SecondsOf(arguments.GetValue(_every) ?? "15s"));
@@ -60,18 +98,18 @@ internal sealed class FollowOptions
             throw new CommandException(
                 $"{name} is already deployed from {present[AddressLabel]}. Choose another name with -p, or first run: "
                 + $"skep deploy --unfollow {name}");
-        string project;
+        string? found = null;
         try
         {
-            project = await CheckAsync(settings, wishes, output, cancellation);
+            found = await CheckAsync(settings, wishes, output, cancellation);
         }
         catch (CommandException) when (wishes is { IsAgreed: true, IsPlan: false }
             && (present is null || present[AddressLabel] == address))
         {
             // Only the managers need to reach the repository, and no working source is replaced. They report what is wrong.
-            project = present is null ? name : ProjectOf(present);
         }
-        if (all.FirstOrDefault(other => other.Name != name && ProjectOf(other) == project) is { } owner)
+        var project = found ?? present?.Project ?? name;
+        if (all.FirstOrDefault(other => other.Name != name && other.Project == project) is { } owner)
             throw new CommandException(
                 $"the project {project} is already deployed from {owner[AddressLabel]}. Choose another project name with -p");
         if (present?[ProjectLabel] is { Length: > 0 } former && former != project)
@@ -91,15 +129,35 @@ internal sealed class FollowOptions
         var secret = new Types.SecretSpec
         {
             Name = Prefix + name,
-            Labels = new() { [AddressLabel] = address, [EveryLabel] = $"{seconds}", [HookLabel] = present?[HookLabel] ?? HashOf(hook), [CalledLabel] = Retry, [ProjectLabel] = project },
+            Labels = new() { [AddressLabel] = address, [EveryLabel] = $"{seconds}", [HookLabel] = present?[HookLabel] ?? HashOf(hook), [CalledLabel] = Retry },
             Data = JsonSerializer.SerializeToUtf8Bytes(settings, FollowJson.Default.FollowSettings),
         };
+        // A guess is not recorded. The first deployment records the project.
+        if ((found ?? present?[ProjectLabel]) is { Length: > 0 } known)
+            secret.Labels[ProjectLabel] = known;
         await (present is null ? api.SendAsync("/secrets/create", secret, cancellation) : api.UpdateAsync<Types.SecretSpec>($"/secrets/{secret.Name}", spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
         if (present is null)
             output.WriteLine($"Webhook, on managers that run with --hook-addr: POST /follow/{hook}");
         var result = await WaitAsync(api, name, output, cancellation);
         if (wishes.IsJson)
             Console.WriteLine(ToJson(result).ToJsonString());
+    }
+
+    /// <returns>What was done, or in a dry run would be.</returns>
+    private async Task<string> ChangeAsync(DockerApi api, Option action, string name, bool isDryRun, CancellationToken cancellation)
+    {
+        var subject = $"{name} {(isDryRun ? "would be" : "is")}";
+        if (action == _unfollow)
+        {
+            if (!isDryRun)
+                await api.DeleteAsync($"/secrets/{Prefix}{name}", cancellation);
+            return $"{subject} no longer deployed from Git. Its services keep running.";
+        }
+        if (!isDryRun)
+            await PauseAsync(api, name, isPaused: action == _pause, cancellation);
+        return action == _pause
+            ? $"{subject} paused. To deploy new commits again: skep deploy --resume {name}"
+            : $"{subject} resumed. If the branch has new commits, its head is deployed.";
     }
 
     private static long SecondsOf(string text) =>

@@ -14,6 +14,10 @@ internal sealed record FollowSettings(string Url, string Branch, IReadOnlyList<s
     [JsonIgnore]
     public string Folder => WithoutGit(Url).Split('/', ':')[^1] is not ("" or "." or "..") and var name ? name : "app";
 
+    /// <summary>The name under which the repository is followed.</summary>
+    [JsonIgnore]
+    public string Name => Arguments.Zip(Arguments.Skip(1)).FirstOrDefault(pair => pair.First == "-p").Second ?? Folder;
+
     public static string WithoutGit(string path) => (path.TrimEnd('/') is [.. var rest, '.', 'g', 'i', 't'] ? rest : path).TrimEnd('/');
 }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Skep.Cli.Deploy;
 using Skep.Client;
+using Skep.Planning;
 using static Skep.Wire.FollowedRepository;
 
 namespace Skep.Cli.Follow;
@@ -32,10 +33,13 @@ internal static class LeaderCommand
             }
             await checkout.FetchAsync(wanted, cancellation);
             // A manager that is starting is not the fault of the commit.
-            using (var api = DockerApi.Connect(host: null))
-                await api.GetAsync("/swarm", cancellation);
+            using var api = DockerApi.Connect(host: null);
+            var all = await FollowOptions.ListAsync(api, cancellation);
             await ForgeStatus.TellAsync(settings, wanted, Deploying, cancellation);
-            var (state, why) = await DeployAsync(checkout, wanted, cancellation);
+            var (plan, why) = await DeployAsync(checkout, wanted, settings.Name, all, cancellation);
+            if (plan is not null)
+                await RecordAsync(api, settings.Name, plan, cancellation);
+            var state = plan is null ? Failed : Deployed;
             Console.WriteLine($"{state}\n{why}{(await ForgeStatus.TellAsync(settings, wanted, state, cancellation) is { } untold ? $"; {untold}" : "")}");
         });
     }
@@ -52,24 +56,60 @@ internal static class LeaderCommand
         }
     }
 
-    private static async Task<(string State, string Why)> DeployAsync(Checkout checkout, string commit, CancellationToken cancellation)
+    /// <summary>A commit may neither start a second stack beside its project, nor take over that of another repository.</summary>
+    private static void CheckProject(string project, string name, IReadOnlyList<Wire.FollowedRepository> all)
+    {
+        var former = all.FirstOrDefault(followed => followed.Name == name)?[ProjectLabel] ?? "";
+        if (former.Length > 0 && former != project)
+        {
+            throw new CommandException(
+                $"the commit renames the project {former} to {project}, which would run beside it with empty volumes. "
+                + $"Restore the name, or run 'skep deploy --unfollow {name}' and 'docker stack rm {former}', and follow it again");
+        }
+        if (all.FirstOrDefault(other => other.Name != name && other[ProjectLabel] == project) is { } owner)
+        {
+            throw new CommandException(
+                $"the project {project} is already deployed from {owner[AddressLabel]}. Choose another project name with -p");
+        }
+    }
+
+    /// <summary>Notes what the commit has deployed, so that a later rollback or removal shows.</summary>
+    private static async Task RecordAsync(DockerApi api, string name, DeployPlan plan, CancellationToken cancellation)
+    {
+        try
+        {
+            await api.UpdateAsync<Types.SecretSpec>(
+                $"/secrets/{Prefix}{name}",
+                spec => (spec.Labels![ProjectLabel], spec.Labels[ReleaseLabel]) = (plan.Project, $"{plan.Number}"),
+                cancellation);
+        }
+        catch (CommandException e) when (e.HttpStatus == 404)
+        {
+            // It was unfollowed meanwhile.
+        }
+    }
+
+    /// <returns>No plan if it has failed.</returns>
+    private static async Task<(DeployPlan? Plan, string Why)> DeployAsync(
+        Checkout checkout, string commit, string name, IReadOnlyList<Wire.FollowedRepository> all, CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(TimeSpan.FromHours(TimeoutHours));
         try
         {
+            CheckProject(await checkout.ProjectNameAsync(commit, timeout.Token), name, all);
             var plan = await checkout.DeployAsync(commit, "--yes", host: null, TextWriter.Null, timeout.Token);
             var changes = plan.Services.Where(step => step.IsChange).Select(step => $"{step.Name} {PlanJson.ChangeOf(step)}d")
                 .Concat(plan.Removed.Select(service => $"{service.Spec.Name} removed"));
-            return (Deployed, string.Join(", ", changes.DefaultIfEmpty("nothing changed")));
+            return (plan, string.Join(", ", changes.DefaultIfEmpty("nothing changed")));
         }
         catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException && !cancellation.IsCancellationRequested)
         {
-            return (Failed, e.Message.ReplaceLineEndings(" "));
+            return (null, e.Message.ReplaceLineEndings(" "));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (Failed, $"timed out after {TimeoutHours} hours");
+            return (null, $"timed out after {TimeoutHours} hours");
         }
     }
 }

@@ -37,13 +37,32 @@ internal static class AutomationWords
         return words;
     }
 
-    public static IReadOnlyList<Trouble> OfRepositories(ClusterState state) =>
-    [
-        .. from followed in state.Secrets.Values.Select(secret => FollowedRepository.Of(secret.Spec?.Annotations)).OfType<FollowedRepository>().OrderBy(followed => followed.Name, StringComparer.Ordinal)
-           let remedy = followed[FollowedRepository.FaultLabel].Length > 0
-               ? "the leader keeps retrying. To change the URL or token, run skep deploy --follow again"
-               : followed[FollowedRepository.StateLabel] == FollowedRepository.Failed
-                   ? "push a commit that fixes it. `skep history --kind repository` lists earlier commits" : ""
-           select new Trouble(remedy.Length > 0 ? "warning" : "good", "repository", followed.Name, followed.Name, $"{followed.Standing}.\n  {followed.Why}".TrimEnd(), remedy),
-    ];
+    public static IReadOnlyList<Trouble> OfRepositories(ClusterState state)
+    {
+        var repositories = state.Secrets.Values.Select(secret => FollowedRepository.Of(secret.Spec?.Annotations))
+            .OfType<FollowedRepository>().OrderBy(followed => followed.Name, StringComparer.Ordinal);
+        var stacks = state.Services.Values.Select(service => service.Spec.Annotations)
+            .Where(service => service.Namespace.Length == 0).Select(service => service.Label(DockerLabels.Stack));
+        var configs = state.Configs.Values.Select(config => config.Spec.Annotations)
+            .Where(config => config.Namespace.Length == 0).Select(config => config.Labels);
+        return
+        [
+            .. from stored in repositories
+               let followed = stored.Observe(stacks.Contains(stored.Project), configs)
+               let remedy = RemedyOf(followed)
+               let text = $"{followed.Standing}.\n  {followed.Why}".TrimEnd()
+               select new Trouble(remedy.Length > 0 ? "warning" : "good", "repository", followed.Name, followed.Project, text, remedy),
+        ];
+    }
+
+    private static string RemedyOf(FollowedRepository followed) => followed.State switch
+    {
+        _ when followed.IsPaused => $"`skep deploy --resume {followed.Name}` deploys new commits again",
+        _ when followed[FollowedRepository.FaultLabel].Length > 0 =>
+            "the leader keeps retrying. To change the URL or token, run skep deploy --follow again",
+        FollowedRepository.Failed => "push a commit that fixes it. `skep history --kind repository` lists earlier commits",
+        FollowedRepository.RolledBack or FollowedRepository.Replaced or FollowedRepository.Removed =>
+            $"the next commit deploys {followed.Project} again. To prevent that: `skep deploy --pause {followed.Name}`",
+        _ => "",
+    };
 }
