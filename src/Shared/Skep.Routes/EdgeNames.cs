@@ -13,6 +13,15 @@ public static class EdgeNames
     /// <summary>The network on which the edges reach services.</summary>
     public const string Network = $"{Stack}_services";
 
+    /// <summary>The config with the internal CA.</summary>
+    public const string Authority = $"{Stack}_authority";
+
+    /// <summary>The config with the key of the ACME account.</summary>
+    public const string Account = $"{Stack}_account";
+
+    /// <summary>The config with the key for which operators encrypt their own certificates.</summary>
+    public const string Letterbox = $"{Stack}_letterbox";
+
     /// <summary>Whether a service shows that there are edges. Without them, labels of routes are for somebody else.</summary>
     public static bool IsEdges(string service) => service is Control or Edge;
 

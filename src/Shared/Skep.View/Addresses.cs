@@ -25,6 +25,8 @@ public sealed partial class Addresses
 
     private const int MostNames = 5;
 
+    private static readonly TimeSpan RootChangeWarning = TimeSpan.FromDays(14);
+
     private readonly CertificateTable<KeptCertificate> _certificates;
     private readonly Dictionary<string, CertificateOrder> _orders;
     private readonly DateTimeOffset _now;
@@ -68,12 +70,22 @@ public sealed partial class Addresses
                     wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"{service.Name} has no running tasks." : ""));
             }));
         }
+        if (labels.Max(RootChange.Read) is { } changed && now - changed < RootChangeWarning
+            && all.Find(service => routesOf[service.Name].Any(UsesInternalCa)) is { } affected)
+        {
+            var text = FormattableString.Invariant($"The internal CA was removed, and has a new root since {changed:yyyy-MM-dd}. ")
+                + "Clients with the old root reject new certificates.";
+            troubles.Add(About(affected, "warning", text, "add the new root on your clients: `skep edge certificate root`"));
+        }
         (Rows, Troubles) = (rows, troubles);
     }
 
     public IReadOnlyList<AddressRow> Rows { get; }
 
     public IReadOnlyList<Trouble> Troubles { get; }
+
+    private bool UsesInternalCa(Route route) =>
+        route.IsHttps && route.Rule.Hosts.Any(host => _certificates.Find(host, _now)?.By == KeptCertificate.Internal);
 
     /// <summary>What lists say of a name's certificate.</summary>
     private string StandingOf(string name) =>

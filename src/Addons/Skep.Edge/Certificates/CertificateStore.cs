@@ -8,9 +8,9 @@ namespace Skep.Edge.Certificates;
 /// <param name="key">Seals certificates; empty for those who only read labels.</param>
 internal sealed class CertificateStore(DockerApi api, byte[] key)
 {
-    private const string Account = $"{EdgeStack.Name}_account";
-    private const string Authority = $"{EdgeStack.Name}_authority";
-    private const string Box = $"{EdgeStack.Name}_letterbox";
+    private const string Account = EdgeNames.Account;
+    private const string Authority = EdgeNames.Authority;
+    private const string Box = EdgeNames.Letterbox;
     private const string LetterLabel = "skep.edge.letter";
     private const string SealedKey = "SEALED KEY";
 
@@ -19,8 +19,16 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
 
     private static readonly TimeSpan Memory = TimeSpan.FromDays(30);
 
-    private Task<IReadOnlyList<Types.Config>> ConfigsAsync(CancellationToken cancellation) =>
-        StockAddresses.ConfigsAsync(api, cancellation);
+    /// <summary>Whether an internal CA, or one of its certificates, was ever seen. Stock managers let it be removed.</summary>
+    private volatile bool _hadRoot;
+
+    private async Task<IReadOnlyList<Types.Config>> ConfigsAsync(CancellationToken cancellation)
+    {
+        var configs = await StockAddresses.ConfigsAsync(api, cancellation);
+        if (configs.Any(config => config.Spec.Name == Authority || Read(config)?.By == KeptCertificate.Internal))
+            _hadRoot = true;
+        return configs;
+    }
 
     /// <summary>The newest certificate of each name or group of names, all orders, and what operators have brought.</summary>
     public async Task<StoredCertificates> ReadAsync(CancellationToken cancellation)
@@ -142,9 +150,10 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     {
         if (await FindAsync(name, cancellation) is { } present)
             return present;
+        var labels = name == Authority && _hadRoot ? RootChange.LabelsOf(DateTimeOffset.UtcNow) : Labels();
         try
         {
-            await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = Labels(), Data = make() }, cancellation);
+            await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = labels, Data = make() }, cancellation);
         }
         catch (CommandException e) when (e.Message.Contains("already exists", StringComparison.Ordinal))
         {

@@ -92,6 +92,8 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
                 WriteGuard.Widen(state, request, state.Namespaces.ContainsKey(space) ? context.Asker.Permit : throw NoNamespace(space));
             return WriteGuard.RefusalOf(state, request, context.Asker);
         });
+        if (request is Wire.RemoveConfigRequest remove)
+            refusal ??= Manager.Store.Read(state => OwnData.InUse(state, remove));
         try
         {
             return await Requests.KeepAsync(context, RequestHistory.SubjectOf(request, Store), () => refusal is null ? CallAsync<TResponse>(request, context.Aborted) : throw refusal).ConfigureAwait(false);

@@ -1,6 +1,11 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Skep.Client;
 using Skep.Docker;
+using Skep.Docker.Access;
+using Skep.Planning.Releases;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
 using Skep.UnitTests.Api.Swarm;
 using Xunit;
 
@@ -25,6 +30,7 @@ public sealed class RecordAccessTests : IAsyncLifetime
     public async Task Every_role_that_deploys_manages_records(string permit)
     {
         var host = _teams.As(permit);
+        await CreateAsync(host, "shop.project.lease", []);
         foreach (var kind in (string[])[RecordLabels.Release, RecordLabels.Volume, RecordLabels.Lease])
         {
             await host.PostAsync("/configs/create", Spec(kind, "first"), HttpStatusCode.Created);
@@ -38,6 +44,40 @@ public sealed class RecordAccessTests : IAsyncLifetime
 
             Assert.Equal(HttpStatusCode.NoContent, (await _teams.As(permit).CallAsync("DELETE", $"/configs/{created["ID"]}")).Code);
         }
+    }
+
+    [Theory]
+    [InlineData("operator")]
+    [InlineData("developer@red")]
+    public async Task Below_admin_a_record_is_removed_only_under_its_lease(string permit)
+    {
+        var host = _teams.As(permit);
+        var (release, volume) = (new Release("shop", 1), new VolumeRecord("shop_data", "id", "node", "alpha"));
+        await CreateAsync(host, release.ConfigName, release.ToLabels());
+        await CreateAsync(host, volume.ConfigName, volume.ToLabels());
+        Task<string> RefusalAsync(string name) => host.RefusedAsync(HttpStatusCode.Forbidden, "DELETE", $"/configs/{name}");
+        Assert.Contains("--keep-releases", await RefusalAsync(release.ConfigName));
+
+        // These are the calls of a deployment that prunes, and of skep volume forget.
+        var cancellation = TestContext.Current.CancellationToken;
+        using var api = DockerApi.Connect($"unix://{host.SocketPath}", permit: Permit.Parse(permit));
+        await using var leases = new Leases(new(api, TimeProvider.System, new LineProgress(_ => { })), "test");
+        await leases.LockProjectAsync("shop", TimeSpan.Zero, cancellation);
+        await api.DeleteAsync($"/configs/{release.ConfigName}", cancellation);
+        Assert.Contains("skep volume forget shop_data", await RefusalAsync(volume.ConfigName));
+        await leases.LockVolumesAsync([volume.Volume], TimeSpan.Zero, cancellation);
+        await new VolumeRecordStore(api).WriteAsync(volume.Volume, record: null, cancellation);
+        Assert.Empty(await ListAsync(host, RecordLabels.Volume));
+    }
+
+    [Fact]
+    public async Task An_operator_removes_no_record_of_an_addon()
+    {
+        var release = new Release("skep-edge", 1);
+        await CreateAsync(_teams.As("admin"), release.ConfigName, release.ToLabels());
+        await CreateAsync(_teams.As("admin"), "skep-edge.project.lease", new() { [RecordLabels.Kind] = RecordLabels.Lease });
+        foreach (var name in (string[])[release.ConfigName, "skep-edge.project.lease"])
+            await _teams.As("operator").RefusedAsync(HttpStatusCode.Forbidden, "DELETE", $"/configs/{name}");
     }
 
     [Fact]
@@ -58,6 +98,13 @@ public sealed class RecordAccessTests : IAsyncLifetime
         var volume = await Eventually.SeeAsync("the record's history", 10, () => HistoryAsync("shop.volume"), all => all.Count == 7);
         Assert.Equal(["create", "create", "created", "remove", "removed", "update", "updated"], volume);
         Assert.Equal(["create", "remove"], await HistoryAsync("shop.lease"));
+    }
+
+    private static async Task CreateAsync(SwarmHost host, string name, Dictionary<string, string> labels)
+    {
+        var json = new JsonObject(labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
+        var spec = new JsonObject { ["Name"] = name, ["Labels"] = json, ["Data"] = "eA==" };
+        await host.PostAsync("/configs/create", spec.ToJsonString(), HttpStatusCode.Created);
     }
 
     private static async Task<JsonArray> ListAsync(SwarmHost host, string kind) =>

@@ -31,6 +31,7 @@ internal static class WriteGuard
     public static ApiException? RefusalOf(ClusterState state, IMessage request, Asker asker) => request switch
     {
         _ when asker.Permit.Role == Role.Admin => null,
+        _ when OwnData.RefusalOf(state, request, asker.Permit) is { } refusal => refusal,
         RemoveNetworkRequest remove when asker.Permit.Namespace is { Length: > 0 } space && state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec is { Ingress: true } network && network.Annotations.Namespace != space
             => "the ingress network belongs to the common nodes",
         UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
@@ -72,6 +73,7 @@ internal static class WriteGuard
         CreateServiceRequest create => OfService(state, null, create.Spec),
         UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } back => OfRollback(state, state.Services.GetValueOrDefault(back.ServiceId)),
         UpdateServiceRequest update => OfService(state, state.Services.GetValueOrDefault(update.ServiceId)?.Spec, update.Spec),
+        UpdateSecretRequest update when OwnData.OnlyPauses(state, update) => null,
         UpdateSecretRequest update when state.Secrets.TryGetValue(update.SecretId, out var secret) && StackOf(secret.Spec.Annotations) != StackOf(update.Spec.Annotations) =>
             "only admins can move a secret to another stack",
         _ => AnnotationsOf(request) is { } annotations && IsSkeps(annotations)

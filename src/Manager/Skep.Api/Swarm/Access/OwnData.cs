@@ -1,0 +1,79 @@
+using Google.Protobuf;
+using Skep.Routes;
+using Skep.Wire;
+
+namespace Skep.Api.Swarm.Access;
+
+/// <summary>
+/// Protects the configs and secrets in which Skep keeps keys, certificates and records. Most are mounted by no service,
+/// so they look unused.
+/// </summary>
+internal static class OwnData
+{
+    /// <summary>The proxy's controller makes these and reads them by the API, so it cannot mount them.</summary>
+    private static readonly string[] s_controllerKeys = [EdgeNames.Authority, EdgeNames.Account, EdgeNames.Letterbox];
+
+    private static readonly string[] s_keyPrefixes =
+    [
+        .. s_controllerKeys, $"{EdgeNames.Stack}_key", "skep-images_key",
+        "skep-backup_", "skep-volumes_backup-", "skep-volumes_key",
+    ];
+
+    /// <summary>Refuses, for every role, to remove what the proxy's controller uses.</summary>
+    public static ApiException? InUse(ClusterState state, RemoveConfigRequest request)
+    {
+        if (TargetOf(state, request) is not { } config || !s_controllerKeys.Contains(FullName.Short(config.Name)))
+            return null;
+        return state.ServiceByName(EdgeNames.ControlOf(config.Namespace)) is null ? null : new(400,
+            $"config '{config.Name}' is in use by the reverse proxy. To discard this key, first run: skep edge down");
+    }
+
+    /// <returns>Why a role below admin may not do this; null if it may.</returns>
+    public static string? RefusalOf(ClusterState state, IMessage request, Permit permit)
+    {
+        if (TargetOf(state, request) is not { } target)
+            return null;
+        if (IsKey(target))
+            return "only admins can change or remove the keys and certificates of Skep's add-ons";
+        if (request is not RemoveConfigRequest || target.Label(RecordLabels.Kind) is not { } kind)
+            return null;
+        if (permit.Namespace.Length == 0 && WriteGuard.IsSkeps(target))
+            return "only admins can remove the records of Skep's own stacks";
+
+        // Whoever deploys must remove records. skep holds their lease meanwhile, and docker config rm does not.
+        bool IsLocked(string subject, string subjectKind)
+        {
+            var lease = FullName.Of(RecordLabels.NameOf(subject, $"{subjectKind}.{RecordLabels.Lease}"), target.Namespace);
+            return state.Configs.Values.Any(config => config.Spec.Annotations.Name == lease);
+        }
+        if (kind == RecordLabels.Release && !IsLocked(target.Label(RecordLabels.Project) ?? "", "project"))
+            return "only admins can remove a release directly. To keep fewer: skep deploy --keep-releases COUNT";
+        return VolumeRecord.Parse(target.Labels) is { } record && !IsLocked(record.Volume, RecordLabels.Volume)
+            ? $"only admins can remove a volume record directly. Use: skep volume forget {record.Volume}"
+            : null;
+    }
+
+    /// <summary>Whether the update changes nothing of a GitOps repository but its pause.</summary>
+    public static bool OnlyPauses(ClusterState state, UpdateSecretRequest update)
+    {
+        static HashSet<KeyValuePair<string, string>> OtherLabels(Annotations secret) =>
+            [.. secret.Labels.Where(label => label.Key != FollowedRepository.PausedLabel)];
+
+        return TargetOf(state, update) is { } stored && FollowedRepository.Of(stored) is not null
+            && update.Spec.Data.IsEmpty && OtherLabels(stored).SetEquals(OtherLabels(update.Spec.Annotations));
+    }
+
+    private static bool IsKey(Annotations data) =>
+        Array.Exists(s_keyPrefixes, prefix => data.Name.StartsWith(prefix, StringComparison.Ordinal))
+        || (data.Name.StartsWith(EdgeNames.Stack, StringComparison.Ordinal) && KeptCertificate.Read(data.Labels) is not null);
+
+    /// <summary>The stored config or secret that a request changes or removes.</summary>
+    private static Annotations? TargetOf(ClusterState state, IMessage request) => request switch
+    {
+        UpdateConfigRequest update => state.Configs.GetValueOrDefault(update.ConfigId)?.Spec.Annotations,
+        RemoveConfigRequest remove => state.Configs.GetValueOrDefault(remove.ConfigId)?.Spec.Annotations,
+        UpdateSecretRequest update => state.Secrets.GetValueOrDefault(update.SecretId)?.Spec.Annotations,
+        RemoveSecretRequest remove => state.Secrets.GetValueOrDefault(remove.SecretId)?.Spec.Annotations,
+        _ => null,
+    };
+}
