@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Skep.Docker;
 using Skep.Planning;
@@ -51,9 +50,9 @@ public sealed class AddonStack(DockerApi api, string stack, Action<string> repor
     public Types.ConfigReference AddConfig(string path, string content, bool isKey = false)
     {
         var bytes = Encoding.UTF8.GetBytes(content);
-        var name = FullName($"{Path.GetFileName(path)}-{Convert.ToHexStringLower(SHA256.HashData(bytes))[..8]}");
-        _configs.Add(new(name, bytes, isKey ? [] : Labels.Of(stack)));
-        return new() { ConfigName = name, File = new() { Name = path, UID = "0", GID = "0", Mode = 0b100_100_100 } };
+        var file = StackObjects.Config(stack, path, bytes);
+        _configs.Add(new(file.ConfigName, bytes, isKey ? [] : Labels.Of(stack)));
+        return file;
     }
 
     /// <summary>Adds a secret that is created once and then kept. It has no stack label, so docker stack rm leaves it.</summary>

@@ -26,14 +26,22 @@ public sealed class StackObjects(DockerApi api, string stack)
         return await api.CreateAsync("/networks/create", options, cancellation);
     }
 
-    /// <summary>Returns what mounts a file in a container. Configs cannot change, so another content is another config.</summary>
+    /// <summary>Mounts a file, and has no ID yet. Configs cannot change, so its name has a hash of the content.</summary>
+    internal static Types.ConfigReference Config(string stack, string path, byte[] content) => new()
+    {
+        ConfigName = $"{stack}_{Path.GetFileName(path)}-{Convert.ToHexStringLower(SHA256.HashData(content))[..8]}",
+        File = new() { Name = path, UID = "0", GID = "0", Mode = 0b100_100_100 },
+    };
+
+    /// <summary>Returns what mounts a file in a container. Its config is created if it is not there.</summary>
     public async Task<Types.ConfigReference> NeedConfigAsync(string path, string content, CancellationToken cancellation)
     {
         var bytes = Encoding.UTF8.GetBytes(content);
-        var name = FullName($"{Path.GetFileName(path)}-{Convert.ToHexStringLower(SHA256.HashData(bytes))[..8]}");
-        var id = (await ListAsync<Types.Config>("/configs", cancellation)).FirstOrDefault(config => config.Spec.Name == name)?.ID
+        var file = Config(stack, path, bytes);
+        var name = file.ConfigName;
+        file.ConfigID = (await ListAsync<Types.Config>("/configs", cancellation)).FirstOrDefault(config => config.Spec.Name == name)?.ID
             ?? await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = Labels, Data = bytes }, cancellation);
-        return new() { ConfigID = id, ConfigName = name, File = new() { Name = path, UID = "0", GID = "0", Mode = 0b100_100_100 } };
+        return file;
     }
 
     /// <summary>Creates a service, or makes the present one like this.</summary>
