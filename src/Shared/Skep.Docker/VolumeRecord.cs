@@ -10,9 +10,16 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string IdLabel = $"{VolumeLabel}.id";
     private const string NodeLabel = $"{VolumeLabel}.node";
     private const string HostnameLabel = $"{VolumeLabel}.hostname";
+    private const string HeldLabel = $"{VolumeLabel}.held";
 
     /// <summary>Managers accept no empty config. The record itself is in the labels, because only those can change.</summary>
     public static ReadOnlySpan<byte> Content => "The labels say where a volume's data is. See: skep volume ls\n"u8;
+
+    /// <summary>
+    /// Whether skep volume has stopped the volume's services to copy it. Skep's managers then start no task on it. A
+    /// label of the service could not do that, because docker stack deploy replaces those.
+    /// </summary>
+    public bool IsHeld { get; init; }
 
     public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
 
@@ -22,6 +29,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         && labels.TryGetValue(VolumeLabel, out var volume)
         && labels.TryGetValue(NodeLabel, out var node)
             ? new(volume, labels.GetValueOrDefault(IdLabel, ""), node, labels.GetValueOrDefault(HostnameLabel, node))
+            { IsHeld = labels.ContainsKey(HeldLabel) }
             : null;
 
     /// <summary>Whether a mount can have a record: a named volume on the node's own disk, shared by all tasks.</summary>
@@ -33,12 +41,18 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         && AppliesTo(
             mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options?.Count ?? 0);
 
-    public Dictionary<string, string> ToLabels() => new()
+    public Dictionary<string, string> ToLabels()
     {
-        [RecordLabels.Kind] = RecordLabels.Volume,
-        [VolumeLabel] = Volume,
-        [IdLabel] = Id,
-        [NodeLabel] = NodeId,
-        [HostnameLabel] = Hostname,
-    };
+        var labels = new Dictionary<string, string>
+        {
+            [RecordLabels.Kind] = RecordLabels.Volume,
+            [VolumeLabel] = Volume,
+            [IdLabel] = Id,
+            [NodeLabel] = NodeId,
+            [HostnameLabel] = Hostname,
+        };
+        if (IsHeld)
+            labels[HeldLabel] = "true";
+        return labels;
+    }
 }

@@ -13,6 +13,9 @@ public sealed partial record VolumeWait(string Volume, string Hostname, string O
     public const string NodeRemoved = "is no longer in the cluster";
     public const string NodeForeign = "is not a node of this namespace";
 
+    /// <summary>See <see cref="VolumeRecord.IsHeld"/>.</summary>
+    public const string Held = "skep volume is copying";
+
     /// <returns>Null if the task's error is of another kind.</returns>
     public static VolumeWait? Parse(string error) => Pattern().Match(error) is { Success: true } match
         ? new(match.Groups[1].Value, match.Groups[2].Value, match.Groups[3].Value)

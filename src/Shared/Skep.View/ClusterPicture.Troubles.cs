@@ -41,13 +41,17 @@ public abstract partial class ClusterPicture
             groups.Add(row.State, row.Error, row.Since, (0, row.Name), row);
         var all = TasksOfService(serviceId, faults: false).Rows.Where(row => task.Length == 0 || row.Name == task);
         var about = CaseOf(service, groups.ToList()) with { TellsAll = true, Tasks = () => all };
+        Trouble[] paused = service.Wanted == 0 && Data.Paused(serviceId) is { } pause ? [pause] : [];
+        // Scaling it up would not help.
+        var standing = paused.Length > 0 ? ServiceTroubles.Standing(service) with { Remedy = "" } : ServiceTroubles.Standing(service);
         return
         [
-            task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceTroubles.Standing(service, newest) : ServiceTroubles.Standing(service),
+            task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceTroubles.Standing(service, newest) : standing,
+            .. paused,
             .. ServiceTroubles.Of(about),
             .. task.Length > 0 ? [] : _addresses.Value.Troubles.Where(trouble => trouble.Id == serviceId),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf).Where(trouble => about.Groups.Any(group => group.Error.StartsWith(FullNetworks.ReasonOf(trouble.Name), StringComparison.Ordinal))),
-            .. task.Length > 0 ? [] : Data.Of(serviceId),
+            .. task.Length > 0 ? [] : Data.TwoWriters(serviceId, all).Concat(Data.Of(serviceId)),
         ];
     }
 

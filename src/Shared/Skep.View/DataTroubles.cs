@@ -5,17 +5,26 @@ namespace Skep.View;
 
 /// <summary>A service, as far as its data is concerned.</summary>
 /// <param name="Volumes">Those with a name.</param>
-public sealed record DataService(string Id, string Name, IReadOnlyDictionary<string, string>? Labels, IReadOnlyList<string> Volumes, IEnumerable<string>? Constraints);
+public sealed record DataService(string Id, string Name, IReadOnlyDictionary<string, string>? Labels, IReadOnlyList<string> Volumes, IEnumerable<string>? Constraints)
+{
+    /// <summary>The writable volumes that are on a node's own disk, and shared by its tasks there.</summary>
+    public IEnumerable<string> Written { get; init; } = [];
+
+    /// <summary>Whether an update starts the new task before it stops the old one.</summary>
+    public bool StartsFirst { get; init; }
+}
 
 /// <summary>Says in words whether the data of services is safe, and within their reach.</summary>
 /// <param name="backups">By volume.</param>
 /// <param name="hasScheduler">Whether the cluster makes backups itself.</param>
 public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDictionary<string, BackupState> backups, IReadOnlyList<NodeRow> nodes, bool hasScheduler, DateTimeOffset now)
 {
-    /// <summary>The <see cref="Trouble.Cause"/> of what concerns backups, and keeps no task from running.</summary>
+    /// <summary>The <see cref="Trouble.Cause"/> of what concerns the safety of data, and makes no task fail.</summary>
     public const string Backups = "backups";
 
     internal const double FullDisk = 0.9;
+
+    internal const string RepeatCommand = "wait for that command, or repeat it if it was interrupted";
 
     private readonly Dictionary<string, DataService> _services = services.Where(service => service.Volumes.Count > 0 && !VolumeLabels.IsSkeps(service.Labels)).ToDictionary(service => service.Id);
 
@@ -27,6 +36,37 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
 
     /// <summary>All about the backups of one service.</summary>
     public IEnumerable<Trouble> Of(string serviceId) => _services.GetValueOrDefault(serviceId) is { } service ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume))) : [];
+
+    /// <returns>Null unless skep volume has paused the service.</returns>
+    internal Trouble? Paused(string serviceId) =>
+        _services.GetValueOrDefault(serviceId) is { } service && service.Labels?.ContainsKey(VolumeLabels.Pause) == true
+            ? About(service, "warning",
+                $"{service.Name} was stopped by skep volume, which moves, backs up or restores its data.", RepeatCommand)
+            : null;
+
+    /// <summary>Not for the first screen, because replicas may share a folder of uploads on purpose.</summary>
+    /// <param name="tasks">Those of the service.</param>
+    internal IEnumerable<Trouble> TwoWriters(string serviceId, IEnumerable<TaskRow> tasks)
+    {
+        const string Risk = "That corrupts a database.";
+        if (_services.GetValueOrDefault(serviceId) is not { } service || !service.Written.Any())
+            yield break;
+        var (name, volumes) = (service.Name, ServiceTroubles.Names([.. service.Written.Distinct()]));
+        var crowded = tasks.Where(task => task is { State: "running", DesiredState: "running" })
+            .GroupBy(task => task.NodeId).Where(onNode => onNode.Count() > 1).Select(onNode => onNode.First().Node).ToList();
+        if (crowded.Count > 0)
+        {
+            yield return About(service, "warning",
+                $"Several tasks of {name} write to {volumes} on {ServiceTroubles.Names(crowded)}. {Risk}",
+                $"unless they can share files, `docker service scale {name}=1`");
+        }
+        if (service.StartsFirst)
+        {
+            yield return About(service, "warning",
+                $"{name} is updated start-first, so its old and new task write to {volumes} at the same time. {Risk}",
+                $"unless they can share files, `docker service update --update-order stop-first {name}`");
+        }
+    }
 
     /// <returns>Null unless the service is tied to a node that is down or was removed.</returns>
     public Trouble? LostNode(string serviceId)

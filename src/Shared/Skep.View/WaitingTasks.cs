@@ -47,6 +47,12 @@ internal static class WaitingTasks
     private static Trouble OfVolume(ServiceCase about, VolumeWait wait)
     {
         var (volume, host) = (wait.Volume, wait.Hostname);
+        if (wait.Obstacle == VolumeWait.Held)
+        {
+            return about.Trouble(
+                $"{about.Service.Name} is held back while skep volume moves, backs up or restores {volume}.",
+                DataTroubles.RepeatCommand);
+        }
         var forget = $"`skep volume forget {volume}` lets it start on any node, without that data";
         // The diagnostic of a lost node also knows the backups, but it finds the node by the service's constraints.
         if (about.LostData() is { } lost && lost.Text.Contains($" is on {host}, ", StringComparison.Ordinal))

@@ -82,15 +82,22 @@ public sealed class StockPictureTests
     public void The_map_groups_nodes_by_a_label_and_those_without_it_come_last() =>
         Assert.Equal([("b", "w1"), ("", "h1")], Picture(tasks: []).MapBy("site").Select(group => (group.Name, group.Nodes[0].N)));
 
-    private static StockPicture Picture(string[] tasks, string nodeState = "ready", string silence = "") => new(
+    [Fact]
+    public void Two_tasks_that_write_to_one_volume_are_a_warning()
+    {
+        var picture = Picture(tasks: [Task("1", 1), Task("2", 2)], mounts: """{"Type":"volume","Source":"data"}""");
+        Assert.Contains(picture.Why("s"), trouble => trouble.Text.StartsWith("Several tasks of web write to data on w1", StringComparison.Ordinal));
+    }
+
+    private static StockPicture Picture(string[] tasks, string nodeState = "ready", string silence = "", string mounts = "") => new(
         new StockLists(
             DockerObject.Parse<Info>("""{"NodeID":"m","ControlAvailable":true,"Cluster":{"ID":"c"},"RemoteManagers":[{"NodeID":"m","Addr":"10.0.0.1:2377"}]}"""),
             DockerObject.List<Node>($$$"""
                 [{"ID":"m","Version":{"Index":5},"Spec":{"Availability":"active"},"Description":{"Hostname":"h1"},"Status":{"State":"ready","Addr":"10.0.0.1"},"ManagerStatus":{"Leader":true,"Reachability":"reachable","Addr":"10.0.0.1:2377"}},
                  {"ID":"w","Version":{"Index":6},"Spec":{"Availability":"active","Labels":{"site":"b"}},"Description":{"Hostname":"w1"},"Status":{"State":"{{{nodeState}}}","Addr":"10.0.0.2"}}]
                 """),
-            DockerObject.List<Service>("""
-                [{"ID":"s","Version":{"Index":9},"UpdatedAt":"2026-12-01T08:00:00.123456789Z","Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web:1@sha256:0"},"Networks":[{"Target":"net"}]},"Mode":{"Replicated":{"Replicas":2}}},
+            DockerObject.List<Service>($$$$"""
+                [{"ID":"s","Version":{"Index":9},"UpdatedAt":"2026-12-01T08:00:00.123456789Z","Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web:1@sha256:0","Mounts":[{{{{mounts}}}}]},"Networks":[{"Target":"net"}]},"Mode":{"Replicated":{"Replicas":2}}},
                   "Endpoint":{"VirtualIPs":[{"NetworkID":"net","Addr":"10.0.1.2/28"}]}}]
                 """),
             DockerObject.List<Docker.Types.Task>($"[{string.Join(',', tasks)}]"),

@@ -8,6 +8,8 @@ namespace Skep.Volumes.Moving;
 /// </summary>
 internal sealed class MoveRecords(DockerApi api, Action<string> tell)
 {
+    private readonly VolumeRecordStore _store = new(api);
+
     public static Task<IReadOnlyDictionary<string, VolumeRecord>> ReadAsync(DockerApi api, CancellationToken cancellation) =>
         new VolumeRecordStore(api).ReadAllAsync(cancellation);
 
@@ -28,8 +30,10 @@ internal sealed class MoveRecords(DockerApi api, Action<string> tell)
         {
             var old = records.GetValueOrDefault(volume);
             if (old is null || (replaces && old.NodeId != node.ID))
-                await new VolumeRecordStore(api).WriteAsync(
-                    volume, new(volume, old?.Id ?? "", node.ID, node.Description.Hostname), CancellationToken.None);
+            {
+                var record = new VolumeRecord(volume, old?.Id ?? "", node.ID, node.Description.Hostname);
+                await _store.WriteAsync(volume, record with { IsHeld = old?.IsHeld == true }, CancellationToken.None);
+            }
         }
     }
 
@@ -39,6 +43,27 @@ internal sealed class MoveRecords(DockerApi api, Action<string> tell)
         var matching = (await api.ListAsync<Types.Node>("/nodes", CancellationToken.None))
             .Where(one => one.ID == node || one.Description.Hostname.Equals(node, StringComparison.OrdinalIgnoreCase));
         await WriteAsync(volumes, matching.MinBy(one => one.Status.State != "ready") ?? MovePlan.Removed(node), replaces: true);
+    }
+
+    /// <summary>See <see cref="VolumeRecord.IsHeld"/>. A volume without a record gets one.</summary>
+    public async Task HoldAsync(MovePlan plan)
+    {
+        await WriteAsync(plan.Volumes, plan.From, replaces: false);
+        await SetHeldAsync(NamesOf(plan.Volumes), isHeld: true);
+    }
+
+    public Task ReleaseAsync(MovePlan plan) => ReleaseAsync(NamesOf(plan.Volumes));
+
+    public Task ReleaseAsync(IEnumerable<string> volumes) => SetHeldAsync(volumes, isHeld: false);
+
+    private async Task SetHeldAsync(IEnumerable<string> volumes, bool isHeld)
+    {
+        var records = await ReadAsync(api, CancellationToken.None);
+        foreach (var volume in volumes)
+        {
+            if (records.GetValueOrDefault(volume) is { } record && record.IsHeld != isHeld)
+                await _store.WriteAsync(volume, record with { IsHeld = isHeld }, CancellationToken.None);
+        }
     }
 
     private static IEnumerable<string> NamesOf(IEnumerable<Types.Mount> volumes) =>

@@ -31,6 +31,7 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
         // The data may have been copied for hours.
         var services = await Task.WhenAll(plan.Services.Select(async service => service.Again(await ReadAsync(service.Service, cancellation))));
         var pauses = services.Select(service => (service.Service, Note: new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before))).ToList();
+        await _records.HoldAsync(plan);
         var began = TimeProvider.System.GetTimestamp();
         var hasStarted = false;
         long ready;
@@ -43,9 +44,13 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
             await StillAsync(plan, cancellation);
             var worked = TimeProvider.System.GetTimestamp();
             await _records.WriteAsync(plan.Volumes, plan.To, replaces: !plan.Stays);
-            await Task.WhenAll(services.Select(service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
+            var replicas = await Task.WhenAll(services.Select(
+                service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
+            await _records.ReleaseAsync(plan);
             hasStarted = true;
-            ready = (await Task.WhenAll(services.Select(service => _places.RunAsync(service.Service.ID, service.Name, service.Replicas, patience, cancellation)))).Append(worked).Max();
+            ready = (await Task.WhenAll(services.Zip(replicas,
+                (service, count) => _places.RunAsync(service.Service.ID, service.Name, count, patience, cancellation))))
+                .Append(worked).Max();
             if (services.Length > 0)
                 tell($"{plan.ServiceNames}: {Seconds(began, stopped)} to stop, {Seconds(stopped, worked)} for the data, {Seconds(worked, ready)} to start");
         }
@@ -93,7 +98,7 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
     /// <summary>Ends pauses that were cut off. If one of the services has been started on another node, all go on there; else they start where they were.</summary>
     public async Task ContinueAsync(CancellationToken cancellation)
     {
-        if ((await PausedAsync(cancellation)).Count == 0)
+        if ((await PausedAsync(cancellation)).Count == 0 && (await HeldAsync(cancellation)).Count == 0)
             return;
         // Somebody may be working on them just now.
         await using var helpers = new HelperLock(api);
@@ -114,6 +119,20 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
             }
             await FinishAsync([.. together.Select(pause => pause.Service)], together.SelectMany(pause => VolumeUse.Volumes(pause.Service)), hasStarted ? together.Key.To : null);
         }
+        if (await HeldAsync(cancellation) is [_, ..] held)
+        {
+            tell($"an interrupted command held {string.Join(", ", held)}, on which services can now start again");
+            await _records.ReleaseAsync(held);
+        }
+    }
+
+    /// <summary>The volumes that are held, but not those that wait for a restore.</summary>
+    private async Task<IReadOnlyList<string>> HeldAsync(CancellationToken cancellation)
+    {
+        var held = (await MoveRecords.ReadAsync(api, cancellation)).Values.Where(record => record.IsHeld).ToList();
+        var mixed = held.Count == 0 ? []
+            : await api.ListAsync<Types.Service>("/services", cancellation, ("label", VolumeLabels.Restoring));
+        return [.. held.Select(record => record.Volume).Except(mixed.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source))];
     }
 
     /// <summary>The services that were stopped together, but not those that wait for a restore.</summary>
@@ -149,18 +168,21 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
     private async Task<bool> GiveBackAsync(
         MovePlan plan, IReadOnlyList<(Types.Service Service, PauseNote Note)> pauses, Func<Task> undo)
     {
+        await _records.HoldAsync(plan);
         await Task.WhenAll(pauses.Select(pause => StopAsync(pause.Service, pause.Note, CancellationToken.None)));
         await undo();
         await _records.WriteAsync(plan.Volumes, plan.From, replaces: !plan.Stays);
         if ((await Task.WhenAll(pauses.Select(pause => ReadAsync(pause.Service, CancellationToken.None)))).Any(PauseNote.IsMixed))
             return false;
+        var started = new List<(Types.Service Service, ulong Replicas)>();
         foreach (var (service, note) in pauses)
         {
-            await _places.StartAsync(service.ID, note.Before, note.Replicas, CancellationToken.None);
+            started.Add((service, await _places.StartAsync(service.ID, note.Before, note.Replicas, CancellationToken.None)));
             await _places.FinishAsync(service.ID, CancellationToken.None);
         }
-        foreach (var (service, note) in plan.IsSourceLost ? [] : pauses)
-            await _places.RunAsync(service.ID, service.Spec.Name, note.Replicas, patience, CancellationToken.None);
+        await _records.ReleaseAsync(plan);
+        foreach (var (service, replicas) in plan.IsSourceLost ? [] : started)
+            await _places.RunAsync(service.ID, service.Spec.Name, replicas, patience, CancellationToken.None);
         return true;
     }
 

@@ -47,11 +47,19 @@ internal sealed class ServicePlaces(DockerApi api)
     public async Task<bool> RunsAsync(string service, CancellationToken cancellation) => await AnyRunsAsync([.. (await TasksAsync(service, cancellation)).Where(task => task.NodeID.Length > 0)], cancellation);
 
     /// <summary>Starts a service where the constraints let it run.</summary>
-    public Task StartAsync(string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation) => api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
+    /// <returns>Its replicas. If somebody has scaled it up meanwhile, it keeps that number.</returns>
+    public async Task<ulong> StartAsync(
+        string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation)
     {
-        spec.Mode.Replicated!.Replicas = replicas;
-        (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints];
-    }, cancellation);
+        var started = replicas;
+        await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
+        {
+            started = spec.Mode.Replicated?.Replicas is ulong scaled and > 0 ? scaled : replicas;
+            spec.Mode.Replicated!.Replicas = started;
+            (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints];
+        }, cancellation);
+        return started;
+    }
 
     public Task PlaceAsync(string service, IReadOnlyList<string> constraints, CancellationToken cancellation) =>
         api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
@@ -94,10 +102,11 @@ internal sealed class ServicePlaces(DockerApi api)
         }
     }
 
-    /// <summary>Whether one has not ended. A node that is lost will not say it of its tasks, so they do not count.</summary>
+    /// <summary>Whether one has not ended. A node that is lost will not say it of its tasks, so they do not count. Nor do held ones.</summary>
     private async Task<bool> AnyRunsAsync(IReadOnlyList<Types.Task> tasks, CancellationToken cancellation)
     {
-        var running = tasks.Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned")).ToList();
+        var running = tasks.Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned"))
+            .Where(task => task.NodeID.Length > 0 || VolumeWait.Parse(task.Status.Err)?.Obstacle != VolumeWait.Held).ToList();
         if (running.Count == 0)
             return false;
         var living = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Where(node => node.Status.State != "down").Select(node => node.ID).ToHashSet();

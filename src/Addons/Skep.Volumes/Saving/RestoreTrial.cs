@@ -44,7 +44,8 @@ internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
             foreach (var (id, name) in twins)
             {
                 // The volumes are emptied next, and must stay so.
-                await places.StartAsync(id, [$"node.id=={plan.To.ID}"], replicas: 0, CancellationToken.None);
+                await api.UpdateAsync<Types.ServiceSpec>(
+                    $"/services/{id}", spec => spec.Mode.Replicated = new() { Replicas = 0 }, CancellationToken.None);
                 await places.StoppedAsync(id, name, patience, CancellationToken.None);
                 await api.DeleteAsync($"/services/{id}", CancellationToken.None);
             }

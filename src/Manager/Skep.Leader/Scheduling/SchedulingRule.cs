@@ -372,8 +372,11 @@ public sealed class SchedulingRule : IRule
         turn.Emit(new Mutation { AssignTask = assign });
     }
 
-    private string ExplainRecord(Docker.VolumeRecord record, PendingGroup group, NodeFilters filters)
+    private string ExplainRecord(VolumePin pin, PendingGroup group, NodeFilters filters)
     {
+        if (pin.Held is { } held)
+            return new Docker.VolumeWait(held.Volume, held.Hostname, Docker.VolumeWait.Held).ToString();
+        var record = pin.Record;
         var node = _nodes.Find(record.NodeId);
         string obstacle;
         // A team writes its own records, and must learn nothing about the nodes of others through them.
@@ -387,7 +390,7 @@ public sealed class SchedulingRule : IRule
     private void Explain(Turn turn, PendingGroup group, NodeFilters filters)
     {
         var reasons = filters.OfNode.Pin is { } pin
-            ? ExplainRecord(pin.Record, group, filters)
+            ? ExplainRecord(pin, group, filters)
             : filters.Explain(_nodes.Of(filters.OfNode.Owner));
         var text = reasons.Length > 0 ? $"{Obstacle.NoNode} ({reasons})" : Obstacle.NoNode;
         var mayRepeat = group.ExplainAgainAt <= turn.Now;

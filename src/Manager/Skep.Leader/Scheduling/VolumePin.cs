@@ -15,6 +15,9 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
         }
     }
 
+    /// <summary>A record that keeps the task from every node; null if none does.</summary>
+    public VolumeRecord? Held => Record.IsHeld ? Record : Next?.Held;
+
     /// <returns>Null if no record applies. None does to global services and jobs, whose volumes are per node.</returns>
     public static VolumePin? Of(ClusterState state, TaskRecord task) =>
         task.Slot == 0 ? null : Of(state, task.Spec.ServiceAnnotations, task.Spec.Spec);
@@ -52,7 +55,8 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     /// <param name="source">The volume's name on the engines, which has a prefix if it belongs to a namespace.</param>
     private static VolumeRecord? Find(ClusterState state, string space, string source)
     {
-        if (space.Length == 0 && Read(state, "", source) is { } record)
+        // Only admins run skep volume, so the hold on a namespace's volume is recorded outside the namespace.
+        if (Read(state, "", source) is { } record && (space.Length == 0 || record.IsHeld))
             return record;
         // A service outside the namespaces can mount their volumes too.
         return source.Split('.', 3) is [_, { Length: > 0 } owner, var volume]

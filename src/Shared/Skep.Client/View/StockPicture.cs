@@ -70,7 +70,12 @@ internal sealed class StockPicture : ClusterPicture
     protected override IEnumerable<DataService> DataServices =>
         from service in _lists.Services
         let volumes = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)
-        select new DataService(service.ID, service.Spec.Name, service.Spec.Labels, [.. volumes.Distinct()], service.Spec.TaskTemplate.Placement?.Constraints);
+        select new DataService(service.ID, service.Spec.Name, service.Spec.Labels, [.. volumes.Distinct()], service.Spec.TaskTemplate.Placement?.Constraints)
+        {
+            Written = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
+                .Where(mount => !mount.ReadOnly && VolumeRecord.AppliesTo(mount)).Select(mount => mount.Source),
+            StartsFirst = service.Spec.UpdateConfig?.Order == "start-first",
+        };
 
     protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _lists.Backups.Select(secret => secret.Spec.Labels);
 

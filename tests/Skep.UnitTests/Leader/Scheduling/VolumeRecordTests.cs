@@ -90,6 +90,69 @@ public sealed class VolumeRecordTests
         Assert.Equal(change == "changed" ? "h3" : "h1", _cluster.NodesOf(db));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_task_starts_on_a_held_volume_until_it_is_released(bool hasNewLeader)
+    {
+        Record("logs", "h2");
+        Record("data", "h2", isHeld: true);
+        var db = Start(Specs.Replicated("db", 1, Mounts("logs", "data")));
+        var job = Start(Specs.ReplicatedJob("migrate", 1, 1, Mounts("data")));
+        if (hasNewLeader)
+            _cluster.ChangeLeader();
+        _cluster.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(["", ""], _cluster.TasksOf(db).Concat(_cluster.TasksOf(job)).Select(task => task.NodeId));
+        Assert.Equal(new("data", "h2", VolumeWait.Held), VolumeWait.Parse(Assert.Single(_cluster.TasksOf(db)).Status.Err));
+        Assert.Equal("db is held back while skep volume moves, backs up or restores data.", Why(db)[1].Text);
+        Assert.Contains("repeat it if it was interrupted", Why(db)[1].Remedy);
+
+        Record("data", "h2");
+        _cluster.Settle();
+        Assert.Equal(["h2", "h2"], _cluster.TasksOf(db).Concat(_cluster.TasksOf(job)).Select(task => task.NodeId));
+    }
+
+    [Fact]
+    public void An_admin_holds_the_volume_of_a_namespace()
+    {
+        _cluster = Teams.Cluster();
+        Record("data", "a2", "a");
+        Record("ns.a.data", "a2", isHeld: true);
+        var db = Start(Specs.Replicated("db@a", 1, Mounts("data")));
+        Assert.Empty(_cluster.RunningTasksOf(db));
+
+        Record("ns.a.data", "a2");
+        _cluster.Settle();
+        Assert.Equal("a2", _cluster.NodesOf(db));
+    }
+
+    [Fact]
+    public void Why_names_the_pause_and_does_not_advise_scaling_up()
+    {
+        var why = Why(Start(Specs.Replicated("db", 0, Mounts("data")).Labelled($"{VolumeLabels.Pause}=data")));
+        Assert.Contains(why, trouble => trouble.Text.StartsWith("db was stopped by skep volume", StringComparison.Ordinal));
+        Assert.DoesNotContain(why, trouble => trouble.Remedy.Contains("scale", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("one node", "Several tasks of db write to data on h2. That corrupts a database.")]
+    [InlineData("start-first", "db is updated start-first, so its old and new task write to data at the same time. That corrupts a database.")]
+    [InlineData("two nodes", null)]
+    [InlineData("read-only", null)]
+    [InlineData("nfs", null)]
+    public void Why_warns_of_two_writers(string kind, string? warning)
+    {
+        var spec = Specs.Replicated("db", kind == "start-first" ? 1ul : 2ul, Mounts("data"));
+        if (kind != "two nodes")
+            spec.Task.Placement = new() { Constraints = { "node.hostname==h2" } };
+        if (kind is "start-first" or "read-only" or "nfs")
+            spec.Update = new() { Order = Wire.UpdateConfig.Types.UpdateOrder.StartFirst };
+        spec.Task.Container.Mounts[0].Readonly = kind == "read-only";
+        if (kind == "nfs")
+            spec.Task.Container.Mounts[0].VolumeOptions = new() { DriverConfig = new() { Options = { ["type"] = "nfs" } } };
+        Assert.Equal(warning, Why(Start(spec)).SingleOrDefault(trouble => trouble.Text.Contains(" write to "))?.Text);
+    }
+
     [Fact]
     public void A_new_record_applies_to_waiting_and_later_tasks_and_stops_none()
     {
@@ -194,6 +257,9 @@ public sealed class VolumeRecordTests
     private static Action<Wire.ServiceSpec> Mounts(params string[] volumes) => spec => spec.Task.Container.Mounts.Add(
         volumes.Select((name, index) => new Wire.Mount { Type = Wire.Mount.Types.Type.Volume, Source = name, Target = $"/{index}" }));
 
+    private IReadOnlyList<Skep.View.Trouble> Why(string service) =>
+        new StatePicture(_cluster.State.Clone(), SwarmStatus.Inactive, _cluster.Now).Why(service);
+
     private string Start(Wire.ServiceSpec spec)
     {
         var id = _cluster.CreateService(spec);
@@ -202,9 +268,9 @@ public sealed class VolumeRecordTests
     }
 
     /// <summary>Creates or updates a record, and returns the ID of its config.</summary>
-    private string Record(string volume, string node, string space = "")
+    private string Record(string volume, string node, string space = "", bool isHeld = false)
     {
-        var record = new VolumeRecord(volume, "id", node, node);
+        var record = new VolumeRecord(volume, "id", node, node) { IsHeld = isHeld };
         var spec = new Wire.ConfigSpec
         {
             Annotations = new() { Name = Wire.FullName.Of(record.ConfigName, space), Labels = { record.ToLabels() } },

@@ -98,7 +98,15 @@ internal sealed class StatePicture : ClusterPicture
         from service in _state.Services.Values
         where service.Spec.Task?.Container?.Mounts.Count > 0
         let volumes = service.Spec.Task.Container.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume && mount.Source.Length > 0).Select(mount => mount.Source)
-        select new DataService(service.Id, service.Spec.Annotations.Name, service.Spec.Annotations.Labels, [.. volumes.Distinct()], service.Spec.Task.Placement?.Constraints);
+        select new DataService(service.Id, service.Spec.Annotations.Name, service.Spec.Annotations.Labels, [.. volumes.Distinct()], service.Spec.Task.Placement?.Constraints)
+        {
+            Written = from mount in service.Spec.Task.Container.Mounts
+                      let driver = mount.VolumeOptions?.DriverConfig
+                      where mount is { Type: Wire.Mount.Types.Type.Volume, Readonly: false }
+                          && Docker.VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options.Count ?? 0)
+                      select mount.Source,
+            StartsFirst = service.Spec.Update?.Order == Wire.UpdateConfig.Types.UpdateOrder.StartFirst,
+        };
 
     protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _state.Secrets.Values.Select(secret => secret.Spec?.Annotations?.Labels);
 
