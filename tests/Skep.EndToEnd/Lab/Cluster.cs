@@ -86,6 +86,14 @@ public sealed class Cluster : IAsyncLifetime
     /// <summary>The full ids of the containers of a service that run on an engine.</summary>
     public Task<string[]> Containers(string host, string service) => EngineHttp.ContainersAsync(Hosts.EngineSocket(host), $"com.docker.swarm.service.name={service}");
 
+    /// <summary>Creates the record that a volume's data is on a host.</summary>
+    public async Task RecordVolume(string volume, string host, bool isHeld = false)
+    {
+        var node = (await Docker($"node inspect {host} --format {{{{.ID}}}}")).Out.Trim();
+        await Docker($"config create -l io.skep.record=volume -l io.skep.volume={volume} -l io.skep.volume.node={node} "
+            + $"-l io.skep.volume.hostname={host} {(isHeld ? "-l io.skep.volume.held=true " : "")}{volume}.volume -", input: "record");
+    }
+
     /// <summary>The join token of a role ("worker" or "manager").</summary>
     public async Task<string> Token(string role) => (await Docker($"swarm join-token -q {role}")).Out.Trim();
 

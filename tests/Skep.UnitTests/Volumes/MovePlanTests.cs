@@ -111,6 +111,18 @@ public sealed class MovePlanTests
     }
 
     [Fact]
+    public void A_drained_node_is_activated_to_be_emptied()
+    {
+        Add("db", "", ["node.id==n1"], Volume("data"));
+        _nodes[0].Spec.Availability = _nodes[2].Spec.Availability = "drain";
+        var all = NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false);
+        Assert.Empty(all.Faults);
+        Assert.Equal(("n2", true), (Assert.Single(all.Plans).To.ID, all.NeedsActivation));
+        Assert.False(NodePlan.Of("w3", null, _services, _tasks, _nodes, isSaved: false).NeedsActivation);
+        Assert.Contains("w3 takes no tasks", Assert.Single(NodePlan.Of("w1", "w3", _services, _tasks, _nodes, isSaved: false).Faults));
+    }
+
+    [Fact]
     public void A_job_and_a_folder_of_the_host_keep_no_volume_from_being_saved()
     {
         Add("db", "n1", ["node.id==n1"], Volume("data"), new Mount { Type = "bind", Source = "/srv/log", Target = "/log" });

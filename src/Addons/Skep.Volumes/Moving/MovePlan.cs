@@ -52,10 +52,11 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <param name="volume">The volume's name.</param>
     /// <param name="to">The name or id of a node; null if all stays where it is. It may also name that node.</param>
     /// <param name="isSaved">Whether the data is elsewhere too, so that the node which had it is not needed.</param>
+    /// <param name="activatesSource">Whether the caller makes the node with the data active first.</param>
     /// <exception cref="CommandException">It cannot move there. The message says why, and what helps.</exception>
     public static MovePlan Of(string volume, string? to, IReadOnlyList<Types.Service> services,
         IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved = false,
-        IReadOnlyDictionary<string, VolumeRecord>? records = null)
+        IReadOnlyDictionary<string, VolumeRecord>? records = null, bool activatesSource = false)
     {
         var uses = VolumeUse.Of(services, tasks, nodes, records);
         var moved = Together(volume, uses);
@@ -70,7 +71,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         var target = to is null ? source : Find(to, nodes);
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != "ready" && !(isSaved && node != target)) is { } lost)
             throw new CommandException($"{lost.Description.Hostname} is {lost.Status.State}, and {volume} needs it. {(lost == source ? $"If it is lost for good: skep volume restore {volume} --to NODE" : "See: docker node ls")}");
-        if ((isSaved ? [target] : new[] { target, source }).FirstOrDefault(node => node.Spec.Availability != "active") is { Description.Hostname: var resting })
+        if ((isSaved || activatesSource ? [target] : new[] { target, source }).FirstOrDefault(node => node.Spec.Availability != "active") is { Description.Hostname: var resting })
             throw new CommandException($"{resting} takes no tasks, and skep needs one beside the data: docker node update --availability active {resting}");
         if (!MayFollow(source, target, nodes))
             throw new CommandException($"{source.Description.Hostname} and {target.Description.Hostname} are in different namespaces, and the services of {volume} run only in their own. See: skep namespace ls");

@@ -6,6 +6,33 @@ namespace Skep.Volumes.Moving;
 /// <param name="HasBackups">Whether the node is a storage of backups.</param>
 public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others, IReadOnlyList<MovePlan> Plans, IReadOnlyList<string> Faults, bool HasBackups)
 {
+    /// <summary>Whether the node is drained or paused, and must take a helper beside its data.</summary>
+    public bool NeedsActivation => Plans.Count > 0 && Node.Spec.Availability != "active";
+
+    /// <summary>Moves all data, and drains the node. After a failure it has its former availability.</summary>
+    public async Task EmptyAsync(DockerApi api, Func<MovePlan, Task> move, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(api);
+        ArgumentNullException.ThrowIfNull(move);
+        var availability = NeedsActivation ? Node.Spec.Availability : null;
+        try
+        {
+            if (NeedsActivation)
+                await SetAsync("active", cancellation);
+            foreach (var plan in Plans)
+                await move(plan);
+            availability = "drain";
+        }
+        finally
+        {
+            if (availability is not null)
+                await SetAsync(availability, CancellationToken.None);
+        }
+
+        Task SetAsync(string value, CancellationToken stop) =>
+            api.UpdateAsync<Types.NodeSpec>($"/nodes/{Node.ID}", spec => spec.Availability = value, stop);
+    }
+
     /// <param name="from">The name or id of the node.</param>
     /// <param name="to">That of the node that gets all; null to spread it.</param>
     /// <param name="isSaved">Whether the data comes from backups, so that the node is not needed.</param>
@@ -42,7 +69,8 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         {
             try
             {
-                plans.Add(MovePlan.Of(use.Volume, others[plans.Count % liked].ID, services, tasks, nodes, isSaved, records));
+                var target = others[plans.Count % liked].ID;
+                plans.Add(MovePlan.Of(use.Volume, target, services, tasks, nodes, isSaved, records, activatesSource: true));
             }
             catch (CommandException e)
             {

@@ -27,6 +27,8 @@ internal static class NodeCommand
             var name = all.Node.Description.Hostname;
             if (all.Faults.Count > 0)
                 throw new CommandException("not all data can move, so nothing was changed") { Details = all.Faults };
+            if (all.NeedsActivation)
+                work.Say($"activate  {name}  until its data is copied. Tasks can start there meanwhile");
             foreach (var plan in all.Plans)
                 MoveCommand.Show(work, plan);
             if (all.HasBackups)
@@ -34,9 +36,8 @@ internal static class NodeCommand
             work.Say($"drain  {name}");
             if (!work.Proceed(all.Plans))
                 return;
-            foreach (var plan in all.Plans)
-                await PlaceAsync(work, all, plan, placed => MoveCommand.MoveAsync(work, placed, arguments.GetValue(replace), cancellation), cancellation);
-            await work.Api.UpdateAsync<Types.NodeSpec>($"/nodes/{all.Node.ID}", spec => spec.Availability = "drain", cancellation);
+            Task MoveAsync(MovePlan plan) => MoveCommand.MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
+            await all.EmptyAsync(work.Api, plan => PlaceAsync(work, all, plan, MoveAsync, cancellation), cancellation);
             work.Say($"{name} is empty. When it is to take tasks again: docker node update --availability active {name}");
         });
     }
@@ -65,6 +66,8 @@ internal static class NodeCommand
                 saved.Add(plan);
                 BackupCommands.ShowRestore(work, plan, BackupCommands.RecordsOf(plan, known), DateTimeOffset.MaxValue);
             }
+            if (saved.Count > 0)
+                work.Say($"note: power {name} off first. If it is only cut off, its tasks still run, and what they write is lost");
             if (saved.Count > 0 && !work.Proceed(saved))
                 return;
             if (saved.Count == 0 && work.Faults.Count == 0)
