@@ -1,3 +1,4 @@
+using Skep.Planning;
 using Skep.Stacks;
 using Skep.Stacks.Engine;
 using Skep.Volumes.Saving;
@@ -57,39 +58,55 @@ public sealed class SchedulerService(DockerApi api)
 
     /// <param name="storage">Null for the present one.</param>
     /// <param name="patience">How long a service may take to stop, and to start.</param>
-    public async Task UpAsync(VolumeProgram program, BackupStorage? storage, TimeSpan patience,
-        Action<string> report, CancellationToken cancellation)
+    public async Task<DeployPlan> UpAsync(VolumeProgram program, BackupStorage? storage, TimeSpan patience,
+        bool isDryRun, Action<string> report, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(program);
-        var added = storage is null ? null
-            : await MakeSecretAsync(
-                StorageName + Passwords.Make()[..8], storage.Text, VolumeLabels.Repository, storage.Address, cancellation);
+        var (stack, newName) = (new AddonStack(api, VolumeProgram.Stack, report), StorageName + Passwords.Make()[..8]);
+        var added = storage is null || isDryRun ? null
+            : await MakeSecretAsync(newName, storage.Text, VolumeLabels.Repository, storage.Address, cancellation);
         var storages = await SecretsAsync(StorageName, cancellation);
-        var stack = new AddonStack(api, VolumeProgram.Stack, report);
-        string[] arguments =
-        [
-            "volume", "schedule", "--host", $"unix://{VolumeProgram.UsualSocket}", "--origin", storages[^1].ID,
-            "--image", program.Image, "--docker-socket", program.Socket, "--timeout", $"{(int)patience.TotalSeconds}",
-        ];
-        var spec = program.Lasting(stack, arguments, program.SocketMount, Constraint.OnManager, Memory);
-        var container = spec.TaskTemplate.ContainerSpec!;
-        container.Secrets =
-            [StackObjects.Secret("", KeyName, KeyPath), StackObjects.Secret("", storages[^1].Spec.Name, StoragePath)];
-        if (program.TrustedCertificates is { } certificates)
-            (container.Configs, container.Env) = ([stack.AddConfig(VolumeProgram.CertificatesPath, certificates)],
-                [$"SSL_CERT_FILE={VolumeProgram.CertificatesPath}"]);
-        stack.AddService(Name, spec);
+        if (isDryRun)
+        {
+            // A real run has created both secrets by now. These stand for them in the plan.
+            stack.AddKey(KeyName, []);
+            if (storage is not null)
+            {
+                stack.AddKey(newName, []);
+                storages.Add(new() { ID = "NEW", Spec = new() { Name = newName } });
+            }
+        }
+        AddScheduler(stack, program, storages[^1], patience);
+        DeployPlan plan;
         try
         {
-            await stack.DeployAsync(program.Credentials, isDryRun: false, cancellation);
+            plan = await stack.DeployAsync(program.Credentials, isDryRun, cancellation);
         }
         catch (CommandException e) when (added is not null && e is not DeployFailedException { IsDeployed: true })
         {
             await RemoveUnusedSecretAsync(added);
             throw;
         }
-        foreach (var former in storages[..^1])
+        foreach (var former in isDryRun ? [] : storages[..^1])
             await api.DeleteAsync($"/secrets/{former.ID}", cancellation);
+        return plan;
+    }
+
+    private static void AddScheduler(AddonStack stack, VolumeProgram program, Types.Secret storage, TimeSpan patience)
+    {
+        string[] arguments =
+        [
+            "volume", "schedule", "--host", $"unix://{VolumeProgram.UsualSocket}", "--origin", storage.ID,
+            "--image", program.Image, "--docker-socket", program.Socket, "--timeout", $"{(int)patience.TotalSeconds}",
+        ];
+        var spec = program.Lasting(stack, arguments, program.SocketMount, Constraint.OnManager, Memory);
+        var container = spec.TaskTemplate.ContainerSpec!;
+        container.Secrets =
+            [StackObjects.Secret("", KeyName, KeyPath), StackObjects.Secret("", storage.Spec.Name, StoragePath)];
+        if (program.TrustedCertificates is { } certificates)
+            (container.Configs, container.Env) = ([stack.AddConfig(VolumeProgram.CertificatesPath, certificates)],
+                [$"SSL_CERT_FILE={VolumeProgram.CertificatesPath}"]);
+        stack.AddService(Name, spec);
     }
 
     /// <summary>The Docker socket and the timeout that it runs with, or last ran with; null if it never ran.</summary>

@@ -1,3 +1,4 @@
+using Skep.Planning;
 using Skep.Stacks;
 
 namespace Skep.Volumes.Storage;
@@ -16,36 +17,40 @@ public static class NodeStorage
     internal static string NameOn(Types.Node node) => $"storage-{node.ID}";
 
     /// <summary>Gives the servers that run this program, and changes nothing else. A server whose node is down keeps its image.</summary>
-    public static async Task UpgradeAsync(
-        DockerApi api, VolumeProgram program, Action<string> report, CancellationToken cancellation)
+    /// <param name="planned">Servers that have a plan already are left out. A dry run would show them twice.</param>
+    public static async Task<IReadOnlyList<DeployPlan>> UpgradeAsync(DockerApi api, VolumeProgram program,
+        IReadOnlyList<DeployPlan> planned, bool isDryRun, Action<string> report, CancellationToken cancellation)
     {
+        var plans = new List<DeployPlan>();
         var objects = VolumeProgram.Objects(api);
         var services = await objects.ServicesAsync(cancellation);
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
         foreach (var node in nodes.Where(node => node is { Status.State: "ready", Spec.Availability: "active" }))
         {
-            var image = services.FirstOrDefault(
-                service => service.Spec.Name == objects.FullName(NameOn(node)))?.Spec.TaskTemplate.ContainerSpec?.Image;
-            if (image is not null && image != program.Image)
-                await DeployAsync(api, program, node, report, cancellation);
+            var name = objects.FullName(NameOn(node));
+            var image = services.FirstOrDefault(service => service.Spec.Name == name)?.Spec.TaskTemplate.ContainerSpec?.Image;
+            if (image is not null && image != program.Image && !planned.Any(plan => plan.Services.Any(step => step.Name == name)))
+                plans.Add((await DeployAsync(api, program, node, isDryRun, report, cancellation)).Plan);
         }
+        return plans;
     }
 
     /// <summary>Starts the server, or gives it this program, and tells the storage how it is reached.</summary>
-    public static async Task UpAsync(DockerApi api, VolumeProgram program, Types.Node node,
-        BackupStorage storage, Action<string> report, CancellationToken cancellation)
+    public static async Task<DeployPlan> UpAsync(DockerApi api, VolumeProgram program, Types.Node node,
+        BackupStorage storage, bool isDryRun, Action<string> report, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
         ArgumentNullException.ThrowIfNull(program);
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(storage);
-        storage.Settings[BackupStorage.ServerKey] = await DeployAsync(api, program, node, report, cancellation);
+        var (plan, key) = await DeployAsync(api, program, node, isDryRun, report, cancellation);
+        storage.Settings[BackupStorage.ServerKey] = key;
         storage.Settings[BackupStorage.Server] = $"{VolumeProgram.Objects(api).FullName(NameOn(node))}:{RestServer.Port}";
+        return plan;
     }
 
-    /// <returns>The server's key.</returns>
-    private static async Task<string> DeployAsync(
-        DockerApi api, VolumeProgram program, Types.Node node, Action<string> report, CancellationToken cancellation)
+    private static async Task<(DeployPlan Plan, string Key)> DeployAsync(DockerApi api, VolumeProgram program,
+        Types.Node node, bool isDryRun, Action<string> report, CancellationToken cancellation)
     {
         var stack = new AddonStack(api, VolumeProgram.Stack, report);
         // A config, since whoever manages the cluster must read it again for further volumes. It decrypts nothing.
@@ -57,8 +62,8 @@ public static class NodeStorage
             $"node.id=={node.ID}", Memory);
         spec.TaskTemplate.ContainerSpec!.Configs = [stack.AddConfig(KeyPath, key, isKey: true)];
         stack.AddService(NameOn(node), spec);
-        await stack.ProtectAsync(name => name.StartsWith(keyName, StringComparison.Ordinal), cancellation);
-        await stack.DeployAsync(program.Credentials, isDryRun: false, cancellation);
-        return key;
+        if (!isDryRun)
+            await stack.ProtectAsync(name => name.StartsWith(keyName, StringComparison.Ordinal), cancellation);
+        return (await stack.DeployAsync(program.Credentials, isDryRun, cancellation), key);
     }
 }

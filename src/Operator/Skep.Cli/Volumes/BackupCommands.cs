@@ -52,8 +52,7 @@ internal static class BackupCommands
                 return;
             var backups = await work.BackupsAsync(cancellation);
             if (!plans.SelectMany(plan => plan.Volumes).All(volume => Stays(known.GetValueOrDefault(volume.Source))))
-                await StorageOptions.PrepareAsync(
-                    work.Api, await work.SavingProgramAsync(cancellation), storage, work.Say, cancellation);
+                await StorageOptions.PrepareAsync(work, await work.SavingProgramAsync(cancellation), storage, cancellation);
             await work.EachAsync(plans, async plan =>
             {
                 var records = new List<BackupRecord>();

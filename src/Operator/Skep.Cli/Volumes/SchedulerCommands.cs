@@ -1,6 +1,9 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Docker;
+using Skep.Planning;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
 
@@ -37,22 +40,24 @@ internal static class SchedulerCommands
                 work.Say($"The backups in {former} stay there, and can only be read with restic and the key file. "
                     + $"No volume has a backup in {address} until its next one.");
             }
-            if (!work.Proceed([], asks: isNewStorage))
-            {
-                work.Done($"enable  scheduled backups to {address}", new() { ["storage"] = address });
-                return;
-            }
+            var isDryRun = !work.Proceed([], asks: isNewStorage);
             var (socket, timeout) = await scheduler.OptionsAsync(cancellation);
             var program = await work.SavingProgramAsync(cancellation, isNewStorage: former != address);
             if (socket is not null && !arguments.IsGiven(options.Socket))
                 program = program with { Socket = socket };
-            if (file is not null)
+            if (file is not null && !isDryRun)
                 await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);
-            await StorageOptions.PrepareAsync(work.Api, program, storage, work.Say, cancellation);
-            await NodeStorage.UpgradeAsync(work.Api, program, work.Say, cancellation);
-            await scheduler.UpAsync(program, storage, (arguments.IsGiven(options.Timeout) ? null : timeout)
-                ?? work.Pause.Patience, work.Say, cancellation);
-            work.Done($"Services with 'x-backup: daily' are saved to {address}.{(file is null ? "" : $" Keep {file} outside of the cluster.")} To try it at once: skep volume backup", new() { ["storage"] = address });
+            var plans = new List<DeployPlan>();
+            if (await StorageOptions.PrepareAsync(work, program, storage, cancellation) is { } server)
+                plans.Add(server);
+            plans.AddRange(await NodeStorage.UpgradeAsync(work.Api, program, plans, isDryRun, work.Say, cancellation));
+            plans.Add(await scheduler.UpAsync(program, storage, (arguments.IsGiven(options.Timeout) ? null : timeout)
+                ?? work.Pause.Patience, isDryRun, work.Say, cancellation));
+            var keep = file is null ? "" : $" Keep {file} outside of the cluster.";
+            work.Done(
+                isDryRun ? $"enable  scheduled backups to {address}"
+                    : $"Services with 'x-backup: daily' are saved to {address}.{keep} To try it at once: skep volume backup",
+                new() { ["storage"] = address, ["plans"] = new JsonArray([.. plans.Select(plan => PlanJson.Of(plan))]) });
         });
     }
 

@@ -4,6 +4,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Skep.Client;
+using Skep.Planning;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Storage;
@@ -54,12 +55,12 @@ internal sealed class StorageOptions
     }
 
     /// <summary>Starts what the storage needs in the cluster.</summary>
-    public static async Task PrepareAsync(
-        DockerApi api, VolumeProgram program, BackupStorage? storage, Action<string> report, CancellationToken cancellation)
-    {
-        if (storage is not null && await NodeAsync(api, storage.Address, cancellation) is { } node)
-            await NodeStorage.UpAsync(api, program, node, storage, report, cancellation);
-    }
+    /// <returns>Null if it needs nothing.</returns>
+    public static async Task<DeployPlan?> PrepareAsync(
+        VolumeWork work, VolumeProgram program, BackupStorage? storage, CancellationToken cancellation) =>
+        storage is not null && await NodeAsync(work.Api, storage.Address, cancellation) is { } node
+            ? await NodeStorage.UpAsync(work.Api, program, node, storage, work.IsDryRun, work.Say, cancellation)
+            : null;
 
     /// <summary>The server of sftp:USER@HOST:FOLDER or sftp://USER@HOST:PORT/FOLDER, as known_hosts names it.</summary>
     internal static string ServerIn(string address) => address.StartsWith("sftp://", StringComparison.Ordinal) && Uri.TryCreate(address, UriKind.Absolute, out var uri)

@@ -118,7 +118,7 @@ internal sealed class VolumeWork
     {
         if (_program is not null)
             return _program;
-        var image = await _store.EnsureImageAsync(Image, cancellation);
+        var image = await _store.EnsureImageAsync(Image, cancellation, IsDryRun);
         return _program = new(image.Name, image.Credentials) { Socket = Socket };
     }
 }
