@@ -23,19 +23,33 @@ public sealed class ScheduledBackupTests(SecondCluster second) : SecondClusterTe
         var image = await Monitoring.LoadImageAsync(Cluster.Hosts, "volume image");
         await DeployAsync(schedule: "0 0 29 2 *");
         await File.WriteAllTextAsync(NoteOn("h2"), "backed up");
-        await SkepAsync("volume", "up", "--to", _folder.CreateSubdirectory("storage").FullName,
-            "--key-file", $"{_folder}/key", "--image", image, "--docker-socket", Socket["unix://".Length..]);
+        await Cluster.Docker($"{Create} --name plain --label 'skep.backup=0 0 29 2 *' --constraint node.role==worker "
+            + "--mount source=plain,target=/data box:1 sleep 1d");
+        await Cluster.WaitForReplicas("plain", "1/1");
+        var plain = await Cluster.Containers("h2", "plain");
+        await EnableBackupsAsync(image);
+
+        // The label alone pins a service, long before its first backup, and restarts nothing.
+        await Eventually.SeeAsync("plain to be pinned", 60, () => Cluster.Docker("service inspect plain --format {{.Spec.TaskTemplate.Placement}}"),
+            placement => placement.Out.Contains("node.id==", StringComparison.Ordinal));
+        Assert.Equal(plain, await Cluster.Containers("h2", "plain"));
+        Assert.Contains("plain  is on h2", await SkepAsync("volume", "forget", "plain", "--yes"), StringComparison.Ordinal);
+        // As if stock managers had started it away from its data.
+        await Cluster.RecordVolume("plain", "h1");
 
         await ScheduleOneBackupAsync();
         await Eventually.SeeAsync("the backup and its test restore", 200, () => PollAsync("why", "notes_app"),
             why => why.Contains("A restore test last passed", StringComparison.Ordinal));
+        await Eventually.SeeAsync("the report of the wrong node", 60, () => PollAsync("why", "plain"),
+            why => why.Contains("plain runs on h2, but its data is on h1", StringComparison.Ordinal));
+        await Cluster.Docker("service rm plain");
         await Eventually.SeeAsync("the scheduler to remove its helpers", 60, () => Cluster.Docker("service ls -q"),
             services => services.Lines.Length == 2);
 
         await File.WriteAllTextAsync(NoteOn("h2"), "written after the backup");
         await Cluster.Hosts.KillEngine("h2");
         await Cluster.WaitForNode("h2", "Down", 40);
-        await SkepAsync("node", "recover", "h2", "--yes", "--image", image);
+        Assert.Contains("power h2 off", await SkepAsync("node", "recover", "h2", "--yes", "--image", image), StringComparison.Ordinal);
 
         var container = Assert.Single(await Cluster.Containers("h1", "notes_app"));
         Assert.Equal("backed up", (await Cluster.Engine("h1", $"exec {container} cat /data/note")).Out);
@@ -45,6 +59,29 @@ public sealed class ScheduledBackupTests(SecondCluster second) : SecondClusterTe
 
         // The next test needs h2, and a cluster without a backup key.
         await Cluster.MakeAnew();
+    }
+
+    /// <summary>A dry run shows the engine's plan, and writes nothing.</summary>
+    private async Task EnableBackupsAsync(string image)
+    {
+        string[] enable = ["volume", "enable-backups", "--image", image];
+        string[] first = [.. enable, "--key-file", $"{_folder}/key", "--docker-socket", Socket["unix://".Length..]];
+        var before = await ObjectsAsync();
+        var plan = await SkepAsync([.. first, "--to", "node:h1", "--dry-run"]);
+        Assert.Contains("create  skep-volumes_storage-", plan, StringComparison.Ordinal);
+        Assert.Contains("create  skep-volumes_scheduler", plan, StringComparison.Ordinal);
+        Assert.Equal(before, await ObjectsAsync());
+        Assert.False(File.Exists($"{_folder}/key"));
+
+        await SkepAsync([.. first, "--to", _folder.CreateSubdirectory("storage").FullName]);
+        Assert.Contains("skep-volumes is up to date", await SkepAsync([.. enable, "--dry-run"]), StringComparison.Ordinal);
+        Assert.Contains("update  skep-volumes_scheduler", await SkepAsync([.. enable, "--to", "/other", "--dry-run"]), StringComparison.Ordinal);
+
+        async Task<string[]> ObjectsAsync() =>
+        [
+            .. (await Task.WhenAll(((string[])["service", "secret", "config", "network"]).Select(kind => Cluster.Docker($"{kind} ls -q"))))
+                .SelectMany(list => list.Lines).Order(),
+        ];
     }
 
     /// <summary>

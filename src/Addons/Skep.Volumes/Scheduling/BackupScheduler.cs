@@ -38,14 +38,15 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
         var records = await BackupRecord.ListAsync(api, cancellation);
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
             await record.NoteAsync(api, cancellation, (VolumeLabels.Due, null));
-        await TieNewVolumesAsync(wishes, cancellation);
+        var homes = await MoveRecords.ReadAsync(api, cancellation);
+        await TieNewVolumesAsync(wishes.Where(services => !homes.ContainsKey(services.Key)), cancellation);
         foreach (var services in wishes)
         {
             await TryAsync(async () =>
             {
                 var record = await RecordAsync(services.Key, records, cancellation);
                 // Volumes that are used together were saved with this one.
-                if (await ServeAsync(record, services, cancellation))
+                if (await ServeAsync(record, homes.GetValueOrDefault(services.Key), services, cancellation))
                     records = await BackupRecord.ListAsync(api, cancellation);
             });
         }
@@ -54,10 +55,9 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
     /// <summary>
     /// Pins a service as soon as it asks for backups. A drain before the first one would start it on an empty volume.
     /// </summary>
-    private async Task TieNewVolumesAsync(ILookup<string, Types.Service> wishes, CancellationToken cancellation)
+    private async Task TieNewVolumesAsync(IEnumerable<IGrouping<string, Types.Service>> wishes, CancellationToken cancellation)
     {
-        var recorded = await MoveRecords.ReadAsync(api, cancellation);
-        foreach (var services in wishes.Where(services => !recorded.ContainsKey(services.Key) && !_attempted.Contains(services.Key)))
+        foreach (var services in wishes.Where(services => !_attempted.Contains(services.Key)))
         {
             var tasks = await api.ListAsync<Types.Task>(
                 "/tasks", cancellation, ("service", services.First().ID), ("desired-state", "running"));
@@ -70,8 +70,25 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
         }
     }
 
+    /// <summary>Stock managers ignore records. Backups of an empty or stale copy would push out the good ones.</summary>
+    /// <exception cref="CommandException">The service runs on another host than the recorded one.</exception>
+    private async Task CheckPlaceAsync(VolumeRecord home, Types.Service service, CancellationToken cancellation)
+    {
+        var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID), ("desired-state", "running"));
+        if (tasks.FirstOrDefault(task => task is { Slot: > 0, Status.State: "running" } && task.NodeID != home.NodeId) is not { } stray)
+            return;
+        var host = (await api.ReadAsync<Types.Node>($"/nodes/{stray.NodeID}", cancellation)).Description.Hostname;
+        // The host may have rejoined, or the volume may have been moved since its record was read.
+        if (host == home.Hostname || (await MoveRecords.ReadAsync(api, cancellation)).GetValueOrDefault(home.Volume) != home)
+            return;
+        throw new CommandException($"{service.Spec.Name} runs on {host}, but its data is on {home.Hostname}. "
+            + $"Constrain it to that node, or keep this copy: skep volume forget {home.Volume}");
+    }
+
+    /// <param name="home">Null if the volume has no record.</param>
     /// <returns>Whether something was due.</returns>
-    private async Task<bool> ServeAsync(BackupRecord record, IEnumerable<Types.Service> services, CancellationToken cancellation)
+    private async Task<bool> ServeAsync(
+        BackupRecord record, VolumeRecord? home, IEnumerable<Types.Service> services, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Longest);
@@ -79,6 +96,8 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
         try
         {
             var policies = BackupPolicy.Of(services).Select(one => one.Policy).ToList();
+            if (home is not null)
+                await CheckPlaceAsync(home, services.First(), cancellation);
             isUnderstood = true;
             var due = BackupTimes.NextBackup(record, policies);
             if (due != record.State.Due)
@@ -94,7 +113,7 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
         catch (Exception e) when (e is (CommandException and not Stacks.Records.LeaseBusyException) or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             var reason = limit.IsCancellationRequested ? $"it was not done after {Longest.TotalHours} hours" : e.Message;
-            // A wrong label is met at every look, and told once.
+            // A wrong label or node is met at every look, and told once.
             if (!isUnderstood && record.State.Failure is { } told && reason.ReplaceLineEndings(" ").StartsWith(told.Reason, StringComparison.Ordinal))
                 return false;
             log($"{record.Volume}: {reason}");
