@@ -26,13 +26,17 @@ public static class Monitoring
     public static Task<string> LoadAgentAsync(Hosts hosts, params string[] names) => LoadImageAsync(hosts, "monitor image", names);
 
     /// <param name="image">The command of skep that writes the image.</param>
-    public static async Task<string> LoadImageAsync(Hosts hosts, string image, params string[] names)
+    public static Task<string> LoadImageAsync(Hosts hosts, string image, params string[] names) =>
+        LoadImageOfAsync(SkepTool.Program, hosts, image, names);
+
+    /// <param name="skep">The program of this build, or of a release.</param>
+    public static async Task<string> LoadImageOfAsync(string skep, Hosts hosts, string image, params string[] names)
     {
-        Assert.SkipWhen(File.Exists(SkepTool.Program + ".dll"), "skep is a quick build, which has no system image; run ./build skep first");
+        Assert.SkipWhen(File.Exists(skep + ".dll"), "skep is a quick build, which has no system image; run ./build skep first");
         var script = $"""
             set -e
             image=$(mktemp); trap 'rm -f "$image"' EXIT
-            {SkepTool.Program} {image} >"$image"
+            {skep} {image} >"$image"
             for engine in {string.Join(' ', (names.Length == 0 ? ["h1", "h2"] : names).Select(hosts.EngineSocket))}; do docker -H $engine load -q <"$image"; done
             """;
         return (await Command.Run("bash", ["-c", script], TimeSpan.FromMinutes(2))).OrFail().Lines[^1].Split("image: ")[1];
