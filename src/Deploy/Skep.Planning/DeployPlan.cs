@@ -133,6 +133,11 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
 
     public bool IsChange => Action != ServiceAction.None;
 
+    /// <summary>
+    /// Whether the update must be forced. Managers overlook new ports on a task whose placement has changed too.
+    /// </summary>
+    public bool ForcesRestart => Action == ServiceAction.Retry || Changes.Any(change => change.IsEndpoint);
+
     /// <summary>Whether the old task ends before the new one starts.</summary>
     public bool HasDowntime => Action == ServiceAction.Replace
         || (Action == ServiceAction.Update && RestartsTasks && Spec.UpdateConfig?.Order == "stop-first");

@@ -51,8 +51,7 @@ public static class ImageDigests
     internal static bool RunsAlready(string image, Service present, ClusterFacts cluster)
     {
         var tag = present.Spec.Image();
-        var isAdoption = cluster.Releases.Current is null or { Action: Releases.Release.Adopt }
-            || Releases.Adoption.IsNeeded(cluster);
+        var isAdoption = cluster.Releases.Current?.Action == Releases.Release.Adopt || Releases.Adoption.IsNeeded(cluster);
         return tag == ServiceSpecs.WithoutDigest(image)
             && (Recorded(present.Spec.Name, tag, cluster) ?? (isAdoption ? image : tag)) == image;
     }

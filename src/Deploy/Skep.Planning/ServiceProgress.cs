@@ -15,7 +15,7 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
     /// <summary>Whether the managers have stopped an update or a rollback, because a task failed.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>Whether a task has failed, and the restart policy allows no other.</summary>
+    /// <summary>Whether a task has not succeeded, and the restart policy allows no other.</summary>
     public bool HasGivenUp { get; init; }
 
     /// <summary>Whether an update waits for a new task that will never start, because its node was lost.</summary>
@@ -45,7 +45,7 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
         {
             IsUpdating = isUpdating,
             IsPaused = service.UpdateStatus?.State is "paused" or "rollback_paused",
-            HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec.TaskTemplate.RestartPolicy)),
+            HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec)),
             IsStuck = isUpdating
                 && byVersion[true].Any(task => !task.IsWanted() && !task.HasEnded() && task.Status.State != "running"
                 && cluster.FindNode(task.NodeID)?.Status.State == "down"),
@@ -59,11 +59,13 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
     private static SwarmTask? LastEnded(IEnumerable<SwarmTask> slot) =>
         slot.Where(task => task.Status.State == "complete" || task.HasFailed()).MaxBy(task => task.CreatedAt?.ToDateTimeOffset());
 
-    private static bool IsExhausted(IEnumerable<SwarmTask> slot, RestartPolicy? policy)
+    private static bool IsExhausted(IEnumerable<SwarmTask> slot, ServiceSpec spec)
     {
+        var policy = spec.TaskTemplate.RestartPolicy;
         var attempts =
             policy?.Condition == "none" ? 1 : policy?.MaxAttempts is > 0 and var retries ? retries + 1 : ulong.MaxValue;
-        return slot.All(task => task.HasEnded()) && LastEnded(slot)?.HasFailed() == true
-            && (ulong)slot.Count(task => task.HasFailed()) >= attempts;
+        // A job also uses up an attempt when its node is lost or drained.
+        var failures = slot.Count(task => task.HasFailed() || (spec.IsJob() && task.Status.State is "shutdown" or "orphaned"));
+        return slot.All(task => task.HasEnded()) && LastEnded(slot)?.Status.State != "complete" && (ulong)failures >= attempts;
     }
 }

@@ -42,9 +42,12 @@ internal static class ServiceSteps
         var (spec, present) = (ServiceSpecs.Copy(former.Spec), cluster.FindService(former.Name));
         if (present is not null && Labels.IsScaled(present.Spec.Labels))
             KeepReplicas(spec, present);
+        // A job that a failed deployment has just started may be a migration that has not ended yet.
+        var wasReleased = before.Releases.Latest == before.Releases.Current
+            || Labels.VersionOf(before.Releases.Current?.FindService(former.Name)?.Spec) == Labels.VersionOf(spec);
         var step = Compare(former, spec, present, cluster, isExact: true) with
         {
-            IsServer = former.RunsOnce && IsRunning(before.FindService(former.Name), before),
+            IsServer = former.RunsOnce && wasReleased && IsRunning(before.FindService(former.Name), before),
             Node = cluster.FindNode(spec.PinnedNode()) is { } node ? NodeTraits.Of(node) : null,
         };
         if (former.RunsOnce && !step.IsServer)

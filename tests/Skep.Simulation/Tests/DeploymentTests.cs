@@ -17,8 +17,15 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     [Trait("Category", "slow")]
     public void Fixed_sequences_hold() => Hold(11, 140);
 
+    [Theory]
+    [InlineData(3441)] // New ports together with new constraints.
+    [InlineData(3829)] // A job of a failed deployment still runs when the next one fails.
+    [InlineData(6441)] // A job's node is lost before it starts.
+    [InlineData(7219)] // A tag moves after an interrupted first deployment without the registry.
+    public void A_rare_sequence_holds(int seed) => Hold(seed, 1);
+
     [Fact]
-    [Trait("Category", "long")]
+    [Trait("Category", "slow")]
     public void Fresh_sequences_hold() => Hold(Environment.TickCount & 0xFFFFFF, 50);
 
     [Fact]

@@ -10,6 +10,8 @@ public sealed record FieldChange(string Field, string Kind, string? Old, string?
 
     public bool IsImage => Field == SpecFields.Image;
 
+    public bool IsEndpoint => Field is SpecFields.Ports or SpecFields.EndpointMode;
+
     public override string ToString() => (Old ?? New) is null || Old == New
         ? $"{Field}: {Kind}"
         : $"{Field}: {Old ?? "none"} -> {New ?? "none"}";

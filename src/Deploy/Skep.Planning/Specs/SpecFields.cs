@@ -23,6 +23,8 @@ internal sealed class SpecFields(
     public const string Image = "image";
     public const string Replicas = "replicas";
     public const string Platform = "platform";
+    public const string Ports = "ports";
+    public const string EndpointMode = "endpoint_mode";
 
     private const long DefaultGracePeriod = 10_000_000_000;
     private const long DefaultRestartDelay = 5_000_000_000;
@@ -117,8 +119,8 @@ internal sealed class SpecFields(
             from port in endpoint.Ports ?? []
             let published = port.PublishedPort > 0 ? $"{port.PublishedPort}:" : ""
             select $"{published}{port.TargetPort}/{ServiceSpecs.ProtocolOf(port)}{(port.PublishMode == "host" ? " (host)" : "")}";
-        Show("ports", string.Join(", ", ports.Order(StringComparer.Ordinal)), restartsTasks: true);
-        Show("endpoint_mode", endpoint.Mode is "" or "vip" ? null : endpoint.Mode, restartsTasks: true);
+        Show(Ports, string.Join(", ", ports.Order(StringComparer.Ordinal)), restartsTasks: true);
+        Show(EndpointMode, endpoint.Mode is "" or "vip" ? null : endpoint.Mode, restartsTasks: true);
     }
 
     /// <summary>Tasks stay when only the placement changes and their node still fits.</summary>

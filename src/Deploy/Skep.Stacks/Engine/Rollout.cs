@@ -124,8 +124,7 @@ internal sealed class Rollout(
             await writer.CreateAsync(
                 step.TakesOverRoutes ? WithoutRoutes(step.Spec) : step.Spec, plan.Release.Networks, cancellation);
         else
-            await writer.UpdateAsync(
-                step.Present!, step.Spec, restartsTasks: step.Action == ServiceAction.Retry, cluster, cancellation);
+            await writer.UpdateAsync(step.Present!, step.Spec, step.ForcesRestart, cluster, cancellation);
         _wait.Expect(await ReadAsync(step, cancellation));
         context.Progress.Report(
             $"{(isNew ? "created" : step.Action == ServiceAction.Retry ? "restarted" : "updated")} {step.Name}");

@@ -60,8 +60,6 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
                 (seen, seenSince) = ((config.ID, config.Version.Index), clock.GetTimestamp());
             if ((config is null || clock.GetElapsedTime(seenSince) > Duration) && await TryWriteAsync(config, _token, cancellation))
                 return;
-            if (config is null)
-                continue;
             if (clock.GetElapsedTime(began) > timeout + Duration)
                 throw new LeaseBusyException(
                     $"{Title} is locked: {HolderOf(config)} is still running. Nothing was changed; try again later");
@@ -77,8 +75,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         {
             var config = await ReadAsync(cancellation);
             if (config is null || TokenOf(config) != _token)
-                throw new LeaseLostException(
-                    $"the lock on {Title} expired, and {(config is null ? "another command" : HolderOf(config))} took it");
+                throw new LeaseLostException($"the lock on {Title} expired, and {HolderOf(config)} took it");
             var began = context.Clock.GetTimestamp();
             // A slow answer leaves less of the lease, but enough.
             if (await TryWriteAsync(config, _token, cancellation) && context.Clock.GetElapsedTime(began) < Duration / 2)
@@ -103,8 +100,8 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
 
     private static string TokenOf(Types.Config config) => config.Spec.Labels?.GetValueOrDefault(TokenLabel) ?? "";
 
-    private static string HolderOf(Types.Config config) =>
-        config.Spec.Labels?.GetValueOrDefault(HolderLabel) ?? "another command";
+    private static string HolderOf(Types.Config? config) =>
+        config?.Spec.Labels?.GetValueOrDefault(HolderLabel) ?? "another command";
 
     private Task<Types.Config?> ReadAsync(CancellationToken cancellation) =>
         RecordConfigs.FindAsync(context.Api, _name, cancellation);
