@@ -49,14 +49,45 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
                 return (await Cluster.Docker("service inspect web --format {{.UpdateStatus.State}}")).Out.Trim();
             }, state => state == "completed");
             Assert.All(answers, answer => Assert.Equal(HttpStatusCode.OK, answer));
+            await ARenamedServiceKeepsItsRouteAsync(client);
         }
         finally
         {
             var down = await SkepTool.Run("-H", socket, "edge", "down", "--yes", "--json");
             await Cluster.Docker("service rm web");
+            await Cluster.TryDocker("stack rm routed");
             await Cluster.TryDocker("stack rm skep-edge");
             Assert.Equal(["stop the reverse proxy"], SkepTool.Changes(down));
         }
+    }
+
+    private async Task ARenamedServiceKeepsItsRouteAsync(HttpClient client)
+    {
+        static string Project(string service) => $$"""
+            name: routed
+            services:
+              {{service}}:
+                image: box:1
+                command: sh -c 'mkdir -p /www/v; echo {{service}} >/www/v/name; httpd -p 8000 -h /www; trap exit TERM; while :; do sleep 0.2; done'
+                healthcheck: { test: [CMD, test, -e, /www/v/name], interval: 1s }
+                deploy: { update_config: { monitor: 1s } }
+                x-ports: ["{{Name}}/v:8000/https"]
+            """;
+        using var folder = new ComposeFolder(Cluster);
+        (await folder.DeployAsync(Project("old"))).OrFail();
+        await Eventually.SeeAsync("the route", 20, () => AskAsync(client, "/v/name"), answer => answer == HttpStatusCode.OK);
+
+        var renaming = folder.DeployAsync(Project("new"));
+        var answers = new List<HttpStatusCode?>();
+        await Eventually.SeeAsync("the end of the old service", 90, async () =>
+        {
+            for (var i = 0; i < 20; i++)
+                answers.Add(await AskAsync(client, "/v/name"));
+            return renaming.IsCompleted && (await Cluster.Docker("ps -q --filter name=routed_old")).Out.Length == 0;
+        }, hasEnded => hasEnded);
+        (await renaming).OrFail();
+        Assert.All(answers, answer => Assert.Equal(HttpStatusCode.OK, answer));
+        Assert.Equal("new\n", await client.GetStringAsync($"https://{Name}/v/name"));
     }
 
     internal static async Task<HttpStatusCode?> AskAsync(HttpClient client, string path = "/cgi-bin/who")

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>Services with images from a registry that asks for a password: Debian's docker-registry.</summary>
+/// <summary>Services with images from a real registry: Debian's docker-registry.</summary>
 [Trait("Category", "slow")]
 public sealed class RegistryTests(Cluster cluster) : ClusterTest(cluster)
 {
@@ -57,6 +57,61 @@ public sealed class RegistryTests(Cluster cluster) : ClusterTest(cluster)
         {
             await Cluster.Hosts.Stop("h1", "registry");
             Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_new_push_to_a_tag_is_deployed_and_rolled_back_by_its_digest()
+    {
+        const string Image = $"{Registry}/app:latest";
+        const string Project = $$"""
+            name: tagged
+            services:
+              app:
+                image: {{Image}}
+                command: sh -c 'trap exit TERM; while :; do sleep 0.2; done'
+                deploy: { update_config: { monitor: 1s }, placement: { constraints: [node.hostname==h1] } }
+            """;
+        var program = await Monitoring.ProgramAsync("docker-registry", "docker-registry");
+        var storage = Directory.CreateTempSubdirectory("skep-registry").FullName;
+        await File.WriteAllTextAsync($"{storage}/config.yml", $$"""
+            version: 0.1
+            storage: { filesystem: { rootdirectory: {{storage}}/data } }
+            http: { addr: "{{Registry}}" }
+            """);
+        async Task PushAsync(string version)
+        {
+            var container = (await Cluster.Docker("create box:1 true")).Out.Trim();
+            await Cluster.Docker($"commit -c 'LABEL version={version}' {container} {Image}");
+            await Cluster.Docker($"rm {container}");
+            await Eventually.SeeAsync("the registry", 20, () => Cluster.TryDocker($"push -q {Image}"), push => push.ExitCode == 0);
+        }
+        async Task<string> RunningAsync() =>
+            (await Cluster.Docker("ps --filter name=tagged_app --format '{{.Label \"version\"}}'")).Lines[0];
+
+        using var folder = new ComposeFolder(Cluster);
+        await Cluster.Hosts.Start("h1", "registry", program, "serve", $"{storage}/config.yml");
+        try
+        {
+            await PushAsync("1");
+            Assert.Contains($"image: {Image}@sha256:", (await folder.DeployAsync(Project)).OrFail().Out, StringComparison.Ordinal);
+            await PushAsync("2");
+            Assert.Contains($" -> {Image}@sha256:", (await folder.DeployAsync(Project)).OrFail().Out, StringComparison.Ordinal);
+            Assert.Equal("2", await RunningAsync());
+
+            await Cluster.Hosts.Stop("h1", "registry");
+            var offline = (await folder.DeployAsync(Project)).OrFail().Out;
+            Assert.Contains("the recorded digest is kept", offline, StringComparison.Ordinal);
+            Assert.Contains("nothing to do", offline, StringComparison.Ordinal);
+
+            await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "rollback", "tagged", "--yes");
+            Assert.Equal("1", await RunningAsync());
+        }
+        finally
+        {
+            await Cluster.TryDocker("stack rm tagged");
+            await Cluster.Hosts.Stop("h1", "registry");
+            Directory.Delete(storage, recursive: true);
         }
     }
 

@@ -10,7 +10,8 @@ public static class ImageDigests
     public static IReadOnlyList<string> ToResolve(Deployment deployment, ClusterFacts cluster, bool all)
     {
         ArgumentNullException.ThrowIfNull(deployment);
-        bool IsChanged(WantedService service) => Labels.VersionOf(cluster.FindService(service.Name)?.Spec) != Labels.VersionOf(service.Spec);
+        bool IsChanged(WantedService service) =>
+            Labels.VersionOf(cluster.FindService(service.Name)?.Spec) != Labels.VersionOf(service.Spec);
         return
         [
             .. deployment.Services.Where(service => all || service.AlwaysPulls || IsChanged(service))

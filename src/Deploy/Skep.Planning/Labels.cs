@@ -26,7 +26,8 @@ public static class Labels
     internal static string? VersionOf(ServiceSpec? spec) => spec?.Labels?.GetValueOrDefault(Version)?.Split('-')[0];
 
     /// <summary>Whether there is a label of this name, or one below it.</summary>
-    internal static bool Has(IReadOnlyDictionary<string, string>? labels, string name) => labels?.Keys.Any(key => key == name || key.StartsWith($"{name}.", StringComparison.Ordinal)) == true;
+    internal static bool Has(IReadOnlyDictionary<string, string>? labels, string name) =>
+        labels?.Keys.Any(key => key == name || key.StartsWith($"{name}.", StringComparison.Ordinal)) == true;
 
     public static Dictionary<string, string> Of(string project, IEnumerable<KeyValuePair<string, string>>? own = null) =>
         new(own ?? [], StringComparer.Ordinal) { [DockerLabels.Stack] = project };

@@ -16,8 +16,8 @@ public static class PlanText
             yield return $"note: {finding.Place}: {finding.Text}";
         if (plan.Refusals.Any())
             yield break;
-        if (plan.Managers.Count > 0)
-            yield return $"use     {string.Join(", ", plan.Managers.Select(manager => manager.Hostname))}  (skep had drained them; the project needs tasks on managers)";
+        if (string.Join(", ", plan.Managers.Select(manager => manager.Hostname)) is { Length: > 0 } managers)
+            yield return $"use     {managers}  (skep had drained them; the project needs tasks on managers)";
         foreach (var line in plan.Services.SelectMany(LinesOf))
             yield return line;
         foreach (var service in plan.Removed)

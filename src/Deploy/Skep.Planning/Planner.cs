@@ -119,7 +119,8 @@ public static class Planner
         [.. deployment.Networks.Where(network => cluster.Networks.All(present => present.Name != network.Name))];
 
     private static List<WantedFile> Missing(
-        IReadOnlyList<WantedFile> files, IReadOnlySet<string> present, List<ServiceStep> steps, Func<ServiceSpec, IEnumerable<string>> namesOf)
+        IReadOnlyList<WantedFile> files, IReadOnlySet<string> present, List<ServiceStep> steps,
+        Func<ServiceSpec, IEnumerable<string>> namesOf)
     {
         var used = steps.Where(step => step.IsChange).SelectMany(step => namesOf(step.Spec)).ToHashSet(StringComparer.Ordinal);
         return [.. files.Where(file => used.Contains(file.Name) && !present.Contains(file.Name))];

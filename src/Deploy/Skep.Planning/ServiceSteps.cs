@@ -170,6 +170,7 @@ internal static class ServiceSteps
         // An interrupted deployment has written it, and has not seen whether it stays up.
         var isUnverified = cluster.Releases.Latest != cluster.Releases.Current && !step.Wanted.IsJob
             && !IsReleased(step, cluster);
-        return step with { IsUnfinished = isUnverified || (!progress.IsReady && !(step.Wanted.IsJob && progress.Running.Count > 0)) };
+        var isRunningJob = step.Wanted.IsJob && progress.Running.Count > 0;
+        return step with { IsUnfinished = isUnverified || !(progress.IsReady || isRunningJob) };
     }
 }

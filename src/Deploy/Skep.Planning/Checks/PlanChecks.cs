@@ -39,8 +39,8 @@ internal static class PlanChecks
         var changed = plan.Services.Where(step => step.IsChange).Select(step => step.Spec).ToList();
         var restorable = plan.Configs.Where(config => config.Content.Length > 0).Select(config => config.Name);
         var networks = changed.SelectMany(spec => spec.TaskTemplate.Networks ?? []).Select(network => network.Target)
-            .Except(
-                [.. cluster.NetworkNames.Keys, .. cluster.NetworkNames.Values, .. plan.Networks.Select(network => network.Name), "host", "none", "bridge"]);
+            .Except([.. cluster.NetworkNames.Keys, .. cluster.NetworkNames.Values, "host", "none", "bridge"])
+            .Except(plan.Networks.Select(network => network.Name));
         var missing = changed.SelectMany(ServiceSpecs.ConfigNames).Except(cluster.Configs.Concat(restorable))
             .Select(name => $"config {name}")
             .Concat(changed.SelectMany(ServiceSpecs.SecretNames).Except(cluster.Secrets).Select(name => $"secret {name}"))
@@ -181,7 +181,8 @@ internal static class PlanChecks
     private static IEnumerable<Finding> Size(DeployPlan plan)
     {
         if (plan.IsNewRelease && ReleaseContent.Write(plan.Release).Length > ReleaseContent.MaxBytes)
-            yield return new(
-                "services", $"the compressed specs exceed {ReleaseContent.MaxBytes / 1024} KB, the limit of a release. Split the project", IsRefusal: true);
+            yield return new("services",
+                $"the compressed specs exceed {ReleaseContent.MaxBytes / 1024} KB, the limit of a release. Split the project",
+                IsRefusal: true);
     }
 }

@@ -55,7 +55,8 @@ public static class ReleaseContent
             expanded.Position = 0;
             return FromJson(project, JsonNode.Parse(expanded) ?? throw new JsonException());
         }
-        catch (Exception e) when (e is InvalidDataException or JsonException or InvalidOperationException or ArgumentException or FormatException)
+        catch (Exception e) when (e is InvalidDataException or JsonException or InvalidOperationException
+            or ArgumentException or FormatException)
         {
             return null;
         }

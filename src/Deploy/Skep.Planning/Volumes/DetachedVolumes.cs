@@ -6,7 +6,8 @@ namespace Skep.Planning.Volumes;
 internal static class DetachedVolumes
 {
     public static List<VolumeStep> Of(
-        Deployment deployment, IReadOnlyList<ServiceStep> services, IReadOnlyList<Service> removed, ClusterFacts cluster, PlanOptions options, List<Finding> findings)
+        Deployment deployment, IReadOnlyList<ServiceStep> services, IReadOnlyList<Service> removed,
+        ClusterFacts cluster, PlanOptions options, List<Finding> findings)
     {
         if (deployment.IsAddon)
             return [];

@@ -123,7 +123,8 @@ internal sealed class ClusterReader(DeployContext context, string project)
     }
 
     private Task<IReadOnlyList<T>> FilesAsync<T>(
-        string path, IEnumerable<string> used, IEnumerable<WantedFile> files, string kind, Deployment deployment, CancellationToken cancellation)
+        string path, IEnumerable<string> used, IEnumerable<WantedFile> files, string kind, Deployment deployment,
+        CancellationToken cancellation)
         where T : Types.StoredObject
     {
         var external = deployment.External.Where(thing => thing.Kind == kind).Select(thing => thing.Name);
@@ -135,7 +136,8 @@ internal sealed class ClusterReader(DeployContext context, string project)
     /// Which wanted configs and secrets the services have already, under the names that docker stack gave them.
     /// </summary>
     private async Task<Dictionary<string, string>> FormerFilesAsync(
-        Deployment deployment, IEnumerable<Types.Service> services, IReadOnlyList<Types.Config> configs, IReadOnlyList<Types.Secret> secrets, CancellationToken cancellation)
+        Deployment deployment, IEnumerable<Types.Service> services, IReadOnlyList<Types.Config> configs,
+        IReadOnlyList<Types.Secret> secrets, CancellationToken cancellation)
     {
         var same = new Dictionary<string, string>();
         var used = services.SelectMany(service => service.Spec.ConfigNames().Concat(service.Spec.SecretNames())).ToHashSet();

@@ -37,9 +37,12 @@ public sealed class DeployEngine(DeployContext context)
     public async Task<IReadOnlyList<Release>> ReleasesAsync(string project, CancellationToken cancellation)
     {
         await using var leases = new Leases(context, "");
-        var (releases, isLocked) =
-            ((await HistoryAsync(project, cancellation)).All, await leases.HolderAsync(project, cancellation) is not null);
-        return [.. releases.Select(release => release.Outcome == Release.Deploying && !isLocked ? release with { Outcome = Release.Interrupted } : release)];
+        var releases = (await HistoryAsync(project, cancellation)).All;
+        if (await leases.HolderAsync(project, cancellation) is not null)
+            return releases;
+        static Release Ended(Release release) =>
+            release.Outcome == Release.Deploying ? release with { Outcome = Release.Interrupted } : release;
+        return [.. releases.Select(Ended)];
     }
 
     private static Release TargetOf(ReleaseHistory history, string project, int? release)
@@ -62,7 +65,8 @@ public sealed class DeployEngine(DeployContext context)
     }
 
     private async Task<DeployPlan> RunAsync(
-        string project, string activity, DeployOptions options, Func<PlanLoop, Task<(DeployPlan, ClusterFacts)>> planAsync, CancellationToken cancellation)
+        string project, string activity, DeployOptions options, Func<PlanLoop, Task<(DeployPlan, ClusterFacts)>> planAsync,
+        CancellationToken cancellation)
     {
         await using var leases = new Leases(context, activity);
         var registries = new Registries(context);
@@ -97,7 +101,8 @@ public sealed class DeployEngine(DeployContext context)
             }
             else if (!await LockAsync(leases, plan, options.Timeout, cancellation))
             {
-                return plan with { Number = await new ReleaseRun(context, plan, cluster, options, leases, registries).RunAsync(cancellation) };
+                var run = new ReleaseRun(context, plan, cluster, options, leases, registries);
+                return plan with { Number = await run.RunAsync(cancellation) };
             }
         }
     }

@@ -24,7 +24,10 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         var planOptions = new PlanOptions { AbandonedVolumes = options.AbandonedVolumes, Restores = restores };
         var cluster = await ReadUnpausedAsync(deployment, cancellation);
         if (restores is null && !deployment.IsAddon)
-            cluster = cluster with { Images = await registries.ResolveAsync(ImageDigests.ToResolve(deployment, cluster, options.ResolvesAllImages), cancellation) };
+        {
+            var tags = ImageDigests.ToResolve(deployment, cluster, options.ResolvesAllImages);
+            cluster = cluster with { Images = await registries.ResolveAsync(tags, cancellation) };
+        }
         var plan = Planner.Plan(deployment, cluster, planOptions);
         if (plan is { IsEmpty: true, HasRecords: false, VolumesToSearch: [] } && !plan.Refusals.Any()
             && !plan.Services.Any(step => step.IsStranded))

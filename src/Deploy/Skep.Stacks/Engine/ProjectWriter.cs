@@ -25,11 +25,15 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         foreach (var network in plan.Networks)
             await SendAsync("/networks/create", network, cancellation);
         foreach (var config in plan.Configs)
-            await SendAsync(
-                "/configs/create", new Types.ConfigSpec { Name = config.Name, Labels = new(config.Labels), Data = config.Content }, cancellation);
+        {
+            var spec = new Types.ConfigSpec { Name = config.Name, Labels = new(config.Labels), Data = config.Content };
+            await SendAsync("/configs/create", spec, cancellation);
+        }
         foreach (var secret in plan.Secrets)
-            await SendAsync(
-                "/secrets/create", new Types.SecretSpec { Name = secret.Name, Labels = new(secret.Labels), Data = secret.Content }, cancellation);
+        {
+            var spec = new Types.SecretSpec { Name = secret.Name, Labels = new(secret.Labels), Data = secret.Content };
+            await SendAsync("/secrets/create", spec, cancellation);
+        }
     }
 
     /// <param name="networks">The project's networks, one of which docker stack rm may just have removed.</param>

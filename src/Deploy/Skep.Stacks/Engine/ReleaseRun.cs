@@ -132,7 +132,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
                     .Union(_releases.Current?.Content?.Services.Select(service => service.Name) ?? [])
                     .Order(StringComparer.Ordinal),
             ];
-            return new($"{reason}. Not rolled back: {e.Message.TrimEnd('.')}. Check these services, or deploy again: {string.Join(", ", unknown)}")
+            var remedy = $"Check these services, or deploy again: {string.Join(", ", unknown)}";
+            return new($"{reason}. Not rolled back: {e.Message.TrimEnd('.')}. {remedy}")
             {
                 Details = details,
                 Differences = unknown,

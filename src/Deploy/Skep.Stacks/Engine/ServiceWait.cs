@@ -95,7 +95,8 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
 
     private static string StateOf(ServiceStep step, ServiceProgress progress) => step.Wanted.IsJob
         ? $"{step.Name}: {progress.Completed}/{progress.Desired} completed"
-        : $"{step.Name}: {progress.Running.Count}/{progress.Desired} running{(progress.Running.Count >= progress.Desired ? ", monitoring" : "")}";
+        : $"{step.Name}: {progress.Running.Count}/{progress.Desired} running"
+            + (progress.Running.Count >= progress.Desired ? ", monitoring" : "");
 
     private static string OutcomeOf(ServiceStep step, ServiceProgress progress) => (step.Wanted.IsJob, progress) switch
     {
@@ -121,7 +122,8 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
         try
         {
             var view = await ClusterViews.OpenAsync(context.Api, cancellation);
-            reasons = [.. (await view.WhyAsync(service.ID, "", cancellation)).Skip(1).Where(reason => reason is { Severity: not "good", Cause: not View.DataTroubles.Backups })];
+            var causes = (await view.WhyAsync(service.ID, "", cancellation)).Skip(1);
+            reasons = [.. causes.Where(reason => reason is { Severity: not "good", Cause: not View.DataTroubles.Backups })];
         }
         catch (CommandException)
         {

@@ -93,10 +93,12 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
             && context.Clock.GetUtcNow() - service.CreatedAt?.ToDateTimeOffset() > MaxAge;
 
     /// <summary>Managers do not know the nodes' data roots. Most are like the manager's, with their own hostname in it.</summary>
-    private static IEnumerable<string> DataRootsOf(Types.SystemInfo engine) =>
-        new[] { string.Join('/', engine.DockerRootDir.Split('/').Select(part => part.Length > 0 && part == engine.Name ? "{{.Node.Hostname}}" : part)), DefaultDataRoot }
-            .Where(root => root.Length > 0)
-            .Distinct();
+    private static IEnumerable<string> DataRootsOf(Types.SystemInfo engine)
+    {
+        var parts = engine.DockerRootDir.Split('/')
+            .Select(part => part.Length > 0 && part == engine.Name ? "{{.Node.Hostname}}" : part);
+        return new[] { string.Join('/', parts), DefaultDataRoot }.Where(root => root.Length > 0).Distinct();
+    }
 
     private async Task ProbeAsync(
         string root, Dictionary<string, Dictionary<string, bool>> answers, List<string> nodes, long began, CancellationToken cancellation)

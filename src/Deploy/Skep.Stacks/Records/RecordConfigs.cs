@@ -12,13 +12,14 @@ internal static class RecordConfigs
     /// <param name="present">As it was read; null if there was none.</param>
     /// <returns>False if somebody else wrote first.</returns>
     public static async Task<bool> TryWriteAsync(
-        DockerApi api, Types.Config? present, string name, Dictionary<string, string> labels, byte[] data, CancellationToken cancellation)
+        DockerApi api, Types.Config? present, string name, Dictionary<string, string> labels, byte[] data,
+        CancellationToken cancellation)
     {
         try
         {
             var path = present is null ? "/configs/create" : $"/configs/{present.ID}/update?version={present.Version.Index}";
-            await api.SendAsync(
-                path, new Types.ConfigSpec { Name = name, Labels = labels, Data = present is null ? data : present.Spec.Data }, cancellation);
+            var spec = new Types.ConfigSpec { Name = name, Labels = labels, Data = present is null ? data : present.Spec.Data };
+            await api.SendAsync(path, spec, cancellation);
             return true;
         }
         catch (CommandException e) when (present is null ? e.IsNameTaken : e.IsOutOfSequence || e.HttpStatus == 404)

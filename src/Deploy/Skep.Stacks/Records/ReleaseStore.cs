@@ -18,8 +18,11 @@ public sealed class ReleaseStore(DockerApi api)
     }
 
     /// <summary>The releases of all projects.</summary>
-    public async Task<IReadOnlyList<Release>> ReadAllAsync(CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Config>("/configs", cancellation, IsRelease)).Select(config => Release.Parse(config.Spec)).OfType<Release>()];
+    public async Task<IReadOnlyList<Release>> ReadAllAsync(CancellationToken cancellation)
+    {
+        var configs = await api.ListAsync<Types.Config>("/configs", cancellation, IsRelease);
+        return [.. configs.Select(config => Release.Parse(config.Spec)).OfType<Release>()];
+    }
 
     /// <summary>The names of the projects that have releases.</summary>
     public async Task<IReadOnlyList<string>> ProjectsAsync(CancellationToken cancellation) =>
