@@ -44,8 +44,9 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <param name="isDryRun">Whether only its name is wanted.</param>
     public async Task<ServiceImage> EnsureImageAsync(string? given, CancellationToken cancellation, bool isDryRun = false)
     {
-        var name = given ?? await (isDryRun ? new SystemImageLoader(api, SystemImage.Find(), say)
-            .NameAsync(cancellation) : DistributeSystemImageAsync(cancellation));
+        var name = given ?? await (isDryRun ? SystemImageNameAsync(cancellation) : DistributeSystemImageAsync(cancellation));
+        if (isDryRun && given is null && await ServiceAsync(cancellation) is null)
+            say("start   the built-in registry, which brings Skep's image to the nodes. See: skep image up --dry-run");
         var isOurs = name.StartsWith($"{Registry}/", StringComparison.Ordinal);
         return new(name, isOurs ? await CredentialsAsync(cancellation) : null);
     }
@@ -66,8 +67,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     public async Task<Planning.DeployPlan> PlanAsync(StoreOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return await Setup.PlanAsync(
-            (await EnsureImageAsync(options.Image, cancellation, isDryRun: true)).Name, options, cancellation);
+        return await Setup.PlanAsync(options.Image ?? await SystemImageNameAsync(cancellation), options, cancellation);
     }
 
     /// <summary>Who needs which image.</summary>
@@ -114,6 +114,9 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     internal Stream RunOnManager(string image, string command) => DockerStream.Open(
         host, "run", "-i", "--rm", "--network", "host", "--userns", "host", "--log-driver", "none", "--read-only",
         "--cap-drop", "ALL", image, "image", command);
+
+    private Task<string> SystemImageNameAsync(CancellationToken cancellation) =>
+        new SystemImageLoader(api, SystemImage.Find(), say).NameAsync(cancellation);
 
     /// <returns>The image's name.</returns>
     private async Task<string> DistributeSystemImageAsync(CancellationToken cancellation)

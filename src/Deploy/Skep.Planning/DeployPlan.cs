@@ -25,6 +25,9 @@ public sealed record DeployPlan
     /// <summary>Services that the project no longer has.</summary>
     public IReadOnlyList<Service> Removed { get; init; } = [];
 
+    /// <summary>Running migrations that it replaces or removes. It waits for their end before it changes anything.</summary>
+    public IReadOnlyList<Service> RunningMigrations { get; init; } = [];
+
     public IReadOnlyList<VolumeStep> Volumes { get; init; } = [];
 
     /// <summary>Volumes whose place the plan has guessed. Ask the nodes for them, and plan again.</summary>

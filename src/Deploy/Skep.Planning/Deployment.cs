@@ -34,6 +34,10 @@ public sealed record Deployment
     /// <summary>The names of the services that an add-on no longer has.</summary>
     public IReadOnlyList<string> Retired { get; init; } = [];
 
+    /// <summary>Whether another service waits for this one to complete.</summary>
+    public bool Awaits(string name) => Services.FirstOrDefault(service => service.Name == name) is { } job
+        && Services.Any(other => other.After.GetValueOrDefault(job.Key) == Readiness.Completed);
+
     /// <summary>Whether a running service is the deployment's to update or remove.</summary>
     public bool Owns(ServiceSpec service) =>
         service.Stack() == Name

@@ -18,6 +18,8 @@ public static class PlanText
             yield break;
         if (string.Join(", ", plan.Managers.Select(manager => manager.Hostname)) is { Length: > 0 } managers)
             yield return $"use     {managers}  (skep had drained them; the project needs tasks on managers)";
+        foreach (var job in plan.RunningMigrations)
+            yield return $"wait    {job.Spec.Name}  (its last run has not ended)";
         foreach (var line in plan.Services.SelectMany(LinesOf))
             yield return line;
         foreach (var service in plan.Removed)

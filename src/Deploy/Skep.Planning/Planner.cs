@@ -42,6 +42,7 @@ public static class Planner
             Secrets = Missing(deployment.Secrets, cluster.Secrets, steps, ServiceSpecs.SecretNames),
             Services = steps,
             Removed = removed,
+            RunningMigrations = RunningMigrations(deployment, steps, removed, cluster),
             Volumes = [.. placement.Volumes, .. DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings)],
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
@@ -50,7 +51,7 @@ public static class Planner
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
                 || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, release),
         };
-        return plan with { Findings = [.. findings, .. placement.Findings, .. PlanChecks.Of(plan, cluster)] };
+        return plan with { Findings = [.. findings, .. placement.Findings, .. PlanChecks.Of(plan, cluster, options)] };
     }
 
     /// <summary>Plans the way back from a failed deployment: the services that it wrote get their exact former specs.</summary>
@@ -101,6 +102,19 @@ public static class Planner
     private static IEnumerable<Service> ServersInPlaceOfJobs(List<ServiceStep> steps) =>
         steps.Where(step => step.IsSkipped).Select(step => step.Present).OfType<Service>()
             .Where(service => !service.Spec.IsJob());
+
+    /// <summary>A job that another service waits for is meant to end. Any other may be a server.</summary>
+    private static List<Service> RunningMigrations(
+        Deployment deployment, List<ServiceStep> steps, List<Service> removed, ClusterFacts cluster)
+    {
+        var projects = cluster.Releases.All.Select(release => release.Content).OfType<Deployment>().Append(deployment);
+        return
+        [
+            .. steps.Where(step => step.IsChange).Select(step => step.Present).OfType<Service>().Concat(removed)
+                .Where(service => ServiceSteps.IsRunning(service, cluster))
+                .Where(job => projects.Any(project => project.Awaits(job.Spec.Name))),
+        ];
+    }
 
     /// <summary>An unchanged service keeps its version label, and the release says so. See <see cref="Adoption.IsNeeded"/>.</summary>
     private static WantedService Recorded(ServiceStep step)

@@ -135,7 +135,8 @@ internal static class ServiceSteps
         return [FormattableString.Invariant($"replicas: {spec.Replicas()} (autoscaled)")];
     }
 
-    private static bool IsRunning(Service? service, ClusterFacts cluster) =>
+    /// <summary>Whether it is a job with a running task.</summary>
+    public static bool IsRunning(Service? service, ClusterFacts cluster) =>
         service?.Spec.IsJob() == true && cluster.Tasks[service.ID].Any(task => task.IsRunning());
 
     /// <summary>Whether the current release has this version of a job, and a later attempt has left another one.</summary>

@@ -3,7 +3,7 @@ using Skep.Docker;
 namespace Skep.View;
 
 /// <summary>Explains tasks that cannot pull from the built-in registry. No login and no rollback helps those.</summary>
-internal static class RegistryTroubles
+public static class RegistryTroubles
 {
     private const string OldAgentImage = "127.0.0.1:9325/skep-monitor:";
 
@@ -15,8 +15,10 @@ internal static class RegistryTroubles
         "`skep image up` repairs the built-in registry. If `skep image ls` does not list the image, `skep deploy` or "
         + "`skep image push` sends it again";
 
+    public static bool IsPull(Trouble trouble) => trouble?.Remedy is SystemImageRemedy or OtherImageRemedy;
+
     /// <returns>Null if the task's image is from another registry.</returns>
-    public static (string Why, string Remedy)? CauseOf(TaskRow task)
+    internal static (string Why, string Remedy)? CauseOf(TaskRow task)
     {
         var (image, node) = (task.Image.Split('@')[0], task.Node.Length > 0 ? task.Node : "its node");
         if (image.StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal))
@@ -29,10 +31,10 @@ internal static class RegistryTroubles
     }
 
     /// <summary>While the registry itself lacks its image, it is the one cause of all failed pulls.</summary>
-    public static IEnumerable<Trouble> Merge(IEnumerable<Trouble> troubles)
+    internal static IEnumerable<Trouble> Merge(IEnumerable<Trouble> troubles)
     {
         var all = troubles.ToList();
-        var pulls = all.FindAll(trouble => trouble.Remedy is SystemImageRemedy or OtherImageRemedy);
+        var pulls = all.FindAll(IsPull);
         if (pulls.Find(trouble => trouble.Name == BuiltInRegistry.Service) is not { } cause)
             return all;
         var others = pulls.Select(trouble => trouble.Name).Where(name => name != cause.Name).Distinct().ToList();

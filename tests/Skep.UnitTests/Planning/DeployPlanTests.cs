@@ -114,6 +114,26 @@ public sealed class DeployPlanTests : PlanFixture
     }
 
     [Fact]
+    public void A_running_migration_is_waited_for_before_it_is_replaced_or_removed_but_a_server_is_not()
+    {
+        var web = Wanted("web") with { After = new Dictionary<string, Readiness> { ["migrate"] = Readiness.Completed } };
+        var server = With(s_job, spec => spec.Name = "server") with { Key = "server" };
+        Deploy(s_job, server, web);
+        Assert.Empty(Plan(WithVariable(s_job, "2"), server, web).RunningMigrations);
+
+        Tasks.ForEach(task => task.Status.State = "running");
+        Assert.Equal("migrate", Assert.Single(Plan(WithVariable(s_job, "2"), WithVariable(server, "2"), web).RunningMigrations).ID);
+        Assert.Equal("migrate", Assert.Single(Plan(Wanted("web")).RunningMigrations).ID);
+        Assert.Empty(Plan(s_job, server, WithVariable(web, "2")).RunningMigrations);
+    }
+
+    [Fact]
+    public void A_project_cannot_take_the_name_of_an_addon() => Assert.StartsWith(
+        "skep-edge is one of Skep's own stacks",
+        Refusal(Plan(Project(Wanted("web")) with { Name = "skep-edge" })),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void A_rollback_restores_a_removed_service_and_runs_no_migration()
     {
         Deploy(s_job, Wanted("web"), Wanted("worker"));

@@ -38,11 +38,39 @@ public sealed class ReleaseTests : PlanFixture
         var history = new ReleaseHistory([Of(1, Release.Succeeded, 0), Of(2, Release.Succeeded, 1), Of(3, Release.Succeeded, 2)]);
         Assert.Equal(2, history.RollbackTarget("shop", null).Number);
         Assert.Equal(1, history.With(Of(4, Release.Succeeded, 1, Release.Rollback)).RollbackTarget("shop", null).Number);
+        Assert.Equal(3, new ReleaseHistory(history.All) { IsRemoved = true }.RollbackTarget("shop", null).Number);
 
         history = history.With(Of(4, Release.Failed, 3));
         Assert.Equal(3, history.RollbackTarget("shop", null).Number);
         Assert.StartsWith("release 4 of shop did not succeed",
             Assert.Throws<InvalidDataException>(() => history.RollbackTarget("shop", 4)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_undo_says_that_a_job_was_left_and_whether_it_still_runs()
+    {
+        var job = With(Wanted("migrate"), spec => spec.Mode = new() { ReplicatedJob = new() });
+        Deploy(job, Wanted("web"));
+        var before = Cluster;
+        Run(WithVariable(job, "2").Spec);
+        Assert.Equal(
+            "Rolled back to release 1. The job migrate is not rolled back, and what it has changed stays",
+            UndoResult.Of("shop", before, Cluster).Text);
+
+        Tasks[^1].Status.State = "running";
+        Run(WithVariable(Wanted("web"), "2").Spec);
+        var result = UndoResult.Of("shop", before, Cluster);
+        Assert.Contains("differ from release 1: web. The job migrate is still running", result.Text, StringComparison.Ordinal);
+        Assert.Equal(["migrate", "web"], result.Differences);
+    }
+
+    [Fact]
+    public void An_undone_takeover_does_not_differ_by_a_missing_volume_pin()
+    {
+        Run(Wanted("db", "data").Spec);
+        var before = Cluster;
+        Releases.AddRange(Plan(Wanted("db", "data")).Adopted);
+        Assert.Equal("Rolled back to release 1", UndoResult.Of("shop", before, Cluster).Text);
     }
 
     [Fact]

@@ -96,6 +96,7 @@ public sealed class VolumePlanTests : PlanFixture
         var moved = Placed(s_db, "node.hostname==w1");
         Abandoned.Add("other");
         Assert.Contains("skep volume move data NODE", Refusal(Plan(moved)), StringComparison.Ordinal);
+        Abandoned.Remove("other");
         Abandoned.Add("data");
         Assert.True(
             Plan(moved) is { Findings: [], Services: [{ RestartsTasks: true }], Volumes: [{ State: VolumeState.Empty, NewRecord: { Hostname: "w1", Id: "" } }] });
@@ -116,6 +117,35 @@ public sealed class VolumePlanTests : PlanFixture
         Abandoned.Add("data");
         Assert.Equal(
             [VolumeState.New, VolumeState.Detached], Plan(renamed, Wanted("web")).Volumes.Select(volume => volume.State));
+    }
+
+    [Fact]
+    public void A_volume_that_is_renamed_after_the_removal_of_its_service_gets_a_note()
+    {
+        Deploy(s_db);
+        Remove("db");
+        Assert.Empty(Plan(s_db).Findings);
+        var note = Assert.Single(Plan(With(Wanted("db", "pgdata"), spec => spec.Mounts()[0].Target = "/data")).Findings);
+        Assert.Equal(
+            ("in release 1, /data was the volume data. Its data stays on w1, and db starts without it", false),
+            (note.Text, note.IsRefusal));
+    }
+
+    [Fact]
+    public void A_renamed_folder_gets_a_note_that_names_the_former_project()
+    {
+        Run(With(Wanted("store_db", "store_data"), spec => spec.Labels = Labels.Of("store")).Spec);
+        var note = Assert.Single(Plan(Wanted("shop_db", "shop_data")).Findings);
+        Assert.EndsWith("add: -p store", note.Text, StringComparison.Ordinal);
+        Assert.Empty(Plan(Wanted("shop_db", "shop_data"), Wanted("shop_web")).Findings);
+    }
+
+    [Fact]
+    public void Abandoning_an_unknown_volume_gets_a_note()
+    {
+        Deploy(s_db);
+        Abandoned.UnionWith(["data", "nope"]);
+        Assert.StartsWith("shop has no volume nope", Assert.Single(Plan(s_db).Findings).Text, StringComparison.Ordinal);
     }
 
     [Fact]

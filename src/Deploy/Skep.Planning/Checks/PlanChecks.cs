@@ -11,15 +11,24 @@ internal static class PlanChecks
     private static readonly (string Label, string Key)[] s_automation =
         [("skep.schedule", "x-schedule"), ("skep.scale", "x-scale"), ("skep.rebalance", "x-rebalance")];
 
-    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster) =>
+    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
     [
+        .. Name(plan),
         .. MissingObjects(plan, cluster),
         .. Networks(plan, cluster),
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
+        .. DataHints.Of(plan, cluster, options),
         .. Size(plan),
     ];
+
+    private static IEnumerable<Finding> Name(DeployPlan plan)
+    {
+        if (!plan.Release.IsAddon
+            && plan.Project is Routes.EdgeNames.Stack or BuiltInRegistry.Stack or VolumeLabels.Stack or "skep-monitor")
+            yield return new("name", $"{plan.Project} is one of Skep's own stacks. Choose another name with -p", IsRefusal: true);
+    }
 
     private static IEnumerable<Finding> MissingObjects(DeployPlan plan, ClusterFacts cluster)
     {

@@ -8,6 +8,9 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<Release> All { get; } = [.. releases.OrderBy(release => release.Number)];
 
+    /// <summary>Whether the project has no services now, as after docker stack rm.</summary>
+    public bool IsRemoved { get; init; }
+
     public Release? Latest => All.Count > 0 ? All[^1] : null;
 
     /// <summary>The last successful release.</summary>
@@ -33,8 +36,8 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
     public ReleaseHistory With(Release release) => new(All.Where(other => other.Number != release.Number).Append(release));
 
     /// <summary>
-    /// Chooses the release that a rollback restores. By default that is the current one after a failed deployment, and
-    /// otherwise the one before it. Repeated rollbacks go further back.
+    /// Chooses the release that a rollback restores. By default that is the current one after a failed deployment or
+    /// docker stack rm, and otherwise the one before it. Repeated rollbacks go further back.
     /// </summary>
     /// <param name="number">The release that the user asked for; null for the default.</param>
     /// <exception cref="InvalidDataException">There is none. The message says why.</exception>
@@ -46,7 +49,7 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
         if (Current is null)
             throw new InvalidDataException($"project {project} has no successful release to roll back to. {listing}");
         var lastDeploymentFailed = SinceCurrent.Any(release => release != Current && release.Action == Release.Deploy);
-        var wanted = number ?? (lastDeploymentFailed ? Current.Number : Current.Previous);
+        var wanted = number ?? (lastDeploymentFailed || IsRemoved ? Current.Number : Current.Previous);
         if (wanted == 0 && number is null)
             throw new InvalidDataException($"project {project} has no earlier release to roll back to. {listing}");
         return All.FirstOrDefault(release => release.Number == wanted) switch

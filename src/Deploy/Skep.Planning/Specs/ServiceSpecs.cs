@@ -30,6 +30,13 @@ public static class ServiceSpecs
 
     public static string Image(this ServiceSpec spec) => spec?.TaskTemplate.ContainerSpec?.Image ?? "";
 
+    /// <summary>Its image without tag and digest.</summary>
+    public static string Repository(this ServiceSpec spec)
+    {
+        var name = WithoutDigest(spec.Image());
+        return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
+    }
+
     public static string WithoutDigest(string image) => image?.Split('@')[0] ?? "";
 
     public static bool HasDigest(string image) => image?.Contains('@', StringComparison.Ordinal) == true;

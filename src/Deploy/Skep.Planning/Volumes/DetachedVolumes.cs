@@ -41,8 +41,11 @@ internal static class DetachedVolumes
                 .FirstOrDefault(found => found is not null) is var (service, target))
             {
                 var now = service.Spec.Mounts().FirstOrDefault(mount => mount.Target == target)?.Source;
-                findings.Add(new($"services.{service.Key}.volumes",
-                    $"{target} would be {(now is { Length: > 0 } ? now : "empty")} instead of the volume {name}. {remedy}", IsRefusal: true));
+                var problem = now is { Length: > 0 }
+                    ? $"{target} would be {now} instead of the volume {name}. "
+                        + (options.Restores is null ? $"If you have only renamed it, give it 'name: {name}'. " : "")
+                    : $"{target} would be empty instead of the volume {name}. ";
+                findings.Add(new($"services.{service.Key}.volumes", problem + remedy, IsRefusal: true));
             }
             else if (isOtherProject)
             {
@@ -60,14 +63,8 @@ internal static class DetachedVolumes
     {
         var successor = services.Find(service => service.Name == user.Spec.Name)
             ?? services.Find(service => cluster.FindService(service.Name) is null
-                && RepositoryOf(service.Spec.Image()) == RepositoryOf(user.Spec.Image())
+                && service.Spec.Repository() == user.Spec.Repository()
                 && service.Spec.Mounts().Any(other => other.Target == mount.Target));
         return successor is null ? null : (successor, mount.Target);
-    }
-
-    private static string RepositoryOf(string image)
-    {
-        var name = ServiceSpecs.WithoutDigest(image);
-        return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
     }
 }

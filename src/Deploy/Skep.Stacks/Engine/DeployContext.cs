@@ -60,7 +60,8 @@ public sealed record DeployOptions
 
 /// <summary>The plan has refusals. Nothing was changed.</summary>
 public sealed class DeployRefusedException(DeployPlan plan) : CommandException(
-    $"cannot deploy {plan.Project}: {string.Join("; ", plan.Refusals.Select(refusal => $"{refusal.Place}: {refusal.Text}"))}")
+    $"cannot {(plan.Restores is null ? "deploy" : "roll back")} {plan.Project}: "
+    + string.Join("; ", plan.Refusals.Select(refusal => $"{refusal.Place}: {refusal.Text}")))
 {
     public DeployPlan Plan => plan;
 }

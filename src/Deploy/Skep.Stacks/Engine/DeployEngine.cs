@@ -32,17 +32,17 @@ public sealed class DeployEngine(DeployContext context)
     }
 
     /// <summary>
-    /// Oldest first, with those that the next deployment records for what docker stack deploy or 0.2.0 has deployed.
+    /// Includes the releases that the next deployment records for what docker stack deploy or 0.2.0 has deployed.
     /// </summary>
-    public async Task<IReadOnlyList<Release>> ReleasesAsync(string project, CancellationToken cancellation)
+    public async Task<ReleaseHistory> ReleasesAsync(string project, CancellationToken cancellation)
     {
         await using var leases = new Leases(context, "");
-        var releases = (await HistoryAsync(project, cancellation)).All;
+        var history = await HistoryAsync(project, cancellation);
         if (await leases.HolderAsync(project, cancellation) is not null)
-            return releases;
+            return history;
         static Release Ended(Release release) =>
             release.Outcome == Release.Deploying ? release with { Outcome = Release.Interrupted } : release;
-        return [.. releases.Select(Ended)];
+        return new(history.All.Select(Ended)) { IsRemoved = history.IsRemoved };
     }
 
     private static Release TargetOf(ReleaseHistory history, string project, int? release)
@@ -61,7 +61,7 @@ public sealed class DeployEngine(DeployContext context)
     {
         var nothing = new Deployment { Name = project, Networks = [], Configs = [], Secrets = [], Services = [], Findings = [] };
         var cluster = await new ClusterReader(context, project).ReadAsync(nothing, cancellation);
-        return new([.. cluster.Releases.All, .. Adoption.ReleasesOf(project, cluster)]);
+        return new([.. cluster.Releases.All, .. Adoption.ReleasesOf(project, cluster)]) { IsRemoved = cluster.Services.Count == 0 };
     }
 
     private async Task<DeployPlan> RunAsync(

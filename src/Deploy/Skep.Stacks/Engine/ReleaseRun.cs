@@ -24,6 +24,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     /// <exception cref="DeployFailedException">It has failed.</exception>
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
+        foreach (var job in plan.RunningMigrations)
+            await UntilEndedAsync(job, cancellation);
         var release = await BeginAsync(cancellation);
         CommandException? unrelated;
         try
@@ -47,6 +49,20 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         };
     }
 
+    private async Task UntilEndedAsync(Types.Service job, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        {
+            var (_, tasks) = await _reader.ServicesAsync(service => service.ID == job.ID, cancellation);
+            if (!tasks[job.ID].Any(task => task.IsRunning()))
+                return;
+            if (context.Clock.GetElapsedTime(began) > options.Timeout)
+                throw new CommandException($"the job {job.Spec.Name} is still running, so nothing was changed. "
+                    + $"Try again when it has ended, or stop it: docker service rm {job.Spec.Name}");
+            context.Progress.Waiting($"waiting until the last run of {job.Spec.Name} has ended");
+        }
+    }
+
     /// <returns>Null if the current release only needs to be waited for.</returns>
     private async Task<Release?> BeginAsync(CancellationToken cancellation)
     {
@@ -55,7 +71,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         foreach (var adopted in plan.Adopted)
             await CreateAsync(adopted, cancellation);
         // Only now is it known which jobs do not end. See Release.RunningJobs.
-        var servers = before.Services.Where(service => service.Spec.IsJob()
+        var servers = before.Services.Except(plan.RunningMigrations).Where(service => service.Spec.IsJob()
             && before.Tasks[service.ID].Any(task => task.IsRunning())).Select(service => service.Spec.Name).ToList();
         if (_releases.Current is { } current && current == _releases.Latest && servers.Except(current.RunningJobs).Any())
             await SaveAsync(current with { RunningJobs = servers }, cancellation);
@@ -112,17 +128,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
                     CancellationToken.None);
             await RestoreAsync(waits: !isInterrupted);
             await PruneAsync();
-            var differences = await DifferencesAsync();
-            var state = (_releases.Current, differences) switch
-            {
-                (null, _) when before.Services.Count > 0 => "Rolled back",
-                (null, []) => $"Nothing of {plan.Project} is left running",
-                (null, _) => $"Still deployed: {string.Join(", ", differences)}",
-                ({ } current, []) => $"Rolled back to release {current.Number}",
-                ({ } current, _) =>
-                    $"Rolled back, but these services differ from release {current.Number}: {string.Join(", ", differences)}",
-            };
-            return new($"{reason}. {state}") { Details = details, Differences = differences };
+            var state = UndoResult.Of(plan.Project, before, await ReadAsync(_releases.Current?.Content ?? plan.Release));
+            return new($"{reason}. {state.Text}") { Details = details, Differences = state.Differences };
         }
         catch (CommandException e)
         {
@@ -173,16 +180,6 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             if (spec.Availability == "active")
                 (spec.Availability, (spec.Labels ??= [])[DockerLabels.Drained]) = ("drain", "active");
         }, CancellationToken.None);
-    }
-
-    private async Task<List<string>> DifferencesAsync()
-    {
-        var (current, cluster) = (_releases.Current, await ReadAsync(_releases.Current?.Content ?? plan.Release));
-        if (current?.Content is not { } content)
-            return [.. cluster.Services.Select(service => service.Spec.Name).Order(StringComparer.Ordinal)];
-        var back = Planner.Plan(content, cluster, new() { Restores = current });
-        var changed = back.Services.Where(step => step.Present is null || step.Changes.Count > 0).Select(step => step.Name);
-        return [.. changed.Concat(back.Removed.Select(service => service.Spec.Name)).Order(StringComparer.Ordinal)];
     }
 
     private async Task<ClusterFacts> ReadAsync(Deployment deployment) =>

@@ -21,9 +21,8 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly long _began = context.Clock.GetTimestamp();
     private readonly Dictionary<string, Types.ServiceSpec> _specs = [];
-    private readonly Dictionary<string, ServiceWatch> _watches = plan.Services.ToDictionary(step => step.Name, step =>
-        new ServiceWatch(step, plan.Services.Any(
-            other => other.Wanted.After.GetValueOrDefault(step.Wanted.Key) == Readiness.Completed), plan.Release.IsAddon));
+    private readonly Dictionary<string, ServiceWatch> _watches = plan.Services.ToDictionary(
+        step => step.Name, step => new ServiceWatch(step, plan.Release.Awaits(step.Name), plan.Release.IsAddon));
 
     /// <summary>Whether a service has its new spec for good, and some of its tasks run.</summary>
     public bool RunsPartly(ServiceStep step) =>
@@ -131,7 +130,9 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
         }
         var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
-        var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text))
+        // Most remedies are to roll back, which happens now anyway.
+        var remedies = reasons.Where(View.RegistryTroubles.IsPull).Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
+        var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
         return new(step, $"{what}: {why}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
     }

@@ -16,9 +16,11 @@ internal static class ReleasesCommand
 
     public static Command Create(Option<string?> host)
     {
-        var name = new Argument<string?>(
-            "PROJECT")
-        { Description = "Project name (default: the latest release of every project)", Arity = ArgumentArity.ZeroOrOne };
+        var name = new Argument<string?>("PROJECT")
+        {
+            Description = "Project name (default: the latest release of every project)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var json = CommonOptions.Json();
         return new Command("releases", """
             List a project's releases: who deployed what and when, and whether it succeeded.
@@ -34,7 +36,7 @@ internal static class ReleasesCommand
             var rows = new List<(Release Release, ReleaseHistory History)>();
             foreach (var one in projects)
             {
-                var history = new ReleaseHistory(await engine.ReleasesAsync(one, cancellation));
+                var history = await engine.ReleasesAsync(one, cancellation);
                 rows.AddRange(history.All.TakeLast(project is null ? 1 : int.MaxValue).Select(release => (release, history)));
             }
             if (project is not null && rows.Count == 0)
@@ -53,7 +55,7 @@ internal static class ReleasesCommand
     [
         release.Project,
         release.Number.ToString(CultureInfo.InvariantCulture),
-        release == history.Current ? "current" : release.Outcome,
+        release != history.Current ? release.Outcome : history.IsRemoved ? "removed" : "current",
         release.Time > DateTimeOffset.UnixEpoch
             ? release.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
             : "",
@@ -63,7 +65,8 @@ internal static class ReleasesCommand
         {
             Release.Rollback => $"rollback to {release.Restored}",
             Release.Adopt => "deployed without a release record",
-            _ => string.Join(", ", history.ChangedBy(release).Select(service => service.Key)),
+            _ when release.Content is null => "",
+            _ => string.Join(", ", history.ChangedBy(release).Select(service => service.Key).DefaultIfEmpty("none")),
         },
     ];
 
@@ -72,7 +75,7 @@ internal static class ReleasesCommand
         ["project"] = release.Project,
         ["number"] = release.Number,
         ["outcome"] = release.Outcome,
-        ["current"] = release == history.Current,
+        ["current"] = release == history.Current && !history.IsRemoved,
         ["action"] = release.Action,
         ["restores"] = release.Restored > 0 ? release.Restored : null,
         ["time"] = release.Time > DateTimeOffset.UnixEpoch ? release.Time : null,

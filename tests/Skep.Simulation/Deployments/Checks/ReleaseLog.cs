@@ -31,14 +31,14 @@ internal sealed class ReleaseLog(SimulatedCluster cluster, IReadOnlyList<Command
     public ComposeFile FileOf(int number) => _entries[number].File;
 
     /// <summary>
-    /// What skep rollback must restore: the current release after a failed deploy, else the one before it.
+    /// What skep rollback must restore: the current release after a failed deploy or a removal, else the one before it.
     /// </summary>
     public int? DefaultRollback()
     {
         if (Successful is not [.., var current] successful)
             return null;
         var hasFailedDeploy = _entries.Any(entry => entry.Key > current && entry.Value.Command?.IsRollback == false);
-        var number = hasFailedDeploy ? current : _entries[current].Previous;
+        var number = hasFailedDeploy || !cluster.ServicesOf(ComposeFile.Stack).Any() ? current : _entries[current].Previous;
         return successful.Contains(number) ? number : null;
     }
 

@@ -1,0 +1,52 @@
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
+
+namespace Skep.Planning.Checks;
+
+/// <summary>Notes on data that the user may expect, where nothing that runs loses any and so nothing is refused.</summary>
+internal static class DataHints
+{
+    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
+        [.. FormerVolumes(plan, cluster), .. RenamedProject(plan, cluster), .. UnknownVolumes(plan, cluster, options)];
+
+    /// <summary>A service that was removed by hand comes back with another volume at the same path.</summary>
+    private static IEnumerable<Finding> FormerVolumes(DeployPlan plan, ClusterFacts cluster) =>
+        from step in plan.Services
+        where step.Action == ServiceAction.Create
+        from former in cluster.Releases.Current?.FindService(step.Name)?.Spec.Mounts() ?? []
+        let record = cluster.VolumeRecords.GetValueOrDefault(former.Source)
+        where record is not null && plan.Volumes.All(volume => volume.Name != former.Source)
+        select new Finding(
+            $"services.{step.Wanted.Key}.volumes",
+            $"in release {cluster.Releases.Current!.Number}, {former.Target} was the volume {former.Source}. "
+                + $"Its data stays on {record.Hostname}, and {step.Name} starts without it",
+            IsRefusal: false);
+
+    /// <summary>A project is named after its folder, so a renamed or copied folder gets new volumes.</summary>
+    private static IEnumerable<Finding> RenamedProject(DeployPlan plan, ClusterFacts cluster)
+    {
+        if (cluster.Releases.Current is not null || !plan.Volumes.Any(volume => volume.State == VolumeState.New))
+            yield break;
+        static IEnumerable<string> Shapes(string project, IEnumerable<ServiceSpec> specs) => specs
+            .Select(spec => $"{spec.Name[Math.Min(project.Length, spec.Name.Length)..]} {spec.Repository()}")
+            .Order(StringComparer.Ordinal);
+        var own = Shapes(plan.Project, plan.Services.Select(step => step.Spec)).ToList();
+        var twin = cluster.Others.Select(service => service.Spec).GroupBy(spec => spec.Stack() ?? "")
+            .FirstOrDefault(stack => Shapes(stack.Key, stack).SequenceEqual(own));
+        if (twin is not null)
+        {
+            yield return new("name",
+                $"{plan.Project} is a new project with empty volumes, and {twin.Key} has the same services. "
+                + $"To update that project instead, add: -p {twin.Key}", IsRefusal: false);
+        }
+    }
+
+    private static IEnumerable<Finding> UnknownVolumes(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
+        options.AbandonedVolumes
+            .Except(plan.FinalSpecs.SelectMany(spec => spec.TaskTemplate.Sources()))
+            .Except(plan.Volumes.Select(volume => volume.Name).Concat(cluster.VolumeRecords.Keys))
+            .Select(name => new Finding(
+                PlanOptions.AbandonOption,
+                $"{plan.Project} has no volume {name}. Use its name in the cluster, which usually begins with {plan.Project}_",
+                IsRefusal: false));
+}
