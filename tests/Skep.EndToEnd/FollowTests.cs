@@ -42,15 +42,18 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
             """);
         Assert.Contains("the project shop is already deployed from", await RefusalAsync("--follow ../crm#main"));
         Assert.Contains("shop deploys the project shop, not blog", await RefusalAsync("--follow ../shop.git#main -f blog.yaml"));
+        Assert.Contains("the commit has no typo.yaml", await RefusalAsync("--follow ../shop.git#main -f typo.yaml"));
         Assert.Contains("This replaces", await ShellAsync("git push -q ../shop.git main:staging; skep deploy --follow ../shop.git#staging --plan"));
         Assert.Matches(@"\A  shop follows \S+#main: \w+ deployed .*\n?\z", await ShellAsync("skep status | grep follows"));
 
-        Assert.Contains("skep deploy --resume shop", await ShellAsync("skep rollback shop --yes"));
-        Assert.Matches(@"\(paused\): \w+ rolled back \(release \d+ runs", await ShellAsync("skep status"));
+        var poll = $"curl -s --noproxy '*' -X POST http://{Cluster.Hosts.Address("h1")}:{HookPort}{hook}";
+        Assert.Contains("skep deploy --pause shop", await ShellAsync("skep rollback shop --yes"));
+        Assert.Matches(@"\(paused\): \w+ rolled back \(release \d+ runs", await ShellAsync("skep deploy --pause shop; skep status"));
         Assert.Contains("rolled back", await ShellAsync($"{Page}/stacks"));
         Assert.Contains("removed (shop has no services)", await ShellAsync("docker service rm shop_web shop_other; skep status"));
-        await ShellAsync($"sed -i '1i name: renamed' compose.yaml; {CommitAndPush}; skep deploy --resume shop");
-        await ShellAsync($"curl -s --noproxy '*' -X POST http://{Cluster.Hosts.Address("h1")}:{HookPort}{hook}");
+        await ShellAsync($"echo text >README; {CommitAndPush}; skep deploy --resume shop; {poll}");
+        await SeeAsync("skep status", "which was rolled back");
+        await ShellAsync($"sed -i '1i name: renamed' compose.yaml; {CommitAndPush}; {poll}");
         await SeeAsync("skep status", "failed (the commit renames the project shop to renamed");
         Assert.DoesNotContain("renamed", await ShellAsync("docker stack ls"));
 

@@ -11,6 +11,9 @@ public sealed record PlanOptions
     /// <summary>See <see cref="AbandonOption"/>.</summary>
     public IReadOnlySet<string> AbandonedVolumes { get; init; } = new HashSet<string>();
 
+    /// <summary>The commit that GitOps deploys; null if a user has asked.</summary>
+    public string? GitOpsCommit { get; init; }
+
     /// <summary>The release that a rollback restores; null for a deployment.</summary>
     public Release? Restores { get; init; }
 }

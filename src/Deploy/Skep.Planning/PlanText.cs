@@ -20,7 +20,7 @@ public static class PlanText
             yield return $"use     {managers}  (skep had drained them; the project needs tasks on managers)";
         foreach (var job in plan.RunningMigrations)
             yield return $"wait    {job.Spec.Name}  (its last run has not ended)";
-        foreach (var line in plan.Services.SelectMany(LinesOf))
+        foreach (var line in plan.Services.SelectMany(step => LinesOf(step, plan.Release.IsAddon)))
             yield return line;
         foreach (var service in plan.Removed)
         {
@@ -39,7 +39,7 @@ public static class PlanText
             ? $"{name}@sha256:{digest[..DigestLength]}"
             : image;
 
-    private static IEnumerable<string> LinesOf(ServiceStep step)
+    private static IEnumerable<string> LinesOf(ServiceStep step, bool isAddon)
     {
         var node = step.Node is { } home ? $"  on {home.Hostname}" : "";
         var effect = step.HasDowntime ? "  (the old task stops before the new one starts)"
@@ -59,6 +59,10 @@ public static class PlanText
             yield return $"{Indent}image: {Short(step.Spec.Image())}";
         foreach (var change in step.Changes.Where(_ => step.IsChange))
             yield return Indent + (change.IsImage ? change with { Old = Short(change.Old), New = Short(change.New) } : change);
+        // They show the remembered options. Only a project's command may hold a password.
+        if (isAddon && (step.Action == ServiceAction.Create || step.Changes.Any(change => change.Field == "command"))
+            && step.Spec.TaskTemplate.ContainerSpec?.Args is [_, ..] arguments)
+            yield return $"{Indent}arguments: {string.Join(' ', arguments)}";
         if (step.Kept.Count > 0)
             yield return $"keep    {step.Name}  {string.Join(", ", step.Kept)}";
     }

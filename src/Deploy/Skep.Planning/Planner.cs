@@ -30,8 +30,7 @@ public static class Planner
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
         List<Service> removed = [.. RemovedBy(deployment, cluster), .. ServersInPlaceOfJobs(steps)];
         steps = StepOrder.Arrange(steps, removed, cluster);
-        var release =
-            deployment with { Services = [.. services.Select(service => Recorded(steps.Find(step => step.Name == service.Name)!))] };
+        var release = RecordedProject.Of(deployment, steps, cluster);
         var adopted = Adoption.ReleasesOf(deployment.Name, cluster);
         var plan = new DeployPlan
         {
@@ -114,19 +113,6 @@ public static class Planner
                 .Where(service => ServiceSteps.IsRunning(service, cluster))
                 .Where(job => projects.Any(project => project.Awaits(job.Spec.Name))),
         ];
-    }
-
-    /// <summary>An unchanged service keeps its version label, and the release says so. See <see cref="Adoption.IsNeeded"/>.</summary>
-    private static WantedService Recorded(ServiceStep step)
-    {
-        var spec = ServiceSpecs.Copy(step.Wanted.Spec);
-        if (step is { IsChange: false, Present: { } present, Changes.Count: 0 })
-        {
-            spec.Labels!.Remove(Labels.Version);
-            if (present.Spec.Labels?.GetValueOrDefault(Labels.Version) is { } version)
-                spec.Labels[Labels.Version] = version;
-        }
-        return step.Wanted with { Spec = spec };
     }
 
     private static List<NetworkCreateRequest> MissingNetworks(Deployment deployment, ClusterFacts cluster) =>

@@ -45,10 +45,12 @@ internal static class ServiceSteps
         // A job that a failed deployment has just started may be a migration that has not ended yet.
         var wasReleased = before.Releases.Latest == before.Releases.Current
             || Labels.VersionOf(before.Releases.Current?.FindService(former.Name)?.Spec) == Labels.VersionOf(spec);
+        var node = cluster.FindNode(spec.PinnedNode());
         var step = Compare(former, spec, present, cluster, isExact: true) with
         {
             IsServer = former.RunsOnce && wasReleased && IsRunning(before.FindService(former.Name), before),
-            Node = cluster.FindNode(spec.PinnedNode()) is { } node ? NodeTraits.Of(node) : null,
+            Node = node is null ? null : NodeTraits.Of(node),
+            IsStranded = node is { Status.State: "down" },
         };
         if (former.RunsOnce && !step.IsServer)
             return LeaveJob(step);

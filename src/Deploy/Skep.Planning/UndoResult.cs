@@ -17,7 +17,8 @@ public sealed record UndoResult(string Text, IReadOnlyList<string> Differences)
         bool IsJob(string name) => (cluster.FindService(name)?.Spec ?? current?.FindService(name)?.Spec)?.IsJob() == true
             && current?.FindService(name)?.IsJob != false;
         var jobs = differences.FindAll(name => current is not null && IsJob(name));
-        var others = string.Join(", ", differences.Except(jobs));
+        var others = string.Join(", ", differences.Except(jobs)
+            .Select(name => cluster.FindService(name) is null ? $"{name} (missing)" : name));
         var text = (current, others) switch
         {
             (null, _) when before.Services.Count > 0 => "Rolled back to what ran before",

@@ -19,9 +19,6 @@ public sealed record DataService(string Id, string Name, IReadOnlyDictionary<str
 /// <param name="hasScheduler">Whether the cluster makes backups itself.</param>
 public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDictionary<string, BackupState> backups, IReadOnlyList<NodeRow> nodes, bool hasScheduler, DateTimeOffset now)
 {
-    /// <summary>The <see cref="Trouble.Cause"/> of what concerns the safety of data, and makes no task fail.</summary>
-    public const string Backups = "backups";
-
     internal const double FullDisk = 0.9;
 
     internal const string RepeatCommand = "wait for that command, or repeat it if it was interrupted";
@@ -129,5 +126,6 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
 
     private string Age(DateTimeOffset? time) => ServiceTroubles.Ago(now - time!.Value);
 
-    private static Trouble About(DataService service, string severity, string text, string remedy) => new(severity, "service", service.Id, service.Name, text, remedy) { Cause = Backups };
+    private static Trouble About(DataService service, string severity, string text, string remedy) =>
+        new(severity, "service", service.Id, service.Name, text, remedy) { Cause = "backups", IsAboutData = true };
 }

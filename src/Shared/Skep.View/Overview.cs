@@ -49,6 +49,10 @@ public sealed record Trouble(string Severity, string Kind, string Id, string Nam
         return Since is { } since ? Text.Insert(end, $" (for {ServiceTroubles.Ago(now - since)})") : Text;
     }
 
+    /// <summary>Whether it concerns the safety of data, and makes no task fail.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAboutData { get; init; }
+
     /// <summary>What stays the same while the text counts seconds. With the id it tells one trouble from others.</summary>
     [JsonIgnore]
     public string Cause { get; init; } = "";

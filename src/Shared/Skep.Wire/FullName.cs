@@ -27,6 +27,10 @@ public static class FullName
 
     /// <summary>How the names of a namespace's volumes begin. It is no ending, since a name may be a template.</summary>
     public static string VolumesOf(string space) => $"ns.{space}.";
+
+    /// <summary>Splits the name that a volume has on the engines; null if it belongs to no namespace.</summary>
+    public static (string Namespace, string Volume)? OwnerOfVolume(string name) =>
+        name.Split('.', 3) is ["ns", { Length: > 0 } space, var volume] ? (space, volume) : null;
 }
 
 public partial class Annotations

@@ -1,6 +1,8 @@
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 using Xunit;
 
 namespace Skep.UnitTests.Planning;
@@ -71,6 +73,55 @@ public sealed class ReleaseTests : PlanFixture
         var before = Cluster;
         Releases.AddRange(Plan(Wanted("db", "data")).Adopted);
         Assert.Equal("Rolled back to release 1", UndoResult.Of("shop", before, Cluster).Text);
+    }
+
+    [Fact]
+    public void GitOps_does_not_bring_back_a_release_that_was_rolled_back_but_deploys_a_fix()
+    {
+        DeployPlan PlanCommit(string commit, string version) =>
+            Planner.Plan(Project(WithVariable(Wanted("web"), version)), Cluster, new() { GitOpsCommit = commit });
+        Deploy(WithVariable(Wanted("web"), "good"));
+        Deploy(WithVariable(Wanted("web"), "bad"));
+        Apply(PlanRollback(1));
+        Releases[1] = Releases[1] with { Commit = "second" };
+        Releases[2] = Releases[2] with { Action = Release.Rollback, Restored = 1 };
+
+        Assert.Contains("release 2, which was rolled back", Refusal(PlanCommit("readme", "bad")), StringComparison.Ordinal);
+        Assert.Empty(PlanCommit("second", "bad").Findings);
+        Assert.Empty(PlanCommit("third", "fixed").Findings);
+        Assert.Empty(Plan(WithVariable(Wanted("web"), "bad")).Findings);
+    }
+
+    [Fact]
+    public void An_undo_restores_a_renamed_service_whose_node_was_lost_meanwhile()
+    {
+        Deploy(Wanted("db", "data"));
+        var (before, rename) = (Cluster, Plan(Wanted("pg", "data")));
+        Services.Clear();
+        Nodes[0].Status.State = "down";
+        Assert.EndsWith("db (missing)", UndoResult.Of("shop", before, Cluster).Text, StringComparison.Ordinal);
+
+        var step = Assert.Single(Planner.PlanUndo(rename, before, new HashSet<string> { "db" }, Cluster).Services);
+        Assert.True(step is { Action: ServiceAction.Create, IsStranded: true });
+        Assert.Null(VolumeHandover.BusySource(step, Services, Tasks, Cluster));
+    }
+
+    [Fact]
+    public void A_release_names_the_secret_of_docker_stack_deploy_while_its_service_keeps_that()
+    {
+        static WantedService Web(string secret) => With(Wanted("web"), spec =>
+            spec.TaskTemplate.ContainerSpec!.Secrets = [new() { SecretName = secret, File = new() { Name = "key" } }]);
+        Run(Web("key").Spec);
+        var cluster = Cluster with { Secrets = new HashSet<string> { "key" } };
+        var project = Project(Web("key.1")) with { Secrets = [new("key.1", [1], Labels.Of("shop"), FormerName: "key")] };
+        var takeover = Planner.Plan(project, cluster with { FormerFiles = new Dictionary<string, string> { ["key.1"] = "key" } }, new());
+        Assert.True(takeover is { IsEmpty: true, Secrets: [] });
+        Apply(takeover);
+
+        Deploy(Web("key.2"));
+        var rollback = Planner.Plan(Releases[1].Content!, Cluster with { Secrets = cluster.Secrets }, new() { Restores = Releases[1] });
+        Assert.Empty(rollback.Findings);
+        Assert.Equal(["key"], rollback.Services[0].Spec.SecretNames());
     }
 
     [Fact]

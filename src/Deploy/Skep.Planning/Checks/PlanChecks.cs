@@ -14,11 +14,13 @@ internal static class PlanChecks
     public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
     [
         .. Name(plan),
+        .. EndedRollback(plan, cluster, options),
         .. MissingObjects(plan, cluster),
         .. Networks(plan, cluster),
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
+        .. MountChecks.Of(plan, cluster, options),
         .. DataHints.Of(plan, cluster, options),
         .. Size(plan),
     ];
@@ -28,6 +30,21 @@ internal static class PlanChecks
         if (!plan.Release.IsAddon
             && plan.Project is Routes.EdgeNames.Stack or BuiltInRegistry.Stack or VolumeLabels.Stack or "skep-monitor")
             yield return new("name", $"{plan.Project} is one of Skep's own stacks. Choose another name with -p", IsRefusal: true);
+    }
+
+    /// <summary>A commit that changes only a README would bring the bad version back. Its own commit is a retry.</summary>
+    private static IEnumerable<Finding> EndedRollback(DeployPlan plan, ClusterFacts cluster, PlanOptions options)
+    {
+        if (options.GitOpsCommit is null || !plan.HasChanges || cluster.Releases.RolledBack is not { Content: { } bad } release
+            || release.Commit == options.GitOpsCommit || bad.Services.Count != plan.Services.Count)
+            yield break;
+        if (plan.Services.All(step => release.FindService(step.Name) is { } same
+            && SpecDiff.Of(same.Spec, step.Wanted.Spec, cluster).Count == 0))
+        {
+            yield return new("services",
+                $"they are those of release {release.Number}, which was rolled back. Push a fix, or deploy this commit by hand",
+                IsRefusal: true);
+        }
     }
 
     private static IEnumerable<Finding> MissingObjects(DeployPlan plan, ClusterFacts cluster)
@@ -144,17 +161,19 @@ internal static class PlanChecks
             return new(place, $"{problem}. {remedy}. To start without the data: {PlanOptions.AbandonOption} {volume}",
                 IsRefusal: true);
         }
-        if (!step.IsChange || step.Spec.Constraints().Count == 0 || step.Spec.Replicas() == 0
-            || cluster.Nodes.Any(node => ClusterFacts.WhyUnavailable(node) is null && step.Spec.Fits(node)))
+        // Constraints that contradict the volume pin have a refusal of their own.
+        var spec = step.Wanted.Spec;
+        if (!step.IsChange || spec.Constraints().Count == 0 || step.Spec.Replicas() == 0
+            || cluster.Nodes.Any(node => ClusterFacts.WhyUnavailable(node) is null && spec.Fits(node)))
         {
             return null;
         }
         // A project may wait for a node that is being added. Skep's own services would only stop.
         var hint = cluster.Nodes.FirstOrDefault(
-            node => node.Status.State == "ready" && step.Spec.Fits(node))?.Description.Hostname is { } inactive
+            node => node.Status.State == "ready" && spec.Fits(node))?.Description.Hostname is { } inactive
             ? $"Run: docker node update --availability active {inactive}. If cluster.yaml sets another availability for it, remove that line"
             : "See: docker node ls";
-        return new(place, $"no available node meets the constraints {string.Join(", ", step.Spec.Constraints())}. {hint}",
+        return new(place, $"no available node meets the constraints {string.Join(", ", spec.Constraints())}. {hint}",
             plan.Release.IsAddon);
     }
 

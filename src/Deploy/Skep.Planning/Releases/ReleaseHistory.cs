@@ -16,6 +16,11 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
     /// <summary>The last successful release.</summary>
     public Release? Current => All.LastOrDefault(release => release.Outcome == Release.Succeeded);
 
+    /// <summary>The deployment that a rollback has taken away; null if there was none, or another has succeeded since.</summary>
+    public Release? RolledBack => Current is { Action: Release.Rollback } rollback
+        && All.LastOrDefault(release => release is { Outcome: Release.Succeeded, Action: not Release.Rollback }) is { } last
+        && last.Number != rollback.Restored ? last : null;
+
     /// <summary>The current release and the later attempts. Any of them may have written what runs.</summary>
     public IEnumerable<Release> SinceCurrent => All.Where(release => release.Number >= (Current?.Number ?? 0));
 

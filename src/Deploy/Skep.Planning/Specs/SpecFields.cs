@@ -98,7 +98,8 @@ internal sealed class SpecFields(
 
     private void AddMount(Mount mount)
     {
-        var shown = $"{(mount.Source.Length > 0 ? mount.Source : mount.Type)}{(mount.ReadOnly ? ":ro" : "")}";
+        var subpath = mount.VolumeOptions?.Subpath is { Length: > 0 } folder ? $"/{folder}" : "";
+        var shown = $"{(mount.Source.Length > 0 ? mount.Source : mount.Type)}{subpath}{(mount.ReadOnly ? ":ro" : "")}";
         var json = JsonSerializer.SerializeToNode(mount, GoJson.TypeOf<Mount>())!.AsObject();
         // Neither matters to a task that has its folder.
         if (json["BindOptions"] is JsonObject bind)

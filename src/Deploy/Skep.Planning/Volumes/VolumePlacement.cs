@@ -111,10 +111,16 @@ internal sealed class VolumePlacement
         // Only the node can say that the volume was never created.
         if (!ToSearch.Contains(source))
             ToSearch.Add(source);
+        var copies = (_cluster.VolumeSearches.GetValueOrDefault(source)?.Found ?? new HashSet<string>())
+            .Where(id => _cluster.FindNode(id) is { } other && group.TrueForAll(service => service.Spec.Fits(other)))
+            .ToList();
+        var otherwise = copies.Count == 0
+            ? "To start without the data"
+            : $"{VolumeLocation.HostnamesOf(copies, _cluster)} has another copy, which a move would replace. To give up the current one";
         Refuse($"services.{misfit.Key}.deploy.placement",
-            $"the data of {source} is on {home.Hostname}, which does not meet the constraint "
-            + $"{constraint}. Change the constraint, or move the data first: skep volume move {source} NODE. To start without the data: "
-            + $"{PlanOptions.AbandonOption} {source}");
+            $"the data of {source} is on {home.Hostname}, which does not meet the constraint {constraint}. "
+            + $"Change the constraint, or move the data first: skep volume move {source} NODE. "
+            + $"{otherwise}: {PlanOptions.AbandonOption} {source}");
         return true;
     }
 

@@ -45,8 +45,8 @@ public sealed record DeployOptions
     /// <inheritdoc cref="PlanOptions.AbandonedVolumes"/>
     public IReadOnlySet<string> AbandonedVolumes { get; init; } = new HashSet<string>();
 
-    /// <summary>False for GitOps. See <see cref="ImageDigests.ToResolve"/>.</summary>
-    public bool ResolvesAllImages { get; init; } = true;
+    /// <summary>See <see cref="ImageDigests.ToResolve"/> and <see cref="PlanOptions.GitOpsCommit"/>.</summary>
+    public bool IsGitOps { get; init; }
 
     /// <summary>The Git commit that the release records.</summary>
     public string Commit { get; init; } = "";

@@ -21,11 +21,16 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
     public async Task<(DeployPlan Plan, ClusterFacts Cluster)> PlanAsync(
         Deployment deployment, Release? restores, CancellationToken cancellation)
     {
-        var planOptions = new PlanOptions { AbandonedVolumes = options.AbandonedVolumes, Restores = restores };
+        var planOptions = new PlanOptions
+        {
+            AbandonedVolumes = options.AbandonedVolumes,
+            Restores = restores,
+            GitOpsCommit = options.IsGitOps ? options.Commit : null,
+        };
         var cluster = await ReadUnpausedAsync(deployment, cancellation);
         if (restores is null && !deployment.IsAddon)
         {
-            var tags = ImageDigests.ToResolve(deployment, cluster, options.ResolvesAllImages);
+            var tags = ImageDigests.ToResolve(deployment, cluster, all: !options.IsGitOps);
             cluster = cluster with { Images = await registries.ResolveAsync(tags, cancellation) };
         }
         var plan = Planner.Plan(deployment, cluster, planOptions);

@@ -63,6 +63,8 @@ internal sealed class Rollout(
         }
         foreach (var service in plan.Removed)
             await TryAsync(() => RemoveAsync(service, CancellationToken.None));
+        foreach (var step in restored.Where(step => step.IsStranded))
+            context.Progress.Report($"warning: {step.Name} does not run until {step.Node?.Hostname} is back");
         while (waits && restored.Count > 0)
         {
             try
@@ -160,10 +162,12 @@ internal sealed class Rollout(
             var services = await _reader.ServicesAsync(cancellation);
             if (VolumeHandover.BusySource(step, services, await _reader.AllTasksAsync(cancellation), cluster) is not { } busy)
                 return;
+            var node = step.Node is { } home ? await context.Api.FindAsync<Types.Node>($"/nodes/{home.Id}", cancellation) : null;
+            var where = node is { Status.State: "down" } ? $" on {node.Description.Hostname}, which is down" : "";
             if (context.Clock.GetElapsedTime(began) > timeout)
                 throw new CommandException(
-                    $"{step.Name} was not started: a former task still uses {busy} after {timeout.TotalSeconds:0} s");
-            context.Progress.Waiting($"{step.Name}: waiting until the former task has released {busy}");
+                    $"{step.Name} was not started: after {timeout.TotalSeconds:0} s, a former task still uses {busy}{where}");
+            context.Progress.Waiting($"{step.Name}: waiting until the former task has released {busy}{where}");
         }
     }
 }

@@ -51,8 +51,7 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
                 if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
                     (mostRunning[step.Name], progressedAt) = (watch.Progress.Running.Count, context.Clock.GetTimestamp());
                 var isChanged = ProjectWriter.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
-                if (watch.HasFailed
-                    || (isChanged && service.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true))
+                if (watch.HasFailed || (isChanged && IsRollingBack(service)))
                     throw await FailureAsync(step, service, tasks[service.ID], "", cancellation);
                 if (isChanged)
                     throw new ServiceFailedException(step, $"somebody else has changed {step.Name} during the deployment");
@@ -117,17 +116,7 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
             && !tasks.Any(task => task.IsWanted() && task.Status.State is "new" or "pending"))
             return new(step, $"{what}: {StateOf(step, progress)[(step.Name.Length + 2)..]}");
 
-        IReadOnlyList<View.Trouble> reasons = [];
-        try
-        {
-            var view = await ClusterViews.OpenAsync(context.Api, cancellation);
-            var causes = (await view.WhyAsync(service.ID, "", cancellation)).Skip(1);
-            reasons = [.. causes.Where(reason => reason is { Severity: not "good", Cause: not View.DataTroubles.Backups })];
-        }
-        catch (CommandException)
-        {
-            // The tasks' own errors remain.
-        }
+        var reasons = await ReasonsAsync(service, tasks, cancellation);
         var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
         // Most remedies are to roll back, which happens now anyway.
@@ -136,4 +125,33 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
         return new(step, $"{what}: {why}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
     }
+
+    /// <summary>What skep why says, without what concerns earlier deployments or the managers' own rollback.</summary>
+    private async Task<List<View.Trouble>> ReasonsAsync(
+        Types.Service service, IEnumerable<Types.Task> tasks, CancellationToken cancellation)
+    {
+        // A reason names its task only if that had a container.
+        var earlier = cluster.Tasks[service.ID].Where(task => task.HasFailed()).ToList();
+        var errors = tasks.ExceptBy(earlier.Select(task => task.ID), task => task.ID).Select(task => task.Status.Err).ToList();
+        bool IsEarlier(View.Trouble reason) => reason.LogOf is { } id
+            ? earlier.Exists(task => task.ID == id)
+            : earlier.Exists(task => task.Status.State == "rejected" && !errors.Contains(task.Status.Err));
+        try
+        {
+            var view = await ClusterViews.OpenAsync(context.Api, cancellation);
+            var reasons = (await view.WhyAsync(service.ID, "", cancellation)).Skip(1)
+                .Where(reason => reason is { Severity: not "good", IsAboutData: false } && !IsEarlier(reason))
+                .ToList();
+            var crashes = reasons.FindAll(reason => reason.LogOf is not null);
+            return crashes.Count > 0 && IsRollingBack(service) ? crashes : reasons;
+        }
+        catch (CommandException)
+        {
+            // The tasks' own errors remain.
+            return [];
+        }
+    }
+
+    private static bool IsRollingBack(Types.Service service) =>
+        service.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
 }

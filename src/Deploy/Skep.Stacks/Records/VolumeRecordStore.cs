@@ -12,9 +12,14 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
         foreach (var config in await api.ListAsync<Types.Config>(
             "/configs", cancellation, ("label", $"{RecordLabels.Kind}={RecordLabels.Volume}")))
         {
-            // An admin also sees those of namespaces, whose names have a suffix.
-            if (VolumeRecord.Parse(config.Spec.Labels) is { } record && record.ConfigName == config.Spec.Name)
-                records[record.Volume] = record;
+            var name = config.Spec.Name.Split('@');
+            if (VolumeRecord.Parse(config.Spec.Labels) is not { } record || record.ConfigName != name[0])
+                continue;
+            // An admin also sees those of namespaces, and knows their volumes by their names on the engines.
+            if (name is [_, var space] && $"ns.{space}.{record.Volume}" is var onEngines)
+                records[onEngines] = record with { Volume = onEngines };
+            else
+                records.TryAdd(record.Volume, record);
         }
         return records;
     }
@@ -23,6 +28,13 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
     public async Task WriteAsync(string volume, VolumeRecord? record, CancellationToken cancellation)
     {
         var name = RecordLabels.NameOf(volume, RecordLabels.Volume);
+        if (volume.Split('.', 3) is ["ns", var space, var inside]
+            && $"{RecordLabels.NameOf(inside, RecordLabels.Volume)}@{space}" is var theirs
+            && await RecordConfigs.FindAsync(api, theirs, cancellation) is not null)
+        {
+            // The namespace's own record is the one that its scheduling and its deployments follow.
+            (name, record) = (theirs, record is null ? null : record with { Volume = inside });
+        }
         var present = await RecordConfigs.FindAsync(api, name, cancellation);
         if (present is not null && VolumeRecord.Parse(present.Spec.Labels) is null)
             throw new CommandException($"cannot record the volume {volume}: another config is named {name}. Rename one of them");

@@ -55,14 +55,11 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     /// <param name="source">The volume's name on the engines, which has a prefix if it belongs to a namespace.</param>
     private static VolumeRecord? Find(ClusterState state, string space, string source)
     {
-        // Only admins run skep volume, so the hold on a namespace's volume is recorded outside the namespace.
+        // Only admins run skep volume. If the namespace has no record of the volume, they record its hold outside.
         if (Read(state, "", source) is { } record && (space.Length == 0 || record.IsHeld))
             return record;
         // A service outside the namespaces can mount their volumes too.
-        return source.Split('.', 3) is [_, { Length: > 0 } owner, var volume]
-            && source.StartsWith(FullName.VolumesOf(owner), StringComparison.Ordinal)
-            ? Read(state, owner, volume)
-            : null;
+        return FullName.OwnerOfVolume(source) is var (owner, volume) ? Read(state, owner, volume) : null;
     }
 
     /// <summary>Only the config with the record's own name counts, so a volume never has two records.</summary>

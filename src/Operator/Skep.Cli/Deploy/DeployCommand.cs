@@ -115,7 +115,7 @@ internal sealed class DeployCommand
         var (clock, compose) = (Stopwatch.StartNew(), ComposeOptions(arguments));
         var project = await ComposeReader.ReadAsync(compose, cancellation);
         if (project.Services.Count == 0)
-            throw new CommandException("all services of this project have a profile. Select one with --profile");
+            throw new CommandException("the project has no services, or all have a profile. Add one, or select one with --profile");
         var sources = new ProjectSources(arguments.GetValue(_files) ?? []);
         using var api = DockerApi.Connect(host);
         var store = new StoreService(api, host, output.WriteLine);
@@ -134,7 +134,7 @@ internal sealed class DeployCommand
         var printer = new PlanPrinter(output) { MoreLines = plan => [.. _edges.Lines(arguments, plan), .. images.Lines()] };
         var options = _release.Of(arguments) with
         {
-            ResolvesAllImages = commit is null,
+            IsGitOps = commit is not null,
             Commit = commit ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
             KeepReleases = arguments.GetValue(_keep),
             Approve = async (plan, cancellation) =>

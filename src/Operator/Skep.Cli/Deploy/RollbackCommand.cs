@@ -12,13 +12,15 @@ internal static class RollbackCommand
     public static Command Create(Option<string?> host)
     {
         var name = new Argument<string>("PROJECT") { Description = "Project name, as shown by 'docker stack ls'" };
-        var to = new Option<int?>(
-            "--to")
-        { Description = "Release to restore, as shown by 'skep releases' (default: the previous one)", HelpName = "number" };
+        var to = new Option<int?>("--to")
+        {
+            Description = "Release to restore, as shown by 'skep releases' (default: the previous one)",
+            HelpName = "number",
+        };
         var release = new ReleaseOptions();
         var command = new Command("rollback", """
             Restore an earlier successful release of a project, and wait until it is ready. Migrations are not run again,
-            and the data in volumes stays as it is. GitOps is paused for the project.
+            and the data in volumes stays as it is.
 
             Examples:
               skep rollback shop
@@ -34,15 +36,7 @@ internal static class RollbackCommand
                 .FirstOrDefault(repository => repository.Project == project);
             var printer = new PlanPrinter(output) { MoreLines = plan => LinesAfter(plan, followed) };
             var engine = ReleaseOptions.EngineOf(api, new StoreService(api, arguments.GetValue(host), output.WriteLine), printer);
-            var options = release.Of(arguments);
-            async Task ApproveAsync(DeployPlan plan, CancellationToken cancellation)
-            {
-                await options.Approve(plan, cancellation);
-                if (followed is not null && !plan.IsEmpty)
-                    await PauseAsync(api, followed.Name, printer, cancellation);
-            }
-            var plan = await engine.RollBackAsync(
-                project, arguments.GetValue(to), options with { Approve = ApproveAsync }, cancellation);
+            var plan = await engine.RollBackAsync(project, arguments.GetValue(to), release.Of(arguments), cancellation);
             if (release.Confirmation.IsDryRun(arguments))
                 Confirmation.ReportDryRun();
             else if (!plan.IsEmpty)
@@ -58,24 +52,11 @@ internal static class RollbackCommand
         yield return plan.IsEmpty
             ? $"It runs release {target.Number} already. To choose another: skep releases {plan.Project}"
             : $"This restores release {target.Number}{(target.Commit.Length > 0 ? $" (commit {ReleasesCommand.ShortCommit(target)})" : "")}.";
-        if (followed is not null && !plan.IsEmpty)
+        if (followed is not null)
         {
-            yield return $"warning: GitOps deploys {plan.Project} from {followed[Wire.FollowedRepository.AddressLabel]}. "
-                + "This pauses it, because any commit would end the rollback. "
-                + $"Push a fix, then run: skep deploy --resume {followed.Name}";
-        }
-    }
-
-    private static async Task PauseAsync(DockerApi api, string name, PlanPrinter printer, CancellationToken cancellation)
-    {
-        try
-        {
-            await FollowOptions.PauseAsync(api, name, isPaused: true, cancellation);
-        }
-        catch (CommandException e) when (e.HttpStatus is 403 or 404)
-        {
-            // Managers of 0.2.0 let only admins do it. The rollback matters more.
-            printer.Report($"warning: GitOps was not paused: {e.Message}");
+            yield return $"warning: GitOps deploys {plan.Project} from {followed[Wire.FollowedRepository.AddressLabel]}, "
+                + "so the next commit that changes the project ends this rollback. "
+                + $"Push a fix, or run: skep deploy --pause {followed.Name}";
         }
     }
 }

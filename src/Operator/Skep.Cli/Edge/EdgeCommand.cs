@@ -60,11 +60,13 @@ internal static class EdgeCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            CommonOptions.TextOutput(arguments.GetValue(json)).WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
+            var output = CommonOptions.TextOutput(arguments.GetValue(json));
+            output.WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
             if (confirmation.Proceed(arguments))
             {
                 using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
                 await new EdgeStack(api, cluster).DownAsync(cancellation);
+                output.WriteLine("The reverse proxy is stopped. To start it again: skep edge up");
             }
             if (arguments.GetValue(json))
                 Console.WriteLine(ChangeList.ToJson(["stop the reverse proxy"]));

@@ -6,6 +6,9 @@ using Skep.Planning;
 
 namespace Skep.Cli.Follow;
 
+/// <summary>The commit lacks the Compose file, so the managers could not deploy it either.</summary>
+internal sealed class NoComposeFileException(string message) : CommandException(message);
+
 /// <summary>One commit of a repository, in a folder that only this user reads and that goes again. Keys reach git and sops as variables, and no Compose file sees them.</summary>
 internal sealed class Checkout(FollowSettings settings) : IDisposable
 {
@@ -49,7 +52,7 @@ internal sealed class Checkout(FollowSettings settings) : IDisposable
         if (files.Count == 0)
             files.AddRange(((string[])["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]).Select(name => Path.Combine(Folder, name)).Where(File.Exists));
         if (files.Count == 0 || !files.TrueForAll(File.Exists))
-            throw new CommandException(
+            throw new NoComposeFileException(
                 "the commit has no "
                 + $"{(files.Find(file => !File.Exists(file)) is { } missing ? Path.GetRelativePath(Folder, missing) : "compose.yaml in its root directory")}. "
                 + "Specify the Compose file with -f");

@@ -22,7 +22,7 @@ internal sealed class FollowOptions
 
     private readonly Option<string?> _resume = new("--resume")
     {
-        Description = "Deploy new commits of this GitOps project again, after --pause or a rollback",
+        Description = "Deploy new commits of this GitOps project again, after --pause",
         HelpName = "name",
     };
 
@@ -56,7 +56,7 @@ internal sealed class FollowOptions
         return observed;
     }
 
-    public static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
+    private static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
         api.UpdateAsync<Types.SecretSpec>($"/secrets/{Prefix}{name}", spec =>
         {
             if (isPaused)
@@ -103,8 +103,8 @@ internal sealed class FollowOptions
         {
             found = await CheckAsync(settings, wishes, output, cancellation);
         }
-        catch (CommandException) when (wishes is { IsAgreed: true, IsPlan: false }
-            && (present is null || present[AddressLabel] == address))
+        catch (CommandException e) when (wishes is { IsAgreed: true, IsPlan: false }
+            && (present is null || (present[AddressLabel] == address && e is not NoComposeFileException)))
         {
             // Only the managers need to reach the repository, and no working source is replaced. They report what is wrong.
         }

@@ -118,10 +118,13 @@ internal static class MonitorCommand
     private static Command CreateDown(Option<string?> host)
     {
         var dryRun = CommonOptions.DryRun();
+        // It never asks, but scripts pass this to every down command.
+        var yes = CommonOptions.Yes();
+        yes.Hidden = true;
         var json = CommonOptions.Json();
         return new Command("down", """
             Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes.
-            """) { dryRun, json }.Does(async (arguments, cancellation) =>
+            """) { dryRun, yes, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var output = CommonOptions.TextOutput(arguments.GetValue(json));

@@ -42,6 +42,7 @@ internal sealed class Expectation
                 expected.AddMounted(service, data, cluster, everMounted.Contains(volume));
         }
         expected.AddUnmounted(command, data);
+        expected.AddExchanged(command, data, everMounted);
         return expected;
     }
 
@@ -85,6 +86,21 @@ internal sealed class Expectation
     private static bool IsListedAsDown(SimulatedHost host, SimulatedCluster cluster) =>
         cluster.State.Nodes.Values.Any(
             node => node.Description?.Hostname == host.Name && (node.Id != host.NodeId || !host.TakesTasks));
+
+    /// <summary>A service gets another volume, and its former one stays in use by others.</summary>
+    private void AddExchanged(Command command, DataWatch data, IReadOnlySet<string> everMounted)
+    {
+        foreach (var service in command.Before.Specs.Services)
+        {
+            if (service.Volume is not { } volume || !command.Target.UsersOf(volume).Any(user => user.Mode != Mode.Global)
+                || command.Target.Find(service.Name) is not { Volume: { } other, Mode: not Mode.Global } || other == volume)
+                continue;
+            if (data.CurrentCopyOf(other) is not { IsDestroyed: false })
+                AtRisk.Add(volume);
+            if (!everMounted.Contains(other) && data.CurrentCopyOf(volume) is { IsDestroyed: false })
+                LeftBehind[service.Name] = volume;
+        }
+    }
 
     private void AddUnmounted(Command command, DataWatch data)
     {

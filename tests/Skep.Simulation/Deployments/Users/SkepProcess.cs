@@ -68,7 +68,6 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
             IsDryRun = command.IsDryRun,
             Timeout = s_timeout,
             AbandonedVolumes = command.Abandoned,
-            ResolvesAllImages = true,
         };
         try
         {

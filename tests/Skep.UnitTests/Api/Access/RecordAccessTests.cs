@@ -71,6 +71,20 @@ public sealed class RecordAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_admin_who_moves_the_volume_of_a_namespace_changes_its_own_record()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        using var red = DockerApi.Connect($"unix://{_teams.As("developer@red").SocketPath}", permit: Permit.Parse("developer@red"));
+        using var admin = DockerApi.Connect($"unix://{_teams.As("admin").SocketPath}", permit: Permit.Parse("admin"));
+        await new VolumeRecordStore(red).WriteAsync("data", new("data", "id", "n1", "alpha"), cancellation);
+
+        var seen = (await new VolumeRecordStore(admin).ReadAllAsync(cancellation))["ns.red.data"];
+        await new VolumeRecordStore(admin).WriteAsync(seen.Volume, seen with { NodeId = "n2", Hostname = "beta" }, cancellation);
+        Assert.Equal([new("data", "id", "n2", "beta")], (await new VolumeRecordStore(red).ReadAllAsync(cancellation)).Values);
+        Assert.Single(await ListAsync(_teams.As("admin"), RecordLabels.Volume));
+    }
+
+    [Fact]
     public async Task An_operator_removes_no_record_of_an_addon()
     {
         var release = new Release("skep-edge", 1);

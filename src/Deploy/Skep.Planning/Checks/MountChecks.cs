@@ -1,0 +1,70 @@
+using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
+
+namespace Skep.Planning.Checks;
+
+/// <summary>Finds volume mounts that would show a service other data than its file says, or than it had.</summary>
+internal static class MountChecks
+{
+    private const int FirstEngineWithSubpath = 26;
+
+    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options)
+    {
+        foreach (var step in plan.Services.Where(step => step.IsChange))
+        {
+            foreach (var mount in step.Spec.Mounts().Where(mount => mount is { Type: "volume", Source.Length: > 0 }))
+            {
+                var old = step.Present?.Spec.Mounts().FirstOrDefault(other => other.Target == mount.Target);
+                (string Text, bool IsRefusal)?[] found =
+                    [OtherVolume(old, mount, plan, options), DriverOptions(old, mount, cluster), Subpath(old, mount, step, cluster)];
+                foreach (var (text, isRefusal) in found.OfType<(string, bool)>())
+                    yield return new($"services.{step.Wanted.Key}.volumes", text, isRefusal);
+            }
+        }
+    }
+
+    /// <summary>The former volume stays in use by another service. Otherwise <see cref="DetachedVolumes"/> refuses.</summary>
+    private static (string, bool)? OtherVolume(Mount? old, Mount mount, DeployPlan plan, PlanOptions options)
+    {
+        VolumeState? StateOf(string name) => plan.Volumes.FirstOrDefault(volume => volume.Name == name)?.State;
+        if (old is null || old.Source == mount.Source || StateOf(old.Source) != VolumeState.Existing
+            || options.AbandonedVolumes.Contains(old.Source))
+            return null;
+        var change = $"{mount.Target} would be {mount.Source} instead of the volume {old.Source}";
+        return StateOf(mount.Source) == VolumeState.New
+            ? ($"{change}, and so be empty. To continue without its data: {PlanOptions.AbandonOption} {old.Source}", true)
+            : (change, false);
+    }
+
+    /// <summary>Engines apply a volume's driver and options only when they create it.</summary>
+    private static (string, bool)? DriverOptions(Mount? old, Mount mount, ClusterFacts cluster)
+    {
+        static string DriverOf(Mount mount) => mount.VolumeOptions?.DriverConfig is { } driver && !VolumeRecord.AppliesTo(mount)
+            ? $"{driver.Name} {string.Join(' ', (driver.Options ?? []).OrderBy(option => option.Key, StringComparer.Ordinal))}"
+            : "";
+        var isSame = old?.Source == mount.Source;
+        if (isSame && DriverOf(old!) == DriverOf(mount))
+            return null;
+        var isLocal = isSame ? VolumeRecord.AppliesTo(old!) : cluster.VolumeRecords.ContainsKey(mount.Source);
+        if (isLocal && DriverOf(mount).Length > 0)
+        {
+            return ($"{mount.Source} exists as a local volume, and Docker would ignore its new driver options. Give the "
+                + "new volume another name, and copy the data. If you have removed the old one from its node, remove "
+                + $"the service too, and run: skep volume forget {mount.Source}", true);
+        }
+        return isSame ? ($"nodes that have the volume {mount.Source} ignore its new driver options. Give it another name", false) : null;
+    }
+
+    /// <summary>Older engines mount the whole volume instead, and after their upgrade only the folder.</summary>
+    private static (string, bool)? Subpath(Mount? old, Mount mount, ServiceStep step, ClusterFacts cluster)
+    {
+        static bool IsOld(Node node) => int.TryParse(node.Description.Engine.EngineVersion.Split('.')[0], out var major)
+            && major < FirstEngineWithSubpath;
+        if (mount.VolumeOptions?.Subpath is not { Length: > 0 } subpath
+            || cluster.Nodes.FirstOrDefault(node => IsOld(node) && ClusterFacts.WhyUnavailable(node) is null && step.Spec.Fits(node))
+                is not { Description: var host })
+            return null;
+        return ($"{host.Hostname} ignores subpath, and mounts the whole volume: it needs Docker {FirstEngineWithSubpath} or newer",
+            old?.VolumeOptions?.Subpath != subpath);
+    }
+}

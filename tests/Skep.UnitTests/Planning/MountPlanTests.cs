@@ -1,0 +1,69 @@
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Xunit;
+
+namespace Skep.UnitTests.Planning;
+
+/// <summary>Changes of a mount that would show a service other data than expected.</summary>
+public sealed class MountPlanTests : PlanFixture
+{
+    private static readonly WantedService s_db = Wanted("db", "data");
+
+    [Fact]
+    public void A_new_volume_at_the_same_path_needs_the_flag_though_a_sidecar_keeps_the_old_one()
+    {
+        var (sidecar, renamed) = (Wanted("backup", "data"), With(Wanted("db", "pgdata"), spec => spec.Mounts()[0].Target = "/data"));
+        Deploy(s_db, sidecar);
+        Assert.EndsWith("--abandon-volume data", Refusal(Plan(renamed, sidecar)), StringComparison.Ordinal);
+        Abandoned.Add("data");
+        Assert.Empty(Plan(renamed, sidecar).Findings);
+    }
+
+    [Fact]
+    public void Swapped_volumes_get_notes()
+    {
+        static WantedService Mounting(string name, string volume) =>
+            With(Wanted(name, volume), spec => spec.Mounts()[0].Target = "/data");
+        Deploy(Mounting("a", "one"), Mounting("b", "two"));
+        Assert.Equal(
+            ["/data would be two instead of the volume one", "/data would be one instead of the volume two"],
+            Plan(Mounting("a", "two"), Mounting("b", "one")).Findings.Select(finding => finding.Text));
+    }
+
+    [Fact]
+    public void Driver_options_for_a_volume_that_exists_are_refused_or_noted()
+    {
+        static WantedService Shared(string server) => With(s_db, spec =>
+            spec.Mounts()[0].VolumeOptions!.DriverConfig = new() { Options = new() { ["o"] = $"addr={server}" } }) with { Data = [] };
+        Deploy(s_db);
+        Assert.StartsWith("data exists as a local volume", Refusal(Plan(Shared("a"))), StringComparison.Ordinal);
+        Remove("db");
+        Assert.StartsWith("data exists as a local volume", Refusal(Plan(Shared("a"))), StringComparison.Ordinal);
+
+        Records.Clear();
+        Deploy(Shared("a"));
+        Assert.Empty(Plan(WithVariable(Shared("a"), "2")).Findings);
+        Assert.False(Assert.Single(Plan(Shared("b")).Findings).IsRefusal);
+    }
+
+    [Theory]
+    [InlineData("20.10.24", 1)]
+    [InlineData("26.1.5", 0)]
+    public void A_subpath_is_refused_on_an_engine_that_ignores_it(string version, int refusals)
+    {
+        Nodes.ForEach(node => node.Description.Engine.EngineVersion = version);
+        Deploy(s_db);
+        var plan = Plan(With(s_db, spec => spec.Mounts()[0].VolumeOptions!.Subpath = "x"));
+        Assert.Equal(refusals, plan.Refusals.Count());
+        Assert.Equal("volumes./data: data -> data/x", Assert.Single(plan.Services[0].Changes).ToString());
+    }
+
+    [Fact]
+    public void A_constraint_that_points_to_another_copy_is_told_so()
+    {
+        Deploy(s_db);
+        Answer("data", ["n1", "n2"]);
+        var refusal = Assert.Single(Plan(Placed(s_db, "node.hostname==w2")).Findings);
+        Assert.Contains("w2 has another copy", refusal.Text, StringComparison.Ordinal);
+    }
+}
