@@ -50,6 +50,7 @@ public static class PlanText
             ServiceAction.Update => $"update  {step.Name}{node}{effect}",
             ServiceAction.Replace => $"replace {step.Name}{node}{effect}",
             ServiceAction.Retry => $"retry   {step.Name}{node}  (unchanged, but it has failed)",
+            _ when step is { IsSkipped: true, Present: null } => $"skip    {step.Name}  (a rollback runs no job)",
             _ when step.IsUnfinished => $"wait    {step.Name}  (unchanged, but not known to be ready)",
             _ => null,
         };

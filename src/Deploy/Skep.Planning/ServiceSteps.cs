@@ -159,7 +159,7 @@ internal static class ServiceSteps
         IsSkipped = true,
         RestartsTasks = false,
         Spec = step.Present?.Spec ?? step.Spec,
-        Kept = step.IsChange && step.Present?.Spec.IsJob() != false ? ["the job is not run again"] : step.Kept,
+        Kept = step.IsChange && step.Present?.Spec.IsJob() == true ? ["the job is not run again"] : step.Kept,
     };
 
     /// <summary>For a service whose spec is right: finds whether its tasks are.</summary>

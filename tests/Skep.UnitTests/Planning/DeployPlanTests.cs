@@ -111,6 +111,8 @@ public sealed class DeployPlanTests : PlanFixture
         Assert.True(Plan(Published("site")).Services is [{ Action: ServiceAction.Create, RemovesFirst: [{ ID: "web" }] }]);
         Assert.Equal("port 8091 is already published by web. Choose another port",
             Refusal(Plan(Published("web"), Published("second"))));
+        Assert.Equal("a port must not exceed 65535",
+            Refusal(Plan(With(Published("web"), spec => spec.EndpointSpec!.Ports![0].PublishedPort = 99999))));
     }
 
     [Fact]

@@ -33,8 +33,8 @@ public sealed class MountPlanTests : PlanFixture
     [Fact]
     public void Driver_options_for_a_volume_that_exists_are_refused_or_noted()
     {
-        static WantedService Shared(string server) => With(s_db, spec =>
-            spec.Mounts()[0].VolumeOptions!.DriverConfig = new() { Options = new() { ["o"] = $"addr={server}" } }) with { Data = [] };
+        static WantedService Shared(string server) => With(s_db with { Data = [] }, spec =>
+            spec.Mounts()[0].VolumeOptions!.DriverConfig = new() { Options = new() { ["o"] = $"addr={server}" } });
         Deploy(s_db);
         Assert.StartsWith("data exists as a local volume", Refusal(Plan(Shared("a"))), StringComparison.Ordinal);
         Remove("db");

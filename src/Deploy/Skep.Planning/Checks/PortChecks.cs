@@ -24,6 +24,8 @@ internal static class PortChecks
         }
         foreach (var step in plan.Services.Where(step => step.IsChange))
         {
+            if (step.Spec.EndpointSpec?.Ports?.Exists(port => Math.Max(port.PublishedPort, port.TargetPort) > ushort.MaxValue) == true)
+                yield return new($"services.{step.Wanted.Key}.ports", $"a port must not exceed {ushort.MaxValue}", IsRefusal: true);
             foreach (var port in step.Spec.PublishedPorts()
                 .Where(port => step.Present?.Spec.PublishedPorts().Any(had => IsSame(had, port)) != true))
             {

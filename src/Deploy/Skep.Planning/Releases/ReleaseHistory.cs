@@ -56,7 +56,8 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
         var lastDeploymentFailed = SinceCurrent.Any(release => release != Current && release.Action == Release.Deploy);
         var wanted = number ?? (lastDeploymentFailed || IsRemoved ? Current.Number : Current.Previous);
         if (wanted == 0 && number is null)
-            throw new InvalidDataException($"project {project} has no earlier release to roll back to. {listing}");
+            throw new InvalidDataException(
+                $"project {project} has no earlier release to roll back to. To undo changes by hand, add: --to {Current.Number}");
         return All.FirstOrDefault(release => release.Number == wanted) switch
         {
             null when wanted > 0 && wanted < NextNumber =>
