@@ -37,7 +37,7 @@ internal sealed partial class SampleRun(string manager, IReadOnlyList<string> en
             clock.Restart();
             var said = await Command.Run("sh", ["-c", "cd \"$1\"; shift; exec \"$@\"", "sh", sample.Folder, Path.Combine(Hosts.Repository, "artifacts/bin/skep"), "-H", manager, "deploy", "--yes", "--timeout", "120", .. sample.Options], Limit, environment: sample.Variables);
             var elapsed = clock.Elapsed;
-            var refusal = said.Err.Contains("a cluster cannot run", StringComparison.Ordinal);
+            var refusal = said.Err.Contains("skep: cannot deploy ", StringComparison.Ordinal);
             List<string> faults = refusal ? [.. Unhelpful(said.Err, sample.Folder)]
                 : said.ExitCode != 0 ? [said.Err.Trim()]
                 : [.. Expectation.Differences(sample, await Seen.ReadAsync(project, engines)), .. Expectation.PortDifferences(sample, await EngineHttp.ListAsync(manager, "/services")), .. (await DockerAsync("stack", "services", project, "--format", "{{.Name}} {{.Replicas}}")).Lines.Where(line => Broken().IsMatch(line))];

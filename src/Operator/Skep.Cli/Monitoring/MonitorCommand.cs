@@ -118,9 +118,8 @@ internal static class MonitorCommand
     private static Command CreateDown(Option<string?> host)
     {
         var dryRun = CommonOptions.DryRun();
-        // It never asks, but scripts pass this to every down command.
         var yes = CommonOptions.Yes();
-        yes.Hidden = true;
+        yes.Description = "Accepted for scripts. This command asks for no confirmation";
         var json = CommonOptions.Json();
         return new Command("down", """
             Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes.
