@@ -71,6 +71,9 @@ public sealed record ClusterFacts
 
     public Node? FindNode(string? id) => id is null ? null : NodesById.GetValueOrDefault(id);
 
+    public bool IsRunningJob(Service? service) =>
+        service?.Spec.IsJob() == true && Tasks[service.ID].Any(task => task.IsRunning());
+
     /// <summary>The services of any project that mount a volume or host folder. Skep's volume helpers do not count.</summary>
     public IEnumerable<Service> UsersOf(string source) => Services.Concat(Others)
         .Where(service => service.Spec.Stack() != VolumeLabels.Stack && service.Spec.TaskTemplate.Sources().Contains(source));

@@ -71,8 +71,7 @@ public static class Planner
         created.AddRange(ServersInPlaceOfJobs(steps));
         steps = StepOrder.Arrange(steps, created, cluster);
         // A migration is not stopped halfway, unless it keeps a former service from starting.
-        bool MayFinish(Service service) => service.Spec.IsJob() && before.Services.Count > 0
-            && cluster.Tasks[service.ID].Any(task => task.IsRunning())
+        bool MayFinish(Service service) => cluster.IsRunningJob(service) && before.Services.Count > 0
             && !steps.Exists(step => step.RemovesFirst.Contains(service));
         return new() { Release = deployment, Services = steps, Removed = [.. created.Where(service => !MayFinish(service))] };
     }
@@ -110,7 +109,7 @@ public static class Planner
         return
         [
             .. steps.Where(step => step.IsChange).Select(step => step.Present).OfType<Service>().Concat(removed)
-                .Where(service => ServiceSteps.IsRunning(service, cluster))
+                .Where(cluster.IsRunningJob)
                 .Where(job => projects.Any(project => project.Awaits(job.Spec.Name))),
         ];
     }

@@ -24,8 +24,8 @@ internal static class ServiceSteps
         var step = Compare(wanted, spec, present, cluster) with { Node = node, Kept = kept };
         var isServer = options.Restores is { } target
             ? target.RunningJobs.Contains(wanted.Name)
-                || (target.Number >= cluster.Releases.Latest?.Number && IsRunning(present, cluster))
-            : IsRunning(present, cluster);
+                || (target.Number >= cluster.Releases.Latest?.Number && cluster.IsRunningJob(present))
+            : cluster.IsRunningJob(present);
         step = step with
         {
             IsServer = wanted.RunsOnce && isServer,
@@ -48,7 +48,7 @@ internal static class ServiceSteps
         var node = cluster.FindNode(spec.PinnedNode());
         var step = Compare(former, spec, present, cluster, isExact: true) with
         {
-            IsServer = former.RunsOnce && wasReleased && IsRunning(before.FindService(former.Name), before),
+            IsServer = former.RunsOnce && wasReleased && before.IsRunningJob(before.FindService(former.Name)),
             Node = node is null ? null : NodeTraits.Of(node),
             IsStranded = node is { Status.State: "down" },
         };
@@ -136,10 +136,6 @@ internal static class ServiceSteps
         spec.Mode.Replicated.Replicas = present.Spec.Replicas();
         return [FormattableString.Invariant($"replicas: {spec.Replicas()} (autoscaled)")];
     }
-
-    /// <summary>Whether it is a job with a running task.</summary>
-    public static bool IsRunning(Service? service, ClusterFacts cluster) =>
-        service?.Spec.IsJob() == true && cluster.Tasks[service.ID].Any(task => task.IsRunning());
 
     /// <summary>Whether the current release has this version of a job, and a later attempt has left another one.</summary>
     private static bool HasRun(ServiceStep step, ClusterFacts cluster)

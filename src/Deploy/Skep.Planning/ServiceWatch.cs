@@ -61,7 +61,7 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
         var hasNewTask = Progress.Running.Except(_running).Any() && Progress.Completed == 0 && _failures.Count > 0;
         (_upSince, _running) = (!isUp ? null : hasNewTask ? now : _upSince ?? now, Progress.Running);
 
-        var isRolledBack = step.IsChange && service.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
+        var isRolledBack = step.IsChange && service.IsRolledBack();
         var isReady = !isRolledBack && IsReady(service, readiness, now);
         var keepsFailing = (!isAddon || now - _firstSeen > AddonGracePeriod) && _upSince is null
             && _failures.Values.GroupBy(ServiceProgress.SlotOf).Any(FailsTooOften);

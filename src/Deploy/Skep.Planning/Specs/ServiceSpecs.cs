@@ -86,6 +86,10 @@ public static class ServiceSpecs
     public static IEnumerable<string> SecretNames(this ServiceSpec spec) =>
         (spec?.TaskTemplate.ContainerSpec?.Secrets ?? []).Select(secret => secret.SecretName);
 
+    /// <summary>Whether the managers are rolling its last update back, or have done so.</summary>
+    public static bool IsRolledBack(this Service service) =>
+        service?.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
+
     public static bool HasEnded(this SwarmTask task) =>
         task?.Status.State is "complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned";
 

@@ -71,8 +71,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         foreach (var adopted in plan.Adopted)
             await CreateAsync(adopted, cancellation);
         // Only now is it known which jobs do not end. See Release.RunningJobs.
-        var servers = before.Services.Except(plan.RunningMigrations).Where(service => service.Spec.IsJob()
-            && before.Tasks[service.ID].Any(task => task.IsRunning())).Select(service => service.Spec.Name).ToList();
+        var servers = before.Services.Except(plan.RunningMigrations).Where(before.IsRunningJob)
+            .Select(service => service.Spec.Name).ToList();
         if (_releases.Current is { } current && current == _releases.Latest && servers.Except(current.RunningJobs).Any())
             await SaveAsync(current with { RunningJobs = servers }, cancellation);
         foreach (var volume in plan.Volumes.Where(volume => volume is { ChangesRecord: true, IsAbandoned: false }))

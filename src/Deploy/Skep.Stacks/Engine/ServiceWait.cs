@@ -51,7 +51,7 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
                 if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
                     (mostRunning[step.Name], progressedAt) = (watch.Progress.Running.Count, context.Clock.GetTimestamp());
                 var isChanged = ProjectWriter.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
-                if (watch.HasFailed || (isChanged && IsRollingBack(service)))
+                if (watch.HasFailed || (isChanged && service.IsRolledBack()))
                     throw await FailureAsync(step, service, tasks[service.ID], "", cancellation);
                 if (isChanged)
                     throw new ServiceFailedException(step, $"somebody else has changed {step.Name} during the deployment");
@@ -143,7 +143,7 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
                 .Where(reason => reason is { Severity: not "good", IsAboutData: false } && !IsEarlier(reason))
                 .ToList();
             var crashes = reasons.FindAll(reason => reason.LogOf is not null);
-            return crashes.Count > 0 && IsRollingBack(service) ? crashes : reasons;
+            return crashes.Count > 0 && service.IsRolledBack() ? crashes : reasons;
         }
         catch (CommandException)
         {
@@ -151,7 +151,4 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
             return [];
         }
     }
-
-    private static bool IsRollingBack(Types.Service service) =>
-        service.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
 }
