@@ -119,7 +119,6 @@ internal static class MonitorCommand
     {
         var dryRun = CommonOptions.DryRun();
         var yes = CommonOptions.Yes();
-        yes.Description = "Accepted for scripts. This command asks for no confirmation";
         var json = CommonOptions.Json();
         return new Command("down", """
             Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes.
