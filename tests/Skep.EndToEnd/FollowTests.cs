@@ -72,6 +72,52 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
 
     [Fact]
     [Trait("Category", "long")]
+    public async Task A_commit_resolves_a_tag_again_only_for_a_changed_service_or_with_pull_policy_always()
+    {
+        const string Image = "127.0.0.1:5000/app:latest";
+        await BeginAsync();
+        await ShellAsync("echo '{ version: 0.1, storage: { inmemory: {} }, http: { addr: \"127.0.0.1:5000\" } }' >../registry.yml");
+        var registry = await Monitoring.ProgramAsync("docker-registry", "docker-registry");
+        await Cluster.Hosts.Start("h1", "registry", registry, "serve", $"{_folder.FullName}/registry.yml");
+        async Task<string> PublishAsync(int version)
+        {
+            await ShellAsync($"c=$(docker create box:1 true); docker commit -c 'LABEL version={version}' $c {Image}; docker rm $c");
+            await SeeAsync($"docker push {Image} || true", "digest: ");
+            await ShellAsync($$"""
+                cat >compose.yaml <<'END'
+                x-app: &app
+                  image: {{Image}}
+                  command: sleep 1d
+                  stop_signal: KILL
+                  deploy: { update_config: { monitor: 1s }, placement: { constraints: [node.hostname==h1] } }
+                services:
+                  web: { <<: *app, environment: [VERSION={{version}}] }
+                  other: { <<: *app }
+                  always: { <<: *app, pull_policy: always }
+                END
+                {{CommitAndPush}}
+                """);
+            return (await ShellAsync($"docker image inspect {Image} -f '{{{{index .RepoDigests 0}}}}'")).Trim().Split('@')[1];
+        }
+        try
+        {
+            var first = await PublishAsync(1);
+            await ShellAsync("skep deploy --follow ../shop.git#main --yes");
+            var second = await PublishAsync(2);
+            await SeeAsync("skep releases shop --json | grep -o succeeded | wc -l", "2");
+            var images = await Cluster.Docker("service inspect shop_web shop_other shop_always -f {{.Spec.TaskTemplate.ContainerSpec.Image}}");
+            Assert.NotEqual(first, second);
+            Assert.Equal([second, first, second], images.Lines.Select(image => image.Split('@')[1]));
+            await EndAsync();
+        }
+        finally
+        {
+            await Cluster.Hosts.Stop("h1", "registry");
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "long")]
     public async Task Files_of_sops_are_decrypted()
     {
         await BeginAsync(await TestPrograms.FromCondaAsync("go-sops", "sops"), await Monitoring.ProgramAsync("age", "age-keygen"));

@@ -38,6 +38,16 @@ public sealed class BackgroundProgram : IDisposable
             throw new InvalidOperationException($"{_process.StartInfo.FileName} ended with {_process.ExitCode}:\n{Said}");
     }
 
+    /// <param name="signal">Such as STOP.</param>
+    public async Task SignalAsync(string signal) =>
+        (await Command.Run("sh", ["-c", $"kill -{signal} {_process.Id}"], TimeSpan.FromSeconds(10))).OrFail();
+
+    public async Task<int> ExitCodeAsync(TimeSpan timeout)
+    {
+        await _process.WaitForExitAsync().WaitAsync(timeout);
+        return _process.ExitCode;
+    }
+
     public void Dispose()
     {
         if (_isOver)

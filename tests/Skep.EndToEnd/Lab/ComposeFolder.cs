@@ -5,6 +5,9 @@ public sealed class ComposeFolder(Cluster cluster) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-deploy-");
 
+    /// <summary>Another endpoint than the admin's.</summary>
+    public string? Socket { get; init; }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     public void Write(string file, string text)
@@ -15,14 +18,20 @@ public sealed class ComposeFolder(Cluster cluster) : IDisposable
     }
 
     /// <summary>Saves compose.yaml, and deploys it with --yes.</summary>
-    public async Task<CommandResult> DeployAsync(string yaml, params string[] options)
+    public async Task<CommandResult> DeployAsync(string yaml, params string[] options) =>
+        await Command.Run(SkepTool.Program, Save(yaml, options), TimeSpan.FromMinutes(3), environment: await EnvironmentAsync());
+
+    /// <summary>The same, without waiting for the command.</summary>
+    public async Task<BackgroundProgram> StartDeployAsync(string yaml) => new(SkepTool.Program, Save(yaml, []), await EnvironmentAsync());
+
+    private string[] Save(string yaml, string[] options)
     {
         Write("compose.yaml", yaml);
         var file = Path.Combine(_folder.FullName, "compose.yaml");
-        return await Command.Run(
-            SkepTool.Program,
-            ["-H", cluster.Peer.Socket(cluster.Hosts), "deploy", "--yes", "-f", file, .. options],
-            TimeSpan.FromMinutes(3),
-            environment: new Dictionary<string, string> { ["PATH"] = await TestPrograms.PathWithComposeAsync() });
+        return ["-H", Socket ?? cluster.Peer.Socket(cluster.Hosts), "deploy", "--yes", "-f", file, .. options];
     }
+
+    /// <summary>Images are built on the manager's engine.</summary>
+    private async Task<Dictionary<string, string>> EnvironmentAsync() =>
+        new() { ["PATH"] = await TestPrograms.PathWithComposeAsync(), ["DOCKER_HOST"] = cluster.Hosts.EngineSocket("h1") };
 }
