@@ -190,7 +190,6 @@ public sealed class DeployGuardTests(SecondCluster second) : SecondClusterTest(s
             services: { web: { build: ., stop_signal: KILL, deploy: { {{Quick}}, placement: { constraints: [node.hostname==h2] } } } }
             """;
         await SkepTool.Run("-H", Admin, "image", "up", "--every-node", "--image", await Monitoring.LoadAgentAsync(Cluster.Hosts));
-
         foreach (var release in Enumerable.Range(1, 12))
         {
             _folder.Write("Dockerfile", $"FROM box:1\nCMD [\"sh\", \"-c\", \"echo release {release}; sleep 1d\"]\n");
@@ -202,8 +201,8 @@ public sealed class DeployGuardTests(SecondCluster second) : SecondClusterTest(s
         await Cluster.Engine("h2", "image prune -af");
         await SkepTool.Run("-H", Admin, "rollback", "kept", "--to", "3", "--yes");
 
-        var container = Assert.Single(await Cluster.Containers("h2", "kept_web"));
-        Assert.Equal(["release 3"], (await Cluster.Engine("h2", $"logs {container}")).Lines);
+        var containers = await Eventually.SeeAsync("the old task to stop", 20, () => Cluster.Containers("h2", "kept_web"), ids => ids.Length == 1);
+        Assert.Equal(["release 3"], (await Cluster.Engine("h2", $"logs {containers[0]}")).Lines);
         await Cluster.MakeAnew();
     }
 

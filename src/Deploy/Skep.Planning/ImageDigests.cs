@@ -10,11 +10,9 @@ public static class ImageDigests
     public static IReadOnlyList<string> ToResolve(Deployment deployment, ClusterFacts cluster, bool all)
     {
         ArgumentNullException.ThrowIfNull(deployment);
-        bool IsChanged(WantedService service) =>
-            Labels.VersionOf(cluster.FindService(service.Name)?.Spec) != Labels.VersionOf(service.Spec);
         return
         [
-            .. deployment.Services.Where(service => all || service.AlwaysPulls || IsChanged(service))
+            .. deployment.Services.Where(service => all || FollowsTag(service, cluster))
                 .Select(service => service.Spec.Image())
                 .Where(image => image.Length > 0 && !ServiceSpecs.HasDigest(image))
                 .Distinct(),
@@ -24,7 +22,8 @@ public static class ImageDigests
     /// <summary>
     /// Appends the digest to each image: the registry's if it was asked and has answered, else the recorded one.
     /// </summary>
-    internal static void Apply(IReadOnlyList<WantedService> services, ClusterFacts cluster, List<Finding> findings)
+    /// <param name="all">As for <see cref="ToResolve"/>. Services that share a tag are not all changed.</param>
+    internal static void Apply(IReadOnlyList<WantedService> services, ClusterFacts cluster, bool all, List<Finding> findings)
     {
         foreach (var sameTag in services.Where(service => !ServiceSpecs.HasDigest(service.Spec.Image()))
             .GroupBy(service => service.Spec.Image()))
@@ -32,7 +31,9 @@ public static class ImageDigests
             var (tag, answer) = (sameTag.Key, cluster.Images.GetValueOrDefault(sameTag.Key));
             foreach (var service in sameTag.Where(service => service.Spec.TaskTemplate.ContainerSpec is not null))
             {
-                var image = answer?.Digest is { } digest ? $"{tag}@{digest}" : Recorded(service.Name, tag, cluster) ?? tag;
+                var image = answer?.Digest is { } digest && (all || FollowsTag(service, cluster))
+                    ? $"{tag}@{digest}"
+                    : Recorded(service.Name, tag, cluster) ?? tag;
                 service.Spec.TaskTemplate.ContainerSpec!.Image = image;
             }
             if (answer is not { Digest: null })
@@ -56,6 +57,9 @@ public static class ImageDigests
         return tag == ServiceSpecs.WithoutDigest(image)
             && (Recorded(present.Spec.Name, tag, cluster) ?? (isAdoption ? image : tag)) == image;
     }
+
+    private static bool FollowsTag(WantedService service, ClusterFacts cluster) =>
+        service.AlwaysPulls || Labels.VersionOf(cluster.FindService(service.Name)?.Spec) != Labels.VersionOf(service.Spec);
 
     private static string? Recorded(string service, string tag, ClusterFacts cluster)
     {

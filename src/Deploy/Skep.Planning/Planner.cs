@@ -23,7 +23,7 @@ public static class Planner
         if (hasEdgeNetwork || startsEdges)
             services.ForEach(service => JoinEdges(service.Spec));
         if (options.Restores is null)
-            ImageDigests.Apply(services, cluster, findings);
+            ImageDigests.Apply(services, cluster, all: options.GitOpsCommit is null, findings);
         deployment = deployment with { Services = services };
 
         var placement = VolumePlacement.Of(deployment, cluster, options.AbandonedVolumes);

@@ -84,6 +84,16 @@ public sealed class DeployPlanTests : PlanFixture
     }
 
     [Fact]
+    public void GitOps_keeps_the_digest_of_an_unchanged_service_that_shares_its_tag_with_a_changed_one()
+    {
+        Images["app:1"] = new("sha256:aa");
+        Deploy(Wanted("same"), Wanted("changed"));
+        Images["app:1"] = new("sha256:bb");
+        var plan = Planner.Plan(Project(Wanted("same"), WithVariable(Wanted("changed"), "2")), Cluster, new() { GitOpsCommit = "c2" });
+        Assert.Equal(["app:1@sha256:bb", "app:1@sha256:aa"], plan.Services.OrderBy(step => step.Name).Select(step => step.Spec.Image()));
+    }
+
+    [Fact]
     public void Adopting_a_project_of_0_2_0_changes_no_spec_and_a_later_digest_is_deployed()
     {
         Run(Placed(Wanted("db", "data"), "node.id==n2").Spec, "n2");
