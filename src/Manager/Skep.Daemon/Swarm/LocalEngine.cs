@@ -195,7 +195,10 @@ internal sealed record EngineSwarm(string State, string NodeId, string NodeAddr,
                 "locked" => LocalNodeState.Locked,
                 _ => null,
             };
-            return state is { } part ? new SwarmStatus(part, NodeId, NodeAddr, Error: Error) { IsManagedByEngine = IsManager } : SwarmStatus.Inactive;
+            // Only managers are locked, and they have no control API until they are unlocked.
+            return state is { } part
+                ? new SwarmStatus(part, NodeId, NodeAddr, Error: Error) { IsManagedByEngine = IsManager || part == LocalNodeState.Locked }
+                : SwarmStatus.Inactive;
         }
     }
 }
