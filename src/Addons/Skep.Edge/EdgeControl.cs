@@ -52,6 +52,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
     private async Task LookAsync(CertificateKeeper keeper, CancellationToken cancellation)
     {
         var (faults, hasBox) = (new HashSet<string>(), false);
+        var socket = new ManagerSocketWatch(TimeProvider.System);
         for (var isSilent = false; ; await _events.WaitAsync(keeper.IsBusy || _edges.AreAwaited ? ShortPause : Pause, cancellation))
         {
             try
@@ -77,12 +78,14 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                 if (!_edges.AreAwaited)
                     await keeper.RunAsync(_secureHosts, _stored, cancellation);
                 isSilent = false;
+                socket.NoteSuccess();
             }
             catch (CommandException e)
             {
                 if (!isSilent)
                     say(e.Message);
                 isSilent = true;
+                socket.NoteFailure(e);
             }
         }
     }

@@ -11,6 +11,13 @@ public partial class CommandException(string message) : Exception(message)
     /// <summary>The HTTP status with which a manager refused the request; 0 for other failures.</summary>
     public int HttpStatus { get; init; }
 
+    /// <summary>Whether nothing listens at the address, as opposed to a request that timed out or was cut off.</summary>
+    public bool IsConnectionRefused { get; init; }
+
+    /// <summary>Whether the address leads to no manager at all. One that is busy or has no leader is still one.</summary>
+    public bool IsNoManager =>
+        IsConnectionRefused || (HttpStatus == 503 && Message.Contains("not a swarm manager", StringComparison.Ordinal));
+
     /// <summary>Whether the object had changed since it was read.</summary>
     public bool IsOutOfSequence => Message.Contains("out of sequence", StringComparison.Ordinal);
 

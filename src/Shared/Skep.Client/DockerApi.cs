@@ -374,7 +374,10 @@ public sealed class DockerApi : IDisposable
         };
         return new CommandException(
             $"cannot connect to a manager at {_host} ({reason}). Check that it is running, and that -H, DOCKER_HOST or "
-            + "the Docker context points to it");
+            + "the Docker context points to it")
+        {
+            IsConnectionRefused = failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
+        };
     }
 
     private static bool WasCutOff(Exception? failure) =>

@@ -24,10 +24,20 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
     public async Task RunAsync(CancellationToken cancellation)
     {
         log($"backups go to {storage.Address}");
+        var socket = new ManagerSocketWatch(TimeProvider.System);
         for (; ; await Task.Delay(Pause, cancellation))
         {
             await TryAsync(() => _pause.ContinueAsync(cancellation));
-            await TryAsync(() => LookAsync(cancellation));
+            try
+            {
+                await LookAsync(cancellation);
+                socket.NoteSuccess();
+            }
+            catch (CommandException e)
+            {
+                log(e.Message);
+                socket.NoteFailure(e);
+            }
         }
     }
 
