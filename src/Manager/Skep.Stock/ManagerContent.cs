@@ -11,6 +11,11 @@ public static class ManagerContent
         ArgumentNullException.ThrowIfNull(state);
         foreach (var node in state.Nodes.Values.Where(node => state.Managers.ContainsKey(node.Id)))
             yield return $"{node.Description?.Hostname ?? node.Id} has no engine, so it cannot be a node of a stock swarm";
+        var jobs = state.Services.Values.Where(service => IdleJobs.SkippedSlotsOf(state, service).Any())
+            .Select(service => service.Spec.Annotations.Name).Order(StringComparer.Ordinal).ToList();
+        if (jobs.Count > 0)
+            yield return "these jobs have failed or not run everywhere, and will be listed as completed so that stock "
+                + $"managers do not start them: {string.Join(", ", jobs)}. To run one: docker service update --force NAME";
         yield return "stock managers keep no history; skepd's stays in its data directory";
         yield return "stock managers have no roles or tokens: only admins with a certificate keep their access";
     }

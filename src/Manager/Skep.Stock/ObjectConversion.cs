@@ -17,7 +17,8 @@ internal static class ObjectConversion
         objects.Networks.Add(state.Networks.Values);
         objects.Secrets.Add(state.Secrets.Values);
         objects.Configs.Add(state.Configs.Values);
-        objects.Tasks.Add(state.Tasks.All.Select(task => Convert(state, task)));
+        objects.Tasks.Add(state.Tasks.All.Where(task => !IdleJobs.IsSurplus(state, task)).Select(task => Convert(state, task)));
+        objects.Tasks.Add(state.Services.Values.SelectMany(service => IdleJobs.PlaceholdersOf(state, service)));
         return objects;
     }
 

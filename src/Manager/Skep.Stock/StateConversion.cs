@@ -41,6 +41,9 @@ internal sealed class StateConversion(Stream snapshot, string managerNode)
         var cluster = Complete(store.Clusters.Values.First());
         var nodes = store.Nodes.Values.Select(Complete).ToList();
         var services = store.Services.Values.Select(Complete).ToList();
+        var tasksOf = store.Tasks.Values.Where(task => task.JobIteration is not null).ToLookup(task => task.ServiceId);
+        foreach (var job in services.Where(service => IsJob(service) && IdleJobs.HasStopped(service, tasksOf[service.Id])))
+            (job.Automation ??= new()).AwaitsRun = true;
         List<IVersioned> all = [cluster, .. nodes, .. services, .. store.Networks.Values.Select(Complete), .. store.Secrets.Values.Select(Complete), .. store.Configs.Values.Select(Complete)];
         var metas = all.Select(value => value.Meta).Concat(store.Tasks.Values.Select(task => task.Meta ??= new())).ToList();
         Add(new SnapshotRecord
@@ -56,7 +59,7 @@ internal sealed class StateConversion(Stream snapshot, string managerNode)
             Add(RecordOf(value));
         foreach (var service in services)
             NumberOf(SpecOf(service), isCurrent: true);
-        foreach (var task in store.Tasks.Values)
+        foreach (var task in store.Tasks.Values.Where(task => !IdleJobs.IsPlaceholder(task)))
             Add(new SnapshotRecord { Task = Convert(task, store.Services.GetValueOrDefault(task.ServiceId)) });
         Add(new SnapshotRecord { Trailer = new SnapshotTrailer { Records = _records } });
     }
