@@ -68,6 +68,14 @@ internal static class BackupCommand
             files.SyncDirectory(Path.GetDirectoryName(path)!);
             BackupReport.Print("backup written to", path, backup, isWhole: false, asJson);
         }
+        catch (CommandException e) when (e.HttpStatus is 404 or 503)
+        {
+            if (await api.IsSkepAsync(cancellation))
+                throw;
+            throw new CommandException(
+                "this needs Skep's managers. To back up a stock manager, copy its /var/lib/docker/swarm, and check the "
+                + "copy with: skep cluster restore --from-swarm-dir COPY --list");
+        }
         finally
         {
             files.Delete(temporary);

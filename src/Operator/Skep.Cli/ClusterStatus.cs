@@ -19,6 +19,9 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
 
     public IReadOnlyList<Wire.FollowedRepository> Followed { get; init; } = [];
 
+    /// <summary>Stock managers keep the repositories, but deploy none.</summary>
+    public bool HasStockManagers { get; init; }
+
     public Addresses Addresses => addresses;
 
     public IEnumerable<string> AddressesOf(string service) => addresses.Rows.Where(address => address.Service == service).Select(address => address.Address);
@@ -42,9 +45,21 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
         ["services"] = new JsonArray([.. Services.Select(service => (JsonNode)new JsonObject { ["name"] = service.Name, ["running"] = service.Running, ["desired"] = service.Desired, ["addresses"] = new JsonArray([.. AddressesOf(service.Name).Select(address => (JsonNode)address)]) })]),
         ["whole"] = IsWhole,
         ["paused"] = IsPaused,
-        ["repositories"] = new JsonArray([.. Followed.Select(Follow.FollowOptions.ToJson)]),
+        ["repositories"] = new JsonArray([.. Followed.Select(ToJson)]),
         ["errands"] = new JsonArray([.. errands.Select(errand => (JsonNode)new JsonObject { ["name"] = errand.Name, ["progress"] = errand.Progress, ["failures"] = errand.Failures, ["reason"] = errand.Reason })]),
     };
+
+    public string Describe(Wire.FollowedRepository followed) => !HasStockManagers ? followed.Describe()
+        : $"{followed.Name} is not deployed from {followed[Wire.FollowedRepository.AddressLabel]}: stock managers have no "
+            + $"GitOps. To remove it before the next adoption: skep deploy --unfollow {followed.Name}";
+
+    private JsonNode ToJson(Wire.FollowedRepository followed)
+    {
+        var json = Follow.FollowOptions.ToJson(followed);
+        if (HasStockManagers)
+            (json["state"], json["why"]) = ("inactive", "stock managers have no GitOps");
+        return json;
+    }
 
     /// <summary>Such a service lacks nothing between its runs.</summary>
     private static bool RunsByTheClock(Types.Service service) => (service.JobStatus is not null || service.Spec.TaskTemplate.RestartPolicy?.Condition is "none" or "on-failure")

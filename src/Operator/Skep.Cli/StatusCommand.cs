@@ -58,6 +58,7 @@ internal static class StatusCommand
         return new(await api.ListAsync<Types.Node>("/nodes", cancellation), services, await ErrandsAsync(api, cancellation), StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
         {
             Followed = await Follow.FollowOptions.ObserveAsync(api, services, cancellation),
+            HasStockManagers = !await api.IsSkepAsync(cancellation),
             IsPaused = SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)),
         };
     }
@@ -92,9 +93,12 @@ internal static class StatusCommand
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         if (status.IsPaused)
-            AnsiConsole.MarkupLine($"  [yellow]{PauseCommands.PausedUntil}[/]\n    {PauseCommands.ResumeCommand}");
+        {
+            var paused = status.HasStockManagers ? PauseCommands.PausedOnStockUntil : PauseCommands.PausedUntil;
+            AnsiConsole.MarkupLine($"  [yellow]{paused}[/]\n    {PauseCommands.ResumeCommand}");
+        }
         foreach (var followed in status.Followed)
-            Console.WriteLine($"  {followed.Describe()}");
+            Console.WriteLine($"  {status.Describe(followed)}");
         foreach (var errand in status.Errands.Where(errand => errand.Failures > 0))
             AnsiConsole.MarkupLineInterpolated(
                 $"  [yellow]{errand.Name}[/] is failing: {errand.Reason}{(errand.Failures > 1 ? $" ({errand.Failures} times; retrying)" : "")}");

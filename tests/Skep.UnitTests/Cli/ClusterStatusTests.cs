@@ -20,6 +20,20 @@ public sealed class ClusterStatusTests
     }
 
     [Fact]
+    public void Stock_managers_follow_no_repository()
+    {
+        var blog = Wire.FollowedRepository.Of(new()
+        {
+            Name = "skep-follow-blog",
+            Labels = { ["skep.follow"] = "/srv/blog#main", ["skep.follow.state"] = "deployed" },
+        })!;
+        var status = new ClusterStatus(Nodes, [], [], Addresses.None) { Followed = [blog], HasStockManagers = true };
+
+        Assert.StartsWith("blog is not deployed from /srv/blog#main", status.Describe(blog), StringComparison.Ordinal);
+        Assert.Equal("inactive", (string?)status.ToJson()["repositories"]![0]!["state"]);
+    }
+
+    [Fact]
     public void A_cluster_without_services_is_whole()
     {
         Assert.True(new ClusterStatus(Nodes, [], [], Addresses.None).IsWhole);

@@ -7,6 +7,7 @@ namespace Skep.Cli.Automation;
 internal static class PauseCommands
 {
     public const string PausedUntil = "Rebalancing, cron jobs, autoscaling and GitOps are paused until you run:";
+    public const string PausedOnStockUntil = "Node autoscaling is paused until you run:";
     public const string ResumeCommand = "skep cluster resume";
     public const string Paused = $"{PausedUntil} {ResumeCommand}";
 
@@ -29,6 +30,13 @@ internal static class PauseCommands
     {
         using var api = DockerApi.Connect(arguments.GetValue(host));
         await SkepManagers.SetAsync(api, Wire.AutomationLabels.Paused, isPaused, cancellation);
-        Console.WriteLine(isPaused ? Paused : "Rebalancing, cron jobs, autoscaling and GitOps are resumed.");
+        if (await api.IsSkepAsync(cancellation))
+        {
+            Console.WriteLine(isPaused ? Paused : "Rebalancing, cron jobs, autoscaling and GitOps are resumed.");
+            return;
+        }
+        Console.WriteLine(isPaused ? $"{PausedOnStockUntil} {ResumeCommand}" : "Node autoscaling is resumed.");
+        Console.WriteLine("Stock managers have no rebalancing, cron jobs, service autoscaling or GitOps. "
+            + "The setting applies to those after: skep cluster adopt");
     });
 }

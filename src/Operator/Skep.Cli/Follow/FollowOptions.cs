@@ -79,7 +79,9 @@ internal sealed class FollowOptions
     public async Task RunAsync(ParseResult arguments, DeployWishes wishes, CancellationToken cancellation)
     {
         using var api = DockerApi.Connect(wishes.Host);
-        await SkepManagers.RequireAsync(api, cancellation);
+        // Stock managers keep the repositories, and the next adoption would deploy them again.
+        if (arguments.GetValue(_unfollow) is null && arguments.GetValue(_pause) is null)
+            await SkepManagers.RequireAsync(api, cancellation);
         var (all, output) = (await ListAsync(api, cancellation), CommonOptions.TextOutput(wishes.IsJson));
         var actions = new[] { _follow, _unfollow, _pause, _resume }.Where(option => arguments.GetValue(option) is not null).ToList();
         if (actions.Count > 1)
