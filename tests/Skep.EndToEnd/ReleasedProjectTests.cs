@@ -74,9 +74,6 @@ public sealed class ReleasedProjectTests
         Assert.Equal(["adopt", "deploy", "deploy", "adopt", "rollback"], releases);
 
         await hosts.Stop("h1", "skepd");
-        // Until it restarts, an engine that joined its own host's skepd would look for the Raft group at its own port.
-        await hosts.Stop("h1", "dockerd");
-        await hosts.RestartEngine("h1");
         await SkepdPeer.StartBeside(hosts, "h1");
         await Cluster.EveryEngineHears(manager, nodes: 2);
         await SkepTool.Run("-H", manager, "return-to-stock");

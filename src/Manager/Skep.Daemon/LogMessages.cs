@@ -34,6 +34,10 @@ internal static partial class LogMessages
     [LoggerMessage(LogLevel.Information,
         "the engine manages cluster {ClusterId} now; skepd's previous state is in {Backup}")]
     public static partial void HandedBack(this ILogger logger, string clusterId, string backup);
+    [LoggerMessage(LogLevel.Warning,
+        "cannot redirect the engine's join address with iptables: {Reason}. If it does not become a manager, restart "
+        + "Docker and try again")]
+    public static partial void JoinNotRedirected(this ILogger logger, string reason);
     [LoggerMessage(LogLevel.Error, "{Result}: {Reason}")] public static partial void NotExchanged(this ILogger logger, string result, string reason);
     [LoggerMessage(LogLevel.Information, "this host is node {NodeId} of the cluster")] public static partial void IsNode(this ILogger logger, string nodeId);
     [LoggerMessage(LogLevel.Information, "this host is node {NodeId} of the cluster; skepd is on standby")] public static partial void IsStandbyNode(this ILogger logger, string nodeId);

@@ -68,6 +68,10 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     /// <summary>Opens a connection from a host to a TCP port that it reaches.</summary>
     public Stream OpenTcp(SshTarget target, IPEndPoint port) => Open(target, command: null, "-W", $"{port}");
 
+    /// <summary>Starts a script with root's rights, and connects to its standard input and output.</summary>
+    internal ProcessStream OpenScript(SshTarget target, string script, IReadOnlyList<string> arguments) =>
+        Open(target, AsRoot(script, arguments));
+
     /// <summary>Forgets the host keys of machines that are gone. Providers give their addresses to other machines, which ssh would take for impostors.</summary>
     public static async Task ForgetAsync(IEnumerable<SshTarget> machines, CancellationToken cancellation)
     {

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using Skep.Client;
 using Skep.Rpc.Server;
 using Skep.Security.Managers;
 using Skep.Stock;
@@ -37,6 +38,7 @@ internal sealed class Handover : IAsyncDisposable
     private readonly string _within;
     private readonly ManagerCertificate _certificate;
     private readonly TimeProvider _time;
+    private readonly ILogger _logger;
 
     /// <param name="port">The cluster port.</param>
     /// <param name="address">The host:port at which others reach the manager.</param>
@@ -46,6 +48,7 @@ internal sealed class Handover : IAsyncDisposable
     public Handover(IPEndPoint port, string address, string within, ManagerCertificate certificate, Cluster cluster, Node node, TimeProvider time, ILoggerFactory loggers)
     {
         (_certificate, _time, _within) = (certificate, time, within);
+        _logger = loggers.CreateLogger<Handover>();
         var door = new ClusterPort(certificate, new ClusterTrust(certificate, time), _ => false, new RefusalLog(time, loggers.CreateLogger<RefusalLog>()), loggers.CreateLogger<ClusterPort>());
         _members = new Members(certificate.Identity.NodeId, node.Id, address);
         var sessions = new Sessions(cluster, node, _members);
@@ -56,16 +59,13 @@ internal sealed class Handover : IAsyncDisposable
             .Add(binder => CA.BindService(binder, new UnlockKeys(cluster, () => _port!.StopListening())), MaxMessageBytes)
             .Add(binder => RaftMembership.BindService(binder, _members), MaxMessageBytes)
             .Add(binder => StockRaft.BindService(binder, _replies), MaxMessageBytes);
-        RpcServer Serve(IPEndPoint at)
-        {
-            var server = new RpcServer(at, door.AdmitAsync, methods, call => Authorize(call, node.Id), time, loggers.CreateLogger<RpcServer>());
-            server.Start();
-            return server;
-        }
+        RpcServer ServerAt(IPEndPoint at) =>
+            new(at, door.AdmitAsync, methods, call => Authorize(call, node.Id), time, loggers.CreateLogger<RpcServer>());
 
-        _group = Serve(new IPEndPoint(IPEndPoint.Parse(within).Address, 0));
+        _group = ServerAt(new IPEndPoint(IPEndPoint.Parse(within).Address, 0));
+        _group.Start();
         _members.Within = _group.EndPoint.ToString();
-        _port = Serve(port);
+        _port = ServerAt(port);
     }
 
     /// <summary>Gives the engine's manager the cluster and the lead, as soon as it has joined.</summary>
@@ -75,7 +75,9 @@ internal sealed class Handover : IAsyncDisposable
     {
         try
         {
-            await PromoteAsync(store, engine).ConfigureAwait(false);
+            await using var redirect = await RedirectAsync(engine).ConfigureAwait(false);
+            _port.Start();
+            await PromoteAsync(store, engine, redirect).ConfigureAwait(false);
         }
         catch when (_members.RaftId is not null)
         {
@@ -85,7 +87,22 @@ internal sealed class Handover : IAsyncDisposable
         }
     }
 
-    private async Task PromoteAsync(State.StateStore store, LocalEngine engine)
+    /// <returns>Null if that is not possible. An engine that has restarted since it joined does not need it.</returns>
+    private async Task<JoinRedirect?> RedirectAsync(LocalEngine engine)
+    {
+        var directory = await engine.SwarmDirectoryAsync(CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            return await JoinRedirect.StartAsync(_members.Within, directory).ConfigureAwait(false);
+        }
+        catch (CommandException e)
+        {
+            _logger.JoinNotRedirected(e.Message);
+            return null;
+        }
+    }
+
+    private async Task PromoteAsync(State.StateStore store, LocalEngine engine, JoinRedirect? redirect)
     {
         GroupSnapshot? snapshot = null;
         for (var start = _time.GetTimestamp(); ; await Task.Delay(Interval, _time).ConfigureAwait(false))
@@ -93,9 +110,13 @@ internal sealed class Handover : IAsyncDisposable
             if (await engine.AskAsync(CancellationToken.None).ConfigureAwait(false) is { IsManager: true, IsAtWork: true, Error: "" })
                 return;
             if (_time.GetElapsedTime(start) > Patience)
-                throw new IOException($"the engine did not become a manager within {Patience.TotalSeconds} s");
+                throw new IOException($"the engine did not become a manager within {Patience.TotalSeconds} s"
+                    + (redirect is null ? ". Install iptables or restart Docker, and try again" : ""));
             if (_members.RaftId is not { } raftId)
                 continue;
+            // The rule may cover the engine's own port, to which the snapshot goes.
+            if (redirect is not null)
+                await redirect.DisposeAsync().ConfigureAwait(false);
             snapshot ??= store.Read(state => new GroupSnapshot
             {
                 Data = ByteString.CopyFrom(ManagerContent.Of(state, raftId, _members.NodeId, _members.Address)),
