@@ -69,7 +69,7 @@ public sealed class SwarmTakeoverTests
         var before = await RunningOnAll();
 
         var adopted = (await machines.Skep($"adopt --accept-new-hosts --all root@{machines.Address("m[1:3]")}", 400)).OrFail().Out;
-        Assert.Contains($"root@{machines.Address("m2")}: These containers mounted the Docker socket before skepd was installed, and reach only the engine until they are restarted: watcher", adopted, StringComparison.Ordinal);
+        Assert.Contains($"socket: watcher on root@{machines.Address("m2")} holds the engine's Docker socket", adopted, StringComparison.Ordinal);
         await SameAsBefore("unix:///run/skep.sock");
         Console.WriteLine((await machines.Skep($"return-to-stock --all root@{machines.Address("m[1:3]")}", 400)).OrFail().Out);
         await SameAsBefore("unix:///run/docker.sock");
@@ -134,7 +134,7 @@ public sealed class SwarmTakeoverTests
 
     /// <summary>Makes an ssh command that leads into the lab's hosts, where the sockets are in their usual places.</summary>
     /// <returns>The PATH with which it is found.</returns>
-    private static async Task<string> SshInLab(Hosts hosts)
+    internal static async Task<string> SshInLab(Hosts hosts)
     {
         foreach (var host in Managers)
             (await hosts.Exec(host, "ln", "-s", $"{hosts.Folder}/{host}/docker.sock", $"{hosts.Folder}/{host}/skep.sock", "/run/")).OrFail();

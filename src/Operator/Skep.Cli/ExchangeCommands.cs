@@ -13,9 +13,10 @@ internal static class ExchangeCommands
 {
     public static Command Adopt(Option<string?> host) => Create(host, Direction.Adopt, "adopt", $"""
         Migrate a running swarm from stock managers to skepd. Run it on the manager's host, with skepd installed. The
-        cluster keeps its ID, tokens and objects, and no container or engine restarts. It has no manager for a few
+        cluster keeps its ID, tokens and objects, and no application or engine restarts. It has no manager for a few
         seconds. If a step fails, the stock manager stays. The unlock key of a locked swarm is read from
-        {UnlockKeyInput.Variable}, stdin or a prompt.
+        {UnlockKeyInput.Variable}, stdin or a prompt. Schedules, autoscaling, rebalancing and GitOps that start are
+        listed, and confirmed in a terminal.
 
         Examples:
           skep cluster adopt --dry-run
@@ -26,7 +27,8 @@ internal static class ExchangeCommands
 
     public static Command Return(Option<string?> host) => Create(host, Direction.Return, "return-to-stock", """
         Migrate the cluster back to stock managers. All changes since the migration are kept, and no container stops.
-        The cluster has no manager for a few seconds. If a step fails, skepd stays.
+        The cluster has no manager for a few seconds. If a step fails, skepd stays. Schedules, autoscaling, rebalancing
+        and GitOps that end are listed, and confirmed in a terminal.
 
         Examples:
           skep cluster return-to-stock --dry-run
@@ -38,6 +40,7 @@ internal static class ExchangeCommands
     {
         var trial = CommonOptions.DryRun();
         var json = CommonOptions.Json();
+        var yes = CommonOptions.Yes();
         var hosts = new Argument<string[]>("HOST")
         {
             Description = "With --all: USER@HOST of each manager, or a range such as root@m[1:3]",
@@ -59,7 +62,7 @@ internal static class ExchangeCommands
             Description = "Rehearse on this copy of a manager's swarm directory, with simulated engines",
             HelpName = "dir",
         };
-        var command = new Command(name, description) { hosts, all, trial, json, packages };
+        var command = new Command(name, description) { hosts, all, trial, yes, json, packages };
         connections.AddTo(command);
         if (direction == Direction.Adopt)
             command.Add(copy);
@@ -73,16 +76,23 @@ internal static class ExchangeCommands
             var targets = arguments.GetValue(hosts)!.SelectMany(HostPattern.Expand).ToList();
             if (arguments.GetValue(all) != targets.Count > 0)
                 throw new CommandException("--all needs the hosts of all managers, and hosts can only be given with --all");
+            var (isTrial, asJson) = (arguments.GetValue(trial), arguments.GetValue(json));
+            // Scripts are not asked: they have never needed --yes here.
+            var asks = !arguments.GetValue(yes) && !asJson && !Console.IsInputRedirected;
+            void Confirm(Types.ExchangeReport plan)
+            {
+                if (asks && plan.Automation.Count > 0)
+                    Agreement.Ask();
+            }
+
             if (targets.Count > 0)
             {
                 using var ssh = connections.Connect(arguments);
-                var exchange = new ClusterExchange(targets, ssh, PackageFolder.Find(arguments.GetValue(packages)), AskUnlockKey, arguments.GetValue(json) ? Console.Error.WriteLine : Console.WriteLine);
-                await (direction == Direction.Adopt ? exchange.AdoptAsync(arguments.GetValue(trial), cancellation) : exchange.ReturnAsync(arguments.GetValue(trial), cancellation));
-                if (arguments.GetValue(json))
-                {
-                    var managers = new JsonArray([.. targets.Select(target => (JsonNode)target.ToString())]);
-                    Console.WriteLine(new JsonObject { ["managers"] = managers, ["migrated"] = !arguments.GetValue(trial) }.ToJsonString());
-                }
+                var exchange = new ClusterExchange(targets, ssh, PackageFolder.Find(arguments.GetValue(packages)),
+                    AskUnlockKey, Confirm, CommonOptions.TextOutput(asJson).WriteLine);
+                await (direction.IsAdoption ? exchange.AdoptAsync(isTrial, cancellation) : exchange.ReturnAsync(isTrial, cancellation));
+                if (asJson)
+                    Console.WriteLine(ToJson(targets, exchange, isTrial).ToJsonString());
                 return;
             }
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -90,9 +100,31 @@ internal static class ExchangeCommands
                 throw new CommandException(
                     "this socket belongs to the engine, not to skepd. Install skepd on this host, or pass its socket "
                     + "with -H");
-            await RunAsync(api, direction, arguments.GetValue(trial), arguments.GetValue(json), cancellation);
+            var takenAt = SocketTakenAt(arguments.GetValue(host), direction);
+            await RunAsync(api, direction, takenAt, isTrial, asJson, Confirm, cancellation);
         });
     }
+
+    /// <summary>For a remote manager the time is unknown, and every container with the socket is listed.</summary>
+    private static long? SocketTakenAt(string? host, Direction direction) =>
+        DockerEndpoint.Find(host).Address.StartsWith("unix://", StringComparison.Ordinal) ? SocketHolders.TakenAtHere()
+        : direction.IsAdoption ? long.MaxValue
+        : 0;
+
+    private static JsonObject ToJson(IEnumerable<SshTarget> managers, ClusterExchange exchange, bool isTrial)
+    {
+        var report = ToJson(new() { Automation = [.. exchange.Automation], SocketHolders = [.. exchange.Holders] });
+        return new()
+        {
+            ["managers"] = new JsonArray([.. managers.Select(manager => (JsonNode)manager.ToString())]),
+            ["migrated"] = !isTrial,
+            ["automation"] = report["Automation"]!.DeepClone(),
+            ["socketHolders"] = report["SocketHolders"]!.DeepClone(),
+        };
+    }
+
+    private static JsonNode ToJson(Types.ExchangeReport report) =>
+        JsonSerializer.SerializeToNode(report, GoJson.TypeOf<Types.ExchangeReport>())!;
 
     private static async Task RehearseAsync(string folder, bool asJson, CancellationToken cancellation)
     {
@@ -110,7 +142,8 @@ internal static class ExchangeCommands
             Console.WriteLine($"{running - disturbed.Count} of {running} running tasks would stay where they are. These would not:\n  {string.Join("\n  ", disturbed)}");
     }
 
-    private static async Task RunAsync(DockerApi api, Direction direction, bool isTrial, bool asJson, CancellationToken cancellation)
+    private static async Task RunAsync(DockerApi api, Direction direction, long? takenAt, bool isTrial,
+        bool asJson, Action<Types.ExchangeReport> confirm, CancellationToken cancellation)
     {
         var skepd = new ExchangedManager(api, direction.Path, AskUnlockKey);
         var plan = await skepd.LookAsync(cancellation);
@@ -119,17 +152,28 @@ internal static class ExchangeCommands
         var obstacles = ObstaclesOf(plan, direction).ToList();
         if (!isTrial && obstacles.Count > 0)
             throw new CommandException($"nothing was changed. {string.Join(' ', obstacles)}");
-        var result = isTrial ? plan : await skepd.ExchangeAsync(cancellation);
+        // An obstacle may be that there is no engine to ask.
+        var holders = plan.Obstacles.Count > 0 ? [] : await SocketHolders.FindAsync(api, takenAt, direction.IsAdoption, cancellation);
+        var result = plan;
+        if (!isTrial)
+        {
+            confirm(plan);
+            result = await skepd.ExchangeAsync(cancellation);
+            if (direction.IsAdoption)
+                await SocketHolders.RestartOwnAsync(api, holders, cancellation);
+        }
         if (asJson)
-            Console.WriteLine(JsonSerializer.SerializeToNode(result, GoJson.TypeOf<Types.ExchangeReport>())!.ToJsonString());
-        else if (!isTrial)
+        {
+            Console.WriteLine(ToJson(result with { SocketHolders = holders }).ToJsonString());
+            return;
+        }
+        if (!isTrial)
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"""
                 Done. {direction.NewManager} manages the cluster, which had no manager for {result.AwaySeconds:0.0} s.
                 The previous manager's files are kept on that host in {result.Backup}
                 """));
-        if (!asJson && !isTrial && direction == Direction.Adopt && File.Exists(DockerEndpoint.SkepSocket)
-            && await OlderClients.FindAsync(api, new DateTimeOffset(File.GetLastWriteTimeUtc(DockerEndpoint.SkepSocket)).ToUnixTimeSeconds(), cancellation) is { Length: > 0 } clients)
-            Console.WriteLine(clients);
+        foreach (var holder in holders)
+            Console.WriteLine(ExchangeNotes.Of(holder, direction.IsAdoption));
     }
 
     private static string AskUnlockKey() => Wire.UnlockKey.Format(UnlockKeyInput.Ask().Span);
@@ -146,8 +190,8 @@ internal static class ExchangeCommands
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{direction.NewManager} takes over at the same address. The cluster has no manager for about "
             + $"{plan.ExpectedSeconds:0} s. Containers keep running."));
-        foreach (var text in plan.Losses)
-            Console.WriteLine($"note: {text}");
+        foreach (var line in ExchangeNotes.Of(plan, direction.IsAdoption))
+            Console.WriteLine(line);
         foreach (var text in ObstaclesOf(plan, direction))
             Console.WriteLine($"to do first: {text}");
     }
@@ -157,5 +201,7 @@ internal static class ExchangeCommands
     {
         public static readonly Direction Adopt = new("adopt", "/skep/adopt", "the engine", "skepd");
         public static readonly Direction Return = new("return-to-stock", "/skep/return", "skepd", "the engine");
+
+        public bool IsAdoption => this == Adopt;
     }
 }

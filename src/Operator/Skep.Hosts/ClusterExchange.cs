@@ -9,8 +9,11 @@ namespace Skep.Hosts;
 /// <param name="hosts">The hosts of all managers.</param>
 /// <param name="packages">The packages of skepd; null if there are none here.</param>
 /// <param name="askUnlockKey">Is called once if the swarm is locked.</param>
+/// <param name="confirm">Gets the plan before the first manager is demoted, and throws to cancel.</param>
 /// <param name="tell">Gets a line for each step.</param>
-public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, PackageFolder? packages, Func<string> askUnlockKey, Action<string> tell)
+public sealed class ClusterExchange(
+    IReadOnlyList<SshTarget> hosts, Ssh ssh, PackageFolder? packages, Func<string> askUnlockKey,
+    Action<Types.ExchangeReport> confirm, Action<string> tell)
 {
     private const int ClusterPort = 2377;
 
@@ -19,10 +22,29 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
 
     private readonly ConcurrentDictionary<SshTarget, HostFacts> _facts = new();
 
+    /// <summary>What starts or ends; known once the plan was read.</summary>
+    public IReadOnlyList<Types.ExchangedAutomation> Automation { get; private set; } = [];
+
+    public IReadOnlyList<Types.SocketHolder> Holders { get; private set; } = [];
+
     /// <summary>Lets skepd manage a stock swarm.</summary>
     public async Task AdoptAsync(bool isTrial, CancellationToken cancellation)
     {
         await LookAsync(cancellation);
+        await AdoptManagersAsync(isTrial, cancellation);
+        await ReportHoldersAsync(isAdoption: true, isTrial, cancellation);
+    }
+
+    /// <summary>Lets the engines manage the cluster again.</summary>
+    public async Task ReturnAsync(bool isTrial, CancellationToken cancellation)
+    {
+        await LookAsync(cancellation);
+        await ReturnManagersAsync(isTrial, cancellation);
+        await ReportHoldersAsync(isAdoption: false, isTrial, cancellation);
+    }
+
+    private async Task AdoptManagersAsync(bool isTrial, CancellationToken cancellation)
+    {
         if (FirstOf(facts => facts.Skepd) is not { } manager)
         {
             manager = FirstOf(facts => facts.Engine) ?? throw new CommandException(
@@ -36,7 +58,7 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
                 return;
             using var api = DockerApi.Connect(ssh, manager, HostFacts.SkepSocket);
             var skepd = new ExchangedManager(api, "/skep/adopt", askUnlockKey);
-            if (!CanExchange(await skepd.LookAsync(cancellation), isTrial))
+            if (!CanExchange(await skepd.LookAsync(cancellation), isAdoption: true, isTrial))
                 return;
             await DemoteAsync(stock, others, cancellation);
             await HostLoop.UntilAsync("timed out waiting for the demoted managers to get worker certificates", async () => (await skepd.LookAsync(cancellation)).OtherManagers.Count == 0, cancellation);
@@ -50,23 +72,30 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         using var managers = LinkTo(manager, HostFacts.SkepSocket);
         foreach (var host in hosts.Where(host => host != manager))
             await StandByAsync(host, managers, cancellation);
-        await PromoteAsync(managers, manager, cancellation);
+        await PromoteAsync(managers, manager, redirects: null, cancellation);
+    }
+
+    private async Task ReportHoldersAsync(bool isAdoption, bool isTrial, CancellationToken cancellation)
+    {
         foreach (var host in hosts)
-            await TellOlderClientsAsync(host, cancellation);
+        {
+            var printed = await ssh.RunAsync(host, SocketHolders.TakenAtScript, cancellation: cancellation);
+            long? takenAt = long.TryParse(printed, CultureInfo.InvariantCulture, out var seconds) ? seconds : null;
+            if (isAdoption && isTrial && _facts[host].SkepVersion is null)
+                takenAt = long.MaxValue;
+            using var api = DockerApi.Connect(ssh, host, HostFacts.EngineSocket);
+            var holders = await SocketHolders.FindAsync(api, takenAt, isAdoption, cancellation);
+            if (isAdoption && !isTrial)
+                await SocketHolders.RestartOwnAsync(api, holders, cancellation);
+            Holders = [.. Holders, .. holders.Select(holder => holder with { Host = $"{host}" })];
+        }
+        foreach (var holder in Holders)
+            tell(ExchangeNotes.Of(holder, isAdoption));
     }
 
-    private async Task TellOlderClientsAsync(SshTarget host, CancellationToken cancellation)
+    private async Task ReturnManagersAsync(bool isTrial, CancellationToken cancellation)
     {
-        var since = long.Parse(await ssh.RunAsync(host, $"stat -c %Y {HostFacts.SkepSocket}", cancellation: cancellation), CultureInfo.InvariantCulture);
-        using var api = DockerApi.Connect(ssh, host, HostFacts.SkepSocket);
-        if (await OlderClients.FindAsync(api, since, cancellation) is { Length: > 0 } clients)
-            tell($"{host}: {clients}");
-    }
-
-    /// <summary>Lets the engines manage the cluster again.</summary>
-    public async Task ReturnAsync(bool isTrial, CancellationToken cancellation)
-    {
-        await LookAsync(cancellation);
+        await using var redirects = new JoinRedirects(ssh, _facts, tell);
         if (FirstOf(facts => facts.Skepd) is { } manager)
         {
             manager = await LeaderAsync(manager, HostFacts.SkepSocket, cancellation);
@@ -74,22 +103,28 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
             var others = await OtherManagersAsync(managers, manager, cancellation);
             using var api = DockerApi.Connect(ssh, manager, HostFacts.SkepSocket);
             var skepd = new ExchangedManager(api, "/skep/return", askUnlockKey);
-            if (!CanExchange(await skepd.LookAsync(cancellation), isTrial))
+            var plan = await skepd.LookAsync(cancellation);
+            if (!CanExchange(plan, isAdoption: false, isTrial))
                 return;
             await DemoteAsync(managers, others, cancellation);
             foreach (var host in hosts.Where(host => host != manager && _facts[host].SkepVersion is not null))
                 await LetGoAsync(host, cancellation);
+            // The other engines are promoted as soon as they reach the stock manager.
+            await redirects.StartAsync(manager, plan.ManagerAddr);
             Tell(manager, await skepd.ExchangeAsync(cancellation), "the engine");
         }
         else
         {
             manager = FirstOf(facts => facts.Engine) ?? throw new CommandException(
                 "none of these hosts is a swarm manager");
+            if (isTrial)
+                return;
+            using var api = DockerApi.Connect(ssh, manager, HostFacts.EngineSocket);
+            var node = await api.ReadAsync<Types.Node>($"/nodes/{_facts[manager].Engine.NodeId}", cancellation);
+            await redirects.StartAsync(manager, node.ManagerStatus?.Addr ?? $"{node.Status.Addr}:{ClusterPort}");
         }
-        if (isTrial)
-            return;
         using var stock = LinkTo(manager, HostFacts.EngineSocket);
-        await PromoteAsync(stock, manager, cancellation);
+        await PromoteAsync(stock, manager, redirects, cancellation);
     }
 
     private ManagerLink LinkTo(SshTarget host, string socket) => new(DockerApi.Connect(ssh, host, socket), host);
@@ -137,13 +172,16 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
     }
 
-    private bool CanExchange(Types.ExchangeReport plan, bool isTrial)
+    private bool CanExchange(Types.ExchangeReport plan, bool isAdoption, bool isTrial)
     {
         tell($"cluster {plan.ClusterID}: {Amounts.Say((plan.Services, "service"), (plan.Tasks, "task"), (plan.Nodes, "node"))}");
-        foreach (var text in plan.Losses)
-            tell($"note: {text}");
+        Automation = plan.Automation;
+        foreach (var line in ExchangeNotes.Of(plan, isAdoption))
+            tell(line);
         if (plan.Obstacles.Count > 0)
             throw new CommandException($"nothing was changed. {string.Join(' ', plan.Obstacles)}");
+        if (!isTrial)
+            confirm(plan);
         return !isTrial;
     }
 
@@ -197,19 +235,28 @@ public sealed class ClusterExchange(IReadOnlyList<SshTarget> hosts, Ssh ssh, Pac
         await skepd.ExchangeAsync(cancellation);
     }
 
-    private async Task PromoteAsync(ManagerLink managers, SshTarget first, CancellationToken cancellation)
+    private async Task PromoteAsync(ManagerLink managers, SshTarget first, JoinRedirects? redirects, CancellationToken cancellation)
     {
         foreach (var id in hosts.Where(host => host != first).Select(host => _facts[host].Engine.NodeId))
         {
             await managers.UpdateAsync(id, spec => spec.Role = "manager", cancellation);
             await HostLoop.UntilAsync(
-                $"timed out waiting for {hosts.First(host => _facts[host].Engine.NodeId == id)} to become a manager", async () => (await managers.NodesAsync(cancellation)).Any(node => node.Id == id && node.Reachability == "reachable"), cancellation);
+                $"timed out waiting for {hosts.First(host => _facts[host].Engine.NodeId == id)} to become a manager",
+                () => IsManagerAsync(id), cancellation);
             await managers.UpdateAsync(id, spec =>
             {
                 if (spec.Labels?.Remove(ExchangeLabel, out var before) == true)
                     spec.Availability = before;
             }, cancellation);
             tell($"{hosts.First(host => _facts[host].Engine.NodeId == id)}: promoted to manager again");
+        }
+
+        async Task<bool> IsManagerAsync(string id)
+        {
+            var nodes = await managers.NodesAsync(cancellation);
+            if (redirects is not null)
+                await redirects.ReleaseAsync(nodes);
+            return nodes.Any(node => node.Id == id && node.Reachability == "reachable");
         }
     }
 }

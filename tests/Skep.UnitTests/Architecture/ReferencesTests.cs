@@ -27,7 +27,7 @@ public sealed class ReferencesTests
         ["Skep.View"] = ["Skep.Docker", "Skep.Routes"],
         ["Skep.Api"] = ["Skep.Docker", "Skep.History", "Skep.Leader", "Skep.Routes", "Skep.State", "Skep.View", "Skep.Wire", "Skep.Web"],
         ["Skep.Storage"] = ["Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Wire"],
-        ["Skep.Stock"] = ["Skep.Leader", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire"],
+        ["Skep.Stock"] = ["Skep.Docker", "Skep.Leader", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire"],
         ["Skep.Engines"] = ["Skep.Rpc", "Skep.Wire"],
         ["Skep.Manager"] = ["Skep.Dispatch", "Skep.Errands", "Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire", "Skep.Work"],
         ["Skep.Client"] = ["Skep.Docker", "Skep.Routes", "Skep.View"],

@@ -69,7 +69,11 @@ public sealed class AuthConfig
 /// <summary>A container in the answer of /containers/json.</summary>
 public sealed class ContainerSummary
 {
+    public string Id { get; set; } = "";
+
     public List<string>? Names { get; set; }
+
+    public Dictionary<string, string>? Labels { get; set; }
 
     /// <summary>Seconds since 1970.</summary>
     public long Created { get; set; }

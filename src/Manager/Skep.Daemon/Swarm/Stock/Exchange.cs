@@ -80,6 +80,7 @@ internal sealed class Exchange(string dataDirectory, SkepdHost host, HostLife li
             OtherManagers = [.. state.Managers.Values.Where(manager => manager.Id != file.ManagerId).Select(manager => state.Nodes.GetValueOrDefault(manager.NodeId)?.Description?.Hostname ?? manager.Addr).Order(StringComparer.Ordinal)],
             Obstacles = [.. ObstaclesIn(state, file, part), .. ManagerContent.ObstaclesOf(state)],
             Losses = [.. ManagerContent.LossesOf(state)],
+            Automation = [.. ActiveAutomation.Of(state)],
             ExpectedSeconds = 5,
         });
     }

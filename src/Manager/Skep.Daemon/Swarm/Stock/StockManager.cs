@@ -65,10 +65,8 @@ internal sealed class StockManager
             List<string> obstacles = [.. cluster.Obstacles()];
             if (!IPEndPoint.TryParse(cluster.ManagerAddr, out var address) || address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
                 obstacles.Add("The manager does not report its advertised address, so skepd cannot take it over.");
-            // Skep's state knows only workers.
             List<string> others = [.. cluster.ManagersBeside(NodeId)];
-            if (obstacles.Count + others.Count == 0)
-                cluster.ToSaved().Dispose();
+            using var saved = obstacles.Count == 0 ? cluster.ToSaved() : null;
             return new Types.ExchangeReport
             {
                 ClusterID = cluster.Id,
@@ -83,6 +81,7 @@ internal sealed class StockManager
                 Obstacles = obstacles,
                 OtherManagers = others,
                 Losses = [.. cluster.Losses],
+                Automation = [.. saved?.Store.Read(ActiveAutomation.Of) ?? []],
                 ExpectedSeconds = Math.Round((_time.GetElapsedTime(start) + Change).TotalSeconds, 1),
             };
         }
