@@ -1,5 +1,4 @@
 using Skep.Hosts;
-using Skep.Leader;
 using Skep.Manager;
 using Skep.Stock;
 using Skep.UnitTests.Leader;

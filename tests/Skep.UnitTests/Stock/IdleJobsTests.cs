@@ -1,6 +1,4 @@
-using Skep.Leader;
 using Skep.Manager;
-using Skep.State;
 using Skep.Stock;
 using Skep.UnitTests.Leader;
 using Skep.UnitTests.Leader.Automation;
