@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Skep.Hosts.Nodes;
 using Skep.Machines;
+using Skep.Planning.Nodes;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Hosts;
 
@@ -22,6 +25,8 @@ public sealed class ClusterMachines : IDisposable
     private readonly ConcurrentDictionary<string, string> _refused = new();
     private Task _order = Task.CompletedTask;
     private List<(MachineGroup Group, Machine Machine)> _machines = [];
+    private List<(MachineGroup Group, Machine Machine)> _strays = [];
+    private HashSet<string> _surplus = [];
     private TimeSpan? _lastNews;
     private bool _isSeen;
 
@@ -34,10 +39,13 @@ public sealed class ClusterMachines : IDisposable
     }
 
     /// <summary>The machines that are wanted and do not exist.</summary>
-    public IEnumerable<(MachineGroup Group, string Name)> Missing => _groups.SelectMany(pair => pair.Group.Names.Except(_machines.Select(machine => machine.Machine.Name)).Select(name => (pair.Group, name)));
+    public IEnumerable<(MachineGroup Group, string Name)> Missing => _groups.SelectMany(pair => pair.Group.MissingBeside(Names).Select(name => (pair.Group, name)));
 
-    /// <summary>The machines that skep made and that are wanted no more.</summary>
-    public IEnumerable<Machine> Surplus => _machines.Where(pair => !pair.Group.Wants(pair.Machine.Name)).Select(pair => pair.Machine);
+    /// <summary>The machines that are to be destroyed, as <see cref="ChooseSurplusAsync"/> has decided.</summary>
+    public IEnumerable<Machine> Surplus => _machines.Select(pair => pair.Machine).Where(machine => _surplus.Contains(machine.Name));
+
+    /// <summary>Whether a group has more machines than its count and its max.</summary>
+    public bool AreTooMany => _groups.Exists(pair => pair.Group.SurplusOf(Names, _ => 0).Any());
 
     /// <summary>The names of all machines that exist.</summary>
     public IEnumerable<string> Names => _machines.Select(pair => pair.Machine.Name);
@@ -68,9 +76,12 @@ public sealed class ClusterMachines : IDisposable
     }
 
     /// <summary>The wanted machines that are not up.</summary>
-    private IEnumerable<string> Away => _groups.SelectMany(pair => pair.Group.Names).Except(Active.Select(pair => pair.Machine.Name));
+    private IEnumerable<string> Away => _groups
+        .SelectMany(pair => Names.Where(pair.Group.Has).Except(_surplus).Except(pair.Group.ExtrasOf(Names.Except(_surplus))))
+        .Concat(Missing.Select(machine => machine.Name))
+        .Except(Active.Select(pair => pair.Machine.Name));
 
-    private IEnumerable<(MachineGroup Group, Machine Machine)> Active => _machines.Where(pair => pair.Machine is { State: MachineState.Active, Address: not null } && pair.Group.Wants(pair.Machine.Name));
+    private IEnumerable<(MachineGroup Group, Machine Machine)> Active => _machines.Where(pair => pair.Machine is { State: MachineState.Active, Address: not null } && !_surplus.Contains(pair.Machine.Name));
 
     /// <summary>Asks the providers what exists.</summary>
     public async Task LookAsync(CancellationToken cancellation)
@@ -79,10 +90,11 @@ public sealed class ClusterMachines : IDisposable
             await _order;
         var isOrdered = _order.IsCompleted;
         var before = Active.Count();
-        var machines = new List<(MachineGroup, Machine)>();
+        var machines = new List<(MachineGroup Group, Machine Machine)>();
         foreach (var (group, driver) in _groups)
-            machines.AddRange((await driver.ListAsync(_tag, cancellation)).Where(machine => group.Has(machine.Name)).Select(machine => (group, machine)));
-        _machines = machines;
+            machines.AddRange((await driver.ListAsync(_tag, cancellation)).Select(machine => (group, machine)));
+        _machines = machines.FindAll(pair => pair.Group.Has(pair.Machine.Name));
+        _strays = [.. machines.ExceptBy(Names, pair => pair.Machine.Name)];
         // What was there before this run says nothing about how long machines take.
         if (_isSeen && Active.Count() > before)
             _lastNews = _clock.Elapsed;
@@ -90,6 +102,39 @@ public sealed class ClusterMachines : IDisposable
         var patience = _lastNews is { } last ? last + (last > LeastPatience ? last : LeastPatience) : FirstPatience;
         IsComplete = isOrdered && (!IsAwaited || _clock.Elapsed > patience);
     }
+
+    /// <summary>Decides which machines go from groups that are too large: the empty ones first.</summary>
+    /// <param name="api">Null if there is no cluster.</param>
+    /// <returns>What destroying them costs.</returns>
+    public async Task<IReadOnlyList<NodeCost>> ChooseSurplusAsync(DockerApi? api, NodeGuard guard, CancellationToken cancellation)
+    {
+        var groups = _groups.Select(pair => pair.Group).Where(group => group.SurplusOf(Names, _ => 0).Any()).ToList();
+        var costs = api is null ? null : await AssessAsync(api, guard, Names.Where(name => groups.Exists(group => group.Has(name))), cancellation);
+        _surplus = [.. groups.SelectMany(group => group.SurplusOf(Names, name => costs?.RankOf(name) ?? 0))];
+        return costs?.Of(_surplus) ?? [];
+    }
+
+    /// <summary>What it would cost to destroy these machines.</summary>
+    public Task<MachineCosts> AssessAsync(DockerApi api, NodeGuard guard, IEnumerable<string> names, CancellationToken cancellation)
+    {
+        var targets = _machines.Where(pair => pair.Machine is { State: MachineState.Active, Address: not null })
+            .ToLookup(pair => pair.Machine.Name, pair => TargetOf(pair.Group, pair.Machine));
+        return MachineCosts.ReadAsync(api, guard, names.Select(name => (name, targets[name].FirstOrDefault())), NodeAction.Destroy, cancellation);
+    }
+
+    /// <summary>The machines that have the cluster's tag, and belong to none of its groups and hosts.</summary>
+    public IEnumerable<(Machine Machine, IMachineDriver Driver)> StraysBeside(IEnumerable<HostSpec> hosts)
+    {
+        var listed = hosts.Select(host => host.Target.Host).ToHashSet();
+        return _strays.Where(pair => !listed.Contains(pair.Machine.Address ?? "")).Select(pair => (pair.Machine, DriverOf(pair.Group)));
+    }
+
+    /// <summary>The machines that stay, and have another size than their group says.</summary>
+    public IEnumerable<(Machine Machine, IMachineDriver Driver, string Size)> OfOtherSize =>
+        from pair in _machines
+        let size = pair.Group.Settings.Settings.GetValueOrDefault("size")
+        where size is { Length: > 0 } && pair.Machine.Size.Length > 0 && pair.Machine.Size != size && !_surplus.Contains(pair.Machine.Name)
+        select (pair.Machine, DriverOf(pair.Group), size);
 
     /// <summary>What the missing machines will cost, for people to read.</summary>
     public async Task<IReadOnlyList<string>> PricesAsync(CancellationToken cancellation)
@@ -155,7 +200,7 @@ public sealed class ClusterMachines : IDisposable
     public async Task<IReadOnlyList<string>> DestroySurplusAsync(IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
     {
         var members = nodes.Select(node => node.Machine).ToHashSet();
-        return await DestroyAsync(_machines.FindAll(pair => !pair.Group.Wants(pair.Machine.Name) && !members.Contains(pair.Machine.Name)), cancellation);
+        return await DestroyAsync(_machines.FindAll(pair => _surplus.Contains(pair.Machine.Name) && !members.Contains(pair.Machine.Name)), cancellation);
     }
 
     public Task DestroyAsync(string name, CancellationToken cancellation) => DestroyAsync(_machines.FindAll(pair => pair.Machine.Name == name), cancellation);
@@ -175,6 +220,8 @@ public sealed class ClusterMachines : IDisposable
         await Ssh.ForgetAsync(surplus.Where(pair => pair.Machine.Address is not null).Select(pair => TargetOf(pair.Group, pair.Machine)), cancellation);
         return [.. surplus.Select(pair => pair.Machine.Name)];
     }
+
+    private IMachineDriver DriverOf(MachineGroup group) => _groups.First(pair => pair.Group == group).Driver;
 
     private static bool IsNew(Machine machine) => machine.State != MachineState.Off && DateTimeOffset.UtcNow - machine.Created < FirstPatience;
 

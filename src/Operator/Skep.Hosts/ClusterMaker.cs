@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Skep.Hosts.Namespaces;
+using Skep.Hosts.Nodes;
+using Skep.Planning.Nodes;
 using Skep.Stacks;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Hosts;
 
@@ -9,9 +12,10 @@ namespace Skep.Hosts;
 /// Makes the cluster that cluster.yaml describes: looks at the hosts, makes the first changes of the plan, and looks again, until there is nothing left to change. So it
 /// may be cut off at any moment, and the next run goes on from what is there.
 /// </summary>
+/// <param name="guard">Keeps the changes from costing data.</param>
 /// <param name="tell">Gets what was done on a host, or what will be done on many.</param>
 /// <param name="machines">Machines that providers make for the cluster; null for none. They join as they come up.</param>
-public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packages, Action<SshTarget?, string> tell, ClusterMachines? machines = null) : IDisposable
+public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packages, NodeGuard guard, Action<SshTarget?, string> tell, ClusterMachines? machines = null) : IDisposable
 {
     /// <summary>How long sshd may take on a machine that was made a moment ago and counts as up.</summary>
     private static readonly TimeSpan BootLimit = TimeSpan.FromMinutes(2);
@@ -38,6 +42,11 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <summary>The hosts that have the packages for their upgrade.</summary>
     private readonly HashSet<SshTarget> _prepared = [];
     private readonly HashSet<string> _agreed = [];
+    private readonly HashSet<string> _noted = [];
+    /// <summary>See <see cref="NodeDrain.Turn"/>.</summary>
+    private readonly SemaphoreSlim _moveTurn = new(1);
+    /// <summary>A service can wait for one of its nodes at a time.</summary>
+    private readonly SemaphoreSlim _dataTurn = new(1);
     private volatile bool _isStopped;
     private ManagerLink? _managers;
 
@@ -45,7 +54,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     public IReadOnlyDictionary<SshTarget, string> Failures => _failures;
 
     /// <summary>Asks the user before hosts are let go or managers demoted, and throws if he does not agree.</summary>
-    public Action<IReadOnlyList<HostChange>> Agree { get; init; } = _ => { };
+    public Action<IReadOnlyList<HostChange>, IReadOnlyList<NodeCost>> Agree { get; init; } = (_, _) => { };
 
     /// <summary>Is called once, when the cluster exists and its hosts can be what is wanted. It gets the cluster's id and the hosts that have answered.</summary>
     public Action<string, IReadOnlySet<SshTarget>> Settled { get; init; } = (_, _) => { };
@@ -59,17 +68,27 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <summary>Null if there is no cluster.</summary>
     public string? ClusterId { get; private set; }
 
+    /// <summary>What the last plan costs on the nodes that it takes away.</summary>
+    public IReadOnlyList<NodeCost> Costs { get; private set; } = [];
+
+    /// <summary>The nodes that the last plan saw.</summary>
+    public IReadOnlyList<NodeFacts> Nodes { get; private set; } = [];
+
+    /// <summary>The machines that the run creates, for the drains that follow when they have joined.</summary>
+    public IReadOnlyList<HostSpec> MissingMachines { get; init; } = [];
+
+    private ChangePlanner Planner => field ??= new(guard) { MissingMachines = MissingMachines };
+
     /// <summary>Returns the changes that would be made, and makes none.</summary>
     public async Task<IReadOnlyList<HostChange>> PlanAsync(IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
     {
         await LookAsync(spec.Hosts.Select(host => host.Target), cancellation);
-        var seen = await SeeClusterAsync(cancellation);
-        var changes = ClusterPlan.Changes(spec, seen, scope);
+        var (_, changes, later, _, _) = await AssessAsync(await SeeClusterAsync(cancellation), scope, cancellation);
         CheckPackages(changes);
         await PrepareAsync(changes, isDryRun: true, cancellation);
         await HostLoop.AskAsync(changes.Where(change => change is HostChange.Configure && _facts[change.Host.Target].SkepVersion is not null), change => change.Host.Target,
             (change, stop) => new HostWork(spec, ssh, packages).CheckSettingsAsync(change.Host, _facts[change.Host.Target], stop), Fail, cancellation);
-        return [.. changes.Concat(WhenJoined(seen, scope)).Where(change => !_failures.ContainsKey(change.Host.Target))];
+        return [.. changes.Concat(later).Where(change => !_failures.ContainsKey(change.Host.Target))];
     }
 
     /// <summary>After <see cref="PlanAsync"/>: what would change of the namespaces.</summary>
@@ -94,9 +113,10 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             // The reasons why the managers failed say more than that there is none.
             if (ClusterId is null && spec.Managers.Any() && spec.Managers.All(host => _failures.ContainsKey(host.Target)))
                 return [];
-            var plan = ClusterPlan.Changes(spec, seen, scope);
+            (seen, var plan, var later, _, _) = await AssessAsync(seen, scope, cancellation);
             CheckPackages(plan);
-            AskFor(plan.Concat(WhenJoined(seen, scope)).Where(change => ClusterPlan.IsLoss(spec, change)));
+            guard.Check(Costs);
+            AskFor(plan.Concat(later).Where(change => ClusterPlan.IsLoss(spec, change)));
             await PrepareAsync(plan, isDryRun: false, cancellation);
             if (ClusterId is not null && !isSettled && !_isStopped)
             {
@@ -124,6 +144,15 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             }
             await MakeAsync([.. changes.TakeWhile(change => change.Phase == changes[0].Phase)], seen, cancellation);
         }
+    }
+
+    private async Task<AssessedPlan> AssessAsync(Observation seen, IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
+    {
+        var plan = await Planner.PlanAsync(spec, _managers?.Api, seen, scope, _failures.Keys.ToHashSet(), cancellation);
+        (Nodes, Costs) = (plan.Seen.Nodes, plan.Costs);
+        foreach (var note in plan.Notes.Where(_noted.Add))
+            tell(null, $"note: {note}");
+        return plan;
     }
 
     /// <summary>Adds the machines that have come up since the last look.</summary>
@@ -156,14 +185,11 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         }
     }
 
-    /// <summary>What is done when the hosts have joined that may replace others; nothing if some of them have failed.</summary>
-    private IReadOnlyList<HostChange> WhenJoined(Observation seen, IReadOnlySet<SshTarget>? scope) => _failures.IsEmpty ? ClusterPlan.Waiting(spec, seen, scope) : [];
-
     private void AskFor(IEnumerable<HostChange> losses)
     {
         var news = losses.Where(loss => !_agreed.Contains(loss.Host.Target.ToString())).ToList();
         if (news.Count > 0)
-            Agree(news);
+            Agree(news, Costs);
         _agreed.UnionWith(news.Select(loss => loss.Host.Target.ToString()));
     }
 
@@ -196,7 +222,19 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         var clock = Stopwatch.StartNew();
         // The tasks of these workers move to the others, so at most a tenth of the workers is drained at a time.
         var atOnce = phase is Phase.Worker or Phase.WorkerRemoval ? Math.Max(1, seen.Nodes.Count(node => node.Role == HostRole.Worker) / 10) : HostLoop.AtOnce;
-        await Parallel.ForEachAsync(changes, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation }, async (change, stop) => await MakeAsync(change, seen, changes.Count == 1 ? FirstNews : LaterNews, stop));
+        await Parallel.ForEachAsync(changes, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation }, async (change, stop) =>
+        {
+            var turn = Planner.CostOf(change) is { Action: NodeAction.Maintenance } cost && cost.Data.Any(data => data.IsUnpinned) ? _dataTurn : null;
+            await (turn?.WaitAsync(stop) ?? Task.CompletedTask);
+            try
+            {
+                await MakeAsync(change, seen, changes.Count == 1 ? FirstNews : LaterNews, stop);
+            }
+            finally
+            {
+                turn?.Release();
+            }
+        });
         Times[phase] = Times.GetValueOrDefault(phase) + clock.Elapsed;
         foreach (var change in changes)
         {
@@ -234,7 +272,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 throw new CommandException(danger);
             var managers = spec.Managers.Where(manager => seen.NodeOf(manager.Target) is { Role: HostRole.Manager } && _facts.ContainsKey(manager.Target))
                 .Select(manager => HostWork.AddressOf(manager, _facts[manager.Target])).ToList();
-            var work = new HostWork(spec, ssh, packages).DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
+            var drain = _managers is null ? null : new NodeDrain(_managers.Api, guard, TimeProvider.System, text => tell(host, text)) { Turn = _moveTurn };
+            var work = new HostWork(spec, ssh, packages) { Drain = drain }.DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
             for (var pause = news; await Task.WhenAny(work, Task.Delay(pause, CancellationToken.None)) != work && change.Text.Length > 0; pause = LaterNews)
                 tell(host, change.Text + " …");
             if (await work is { } facts)
@@ -277,7 +316,12 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             && File.Exists(BootId) && facts.BootId == File.ReadAllText(BootId).Trim();
     }
 
-    public void Dispose() => _managers?.Dispose();
+    public void Dispose()
+    {
+        _managers?.Dispose();
+        _moveTurn.Dispose();
+        _dataTurn.Dispose();
+    }
 
     /// <summary>Asks hosts for their facts. A host that is just joining a swarm, perhaps because of an interrupted run, is asked again until it has joined.</summary>
     private async Task LookAsync(IEnumerable<SshTarget> hosts, CancellationToken cancellation)

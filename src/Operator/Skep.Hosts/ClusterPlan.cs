@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Hosts.Access;
+using Skep.Hosts.Nodes;
 
 namespace Skep.Hosts;
 
@@ -217,8 +218,8 @@ public static class ClusterPlan
             yield break;
         }
         // A manager that skep drained is used again when a service needs it or there are too few workers, and a node that was drained for work that was cut off in any case.
-        var availability = host.Availability ?? (host.Role == HostRole.Manager && !node.IsNeeded && HasEnoughWorkers(spec, seen, host) ? "drain" : node.Formerly ?? node.Availability);
-        var drained = availability != "drain" || host.Availability is not null ? null : node.Availability == "drain" ? node.Formerly : node.Availability;
+        var availability = host.Availability ?? (SpareManagerRule.IsSpare(spec, seen, host, node) ? "drain" : node.Formerly ?? node.Availability);
+        var drained = availability != "drain" || host.Availability is not null ? null : node.Formerly ?? (node.Availability == "drain" ? null : node.Availability);
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])
             .Append(KeyValuePair.Create(SpareManagers.MaintenanceLabel, (string?)null))
@@ -230,7 +231,7 @@ public static class ClusterPlan
         if (node.Role != host.Role)
             yield return new HostChange.ChangeRole(host, node);
         if (host.Role == HostRole.Manager && !spec.HasStockManagers && facts.SkepVersion is { } skepd && spec.SkepVersion is { } wanted && skepd != wanted)
-            yield return new HostChange.UpgradeSkepd(host, node, skepd, wanted);
+            yield return new HostChange.UpgradeSkepd(host, node, skepd, wanted) { Drains = spec.Between is not null };
         if (facts.EngineVersion is { } engine and not "stopped" && spec.EngineVersion is { } prefix && !Versions.Fits(engine, prefix))
             yield return new HostChange.UpgradeEngine(host, node, engine, prefix);
         else if (EngineTls(spec, host, facts, node) is { } tls)
@@ -245,14 +246,6 @@ public static class ClusterPlan
         return (isServed ? spec.Access?.IsCurrent(facts.EngineTls) == true : facts.EngineTls is null) ? null : new HostChange.ChangeEngineTls(host, node, isServed);
     }
 
-    /// <summary>Managers run no tasks when at least as many workers can. Hosts that have not joined yet cannot, those that become managers will not, and those of other namespaces may not.</summary>
-    private static bool HasEnoughWorkers(ClusterSpec spec, Observation seen, HostSpec manager)
-    {
-        var managers = spec.Managers.Select(host => seen.NodeOf(host.Target)?.Id).ToHashSet();
-        var space = seen.NodeOf(manager.Target)?.Labels.GetValueOrDefault(DockerLabels.Namespace);
-        return seen.Nodes.Count(node => node.Role == HostRole.Worker && !managers.Contains(node.Id) && node.Labels.GetValueOrDefault(DockerLabels.Namespace) == space) >= managers.Count;
-    }
-
     /// <summary>Whether a removal takes a host from the cluster. Former nodes of hosts that joined anew, and those of machines that are gone, are only names.</summary>
     private static bool TakesHost(ClusterSpec spec, HostChange.Remove removal) => removal.Node.Machine is null && spec.Hosts.All(host => host.Target != removal.Host.Target);
 
@@ -263,7 +256,7 @@ public static class ClusterPlan
             return false;
         var joined = spec.Hosts.ToLookup(host => seen.NodeOf(host.Target) is not null);
         // Of many machines some never come up. The others take the place of a host as well.
-        return joined[false].Any(host => host.Machine is null) || spec.Groups.Any(group => group.Count > 0 && !joined[true].Any(host => host.Machine is { } machine && group.Wants(machine)));
+        return joined[false].Any(host => host.Machine is null) || spec.Groups.Any(group => group.Count > 0 && !joined[true].Any(host => host.Machine is { } machine && group.Has(machine)));
     }
 
     private static IEnumerable<HostChange.Remove> Removals(ClusterSpec spec, Observation seen, IReadOnlySet<SshTarget>? scope)
@@ -282,6 +275,7 @@ public static class ClusterPlan
         bool HasJoinedAnew(NodeFacts node, SshTarget host) => !node.IsReady && seen.Hosts.ContainsKey(host) && seen.NodeOf(host) is not null;
 
         // That a provider does not show a machine just now is no reason to remove it. Either its group became smaller, or it is gone and its node is down.
-        bool IsUnwanted(NodeFacts node) => node.Machine is not { } machine || spec.Surplus.Contains(machine) || !node.IsReady;
+        // One with data may only be off, and its services wait for that node.
+        bool IsUnwanted(NodeFacts node) => node.Machine is not { } machine || spec.Surplus.Contains(machine) || node is { IsReady: false, HasData: false };
     }
 }

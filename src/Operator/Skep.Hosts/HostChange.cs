@@ -25,6 +25,8 @@ public enum Phase
 /// <summary>One step towards the wanted cluster.</summary>
 public abstract record HostChange(Phase Phase, HostSpec Host)
 {
+    private const string DefaultDrain = " (by default, managers run no tasks once there are enough workers)";
+
     /// <summary>Whether services notice the step, so that no other follows one that failed.</summary>
     public bool Disturbs => Phase >= Phase.Manager;
 
@@ -114,8 +116,14 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
             })
             .Concat(Availability is null ? [] : [$"set availability to {Availability}{DrainReason}"]));
 
-        private string DrainReason =>
-            Availability == "drain" && Host.Availability is null ? " (by default, managers run no tasks once there are enough workers)" : "";
+        private string DrainReason => Availability == "drain" && Host.Availability is null ? DefaultDrain : "";
+    }
+
+    /// <summary>A drain that follows when other changes are made. It is only shown, and then planned as an <see cref="UpdateNode"/>.</summary>
+    /// <param name="Node">Null if the host is no node yet.</param>
+    public sealed record LaterDrain(HostSpec Host, NodeFacts? Node) : HostChange(Phase.Node, Host)
+    {
+        public override string Text => $"set availability to drain{(Host.Availability is null ? DefaultDrain : "")}";
     }
 
     public sealed record ChangeRole(HostSpec Host, NodeFacts Node) : HostChange(Host.Role == HostRole.Manager ? Phase.Promotion : Phase.Demotion, Host)
@@ -127,7 +135,11 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     {
         public bool IsBack => Versions.IsOlder(To, than: From);
 
-        public override string Text => $"{(IsBack ? "downgrade" : "upgrade")} skepd from {From} to {To}";
+        /// <summary>Whether its machine may be off for a while. See <see cref="ClusterSpec.Between"/>.</summary>
+        public bool Drains { get; init; }
+
+        public override string Text => $"{(Drains ? "drain the node, " : "")}{(IsBack ? "downgrade" : "upgrade")} skepd from {From} to {To}"
+            + (Drains ? ", and restore the node's availability" : "");
     }
 
     public sealed record UpgradeEngine(HostSpec Host, NodeFacts Node, string From, string To) : HostChange(Host.Role == HostRole.Manager ? Phase.Manager : Phase.Worker, Host)

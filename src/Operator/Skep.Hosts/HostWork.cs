@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Skep.Hosts.Nodes;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Hosts;
 
@@ -9,8 +11,8 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
 {
     private const int ClusterPort = 2377;
 
-    /// <summary>How long managers may take to answer after something has failed.</summary>
-    private static readonly TimeSpan LastPatience = TimeSpan.FromSeconds(20);
+    /// <summary>Null as long as there is no cluster.</summary>
+    public NodeDrain? Drain { get; init; }
 
     /// <param name="managers">Null as long as there is no cluster.</param>
     /// <returns>What the host is now; null if only a look can tell. Each look is a process of ssh, and there may be thousands of hosts.</returns>
@@ -41,7 +43,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
         HostChange.Init => InitAsync(change.Host, facts!, cancellation),
         HostChange.Join => JoinAsync(change.Host, spec.ManagerSocket, HostRole.Manager, facts!, managers!, managerAddresses, cancellation),
-        HostChange.UpdateNode update => managers!.UpdateAsync(update.Node.Id, node => Update(node, update), cancellation),
+        HostChange.UpdateNode update => NodeUpdate.ApplyAsync(update, managers!.Api, Drain!, cancellation),
         HostChange.ChangeRole { Phase: Phase.Promotion } promotion => PromoteAsync(promotion, facts!, managers!, managerAddresses, cancellation),
         HostChange.ChangeRole demotion => ChangeRoleAsync(demotion, managers!, cancellation),
         HostChange.UpgradeSkepd upgrade => UpgradeSkepdAsync(upgrade, facts!, managers!, cancellation),
@@ -151,19 +153,6 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         return SwarmPart.From((await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm);
     }
 
-    private static void Update(Types.NodeSpec node, HostChange.UpdateNode update)
-    {
-        var labels = node.Labels ??= [];
-        foreach (var (name, value) in update.Labels)
-        {
-            if (value is null)
-                labels.Remove(name);
-            else
-                labels[name] = value;
-        }
-        node.Availability = update.Availability ?? node.Availability;
-    }
-
     private async Task PromoteAsync(HostChange.ChangeRole promotion, HostFacts facts, ManagerLink managers, IReadOnlyList<string> managerAddresses, CancellationToken cancellation)
     {
         // Beside an engine that is a worker, skepd must stand by before it can become a manager.
@@ -196,7 +185,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         if (spec.Between is null)
             await InstallSkepdAsync(upgrade.Host.Target, facts, cancellation);
         else
-            await UpgradeBetweenAsync(upgrade, facts, managers, spec.Between, cancellation);
+            await Drain!.MaintainAsync(upgrade.Node.Id, () => UpgradeBetweenAsync(upgrade, facts, managers, spec.Between, cancellation), cancellation);
         await ManagersWorkAsync(managers, cancellation);
     }
 
@@ -225,13 +214,13 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         ssh.RunAsync(upgrade.Host.Target, HostScripts.InstallEngine, [upgrade.To, isDryRun ? "check" : "download"], cancellation: cancellation);
 
     /// <summary>Drains a node, does what restarts its engine, and uses the node again when it is back.</summary>
-    private static async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)
+    private async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)
     {
-        await WithoutTasksAsync(node, managers, async () =>
+        await Drain!.MaintainAsync(node.Id, async () =>
         {
             await restart();
             await HostLoop.UntilAsync("timed out waiting for the restarted engine to reconnect to the cluster", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.IsReady), cancellation);
-        }, isForGood: false, cancellation);
+        }, cancellation);
         await ManagersWorkAsync(managers, cancellation);
     }
 
@@ -244,7 +233,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
             // Until the others have agreed without it, they need it.
             await ManagersWorkAsync(managers, cancellation);
         }
-        await (node.IsReady ? WithoutTasksAsync(node, managers, LeaveAsync, isForGood: true, cancellation) : LeaveAsync());
+        await (node.IsReady ? Drain!.RemoveAsync(node.Id, LeaveAsync, cancellation) : LeaveAsync());
         await managers.RemoveAsync(node.Id, cancellation);
 
         async Task LeaveAsync()
@@ -258,43 +247,6 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
             {
                 // The machine may be gone by now. Its node is removed all the same.
             }
-        }
-    }
-
-    /// <summary>Does something for which a node must run no tasks. If that fails or is interrupted, the node is used as before.</summary>
-    /// <param name="isForGood">Whether the node is not to be used afterwards.</param>
-    private static async Task WithoutTasksAsync(NodeFacts node, ManagerLink managers, Func<Task> work, bool isForGood, CancellationToken cancellation)
-    {
-        var isDrained = await managers.BeginMaintenanceAsync(node.Id, cancellation);
-        try
-        {
-            await HostLoop.UntilAsync("timed out waiting for its tasks to move to other nodes", async () => await managers.TasksOnAsync(node.Id, cancellation) == 0, cancellation);
-            await work();
-        }
-        catch
-        {
-            await GiveBackAsync(node, managers, isDrained);
-            throw;
-        }
-        if (!isForGood)
-            await managers.EndMaintenanceAsync(node.Id, reactivate: isDrained, cancellation);
-    }
-
-    private static async Task GiveBackAsync(NodeFacts node, ManagerLink managers, bool reactivate)
-    {
-        // The user may have ended this run, and waits for the end.
-        using var limit = new CancellationTokenSource(LastPatience);
-        try
-        {
-            await HostLoop.UntilAsync("", async () =>
-            {
-                await managers.EndMaintenanceAsync(node.Id, reactivate, limit.Token);
-                return true;
-            }, limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // No manager answers. The next run finds skep's note on the node.
         }
     }
 

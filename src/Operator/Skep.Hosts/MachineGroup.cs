@@ -26,15 +26,32 @@ public sealed record MachineGroup(HostRole Role, string Name, string Driver, int
 
     public bool Grows => Most > Count;
 
-    public IEnumerable<string> Names => Enumerable.Range(1, Count).Select(number => string.Create(CultureInfo.InvariantCulture, $"{Name}{number}"));
+    /// <summary>The names of a new group's machines.</summary>
+    public IEnumerable<string> Names => MissingBeside([]);
 
     /// <summary>Whether a machine of this name is of the group, or was when the group was larger.</summary>
     public bool Has(string machine) => NumberOf(machine) > 0;
 
-    public bool Wants(string machine) => NumberOf(machine) is { } number && number > 0 && number <= Math.Max(Count, Most);
+    /// <summary>The names of the machines that bring the group to its count. Existing ones count whatever their number.</summary>
+    public IEnumerable<string> MissingBeside(IEnumerable<string> machines) => FreeNames(machines, upTo: Count);
 
-    /// <summary>Whether a machine of this name exists only while it is needed.</summary>
-    public bool IsExtra(string machine) => NumberOf(machine) > Count && Wants(machine);
+    /// <summary>The lowest names that are not in use, as many as make a group of this size.</summary>
+    public IEnumerable<string> FreeNames(IEnumerable<string> machines, int upTo)
+    {
+        var used = machines.Where(Has).ToHashSet();
+        return Enumerable.Range(1, upTo).Select(number => string.Create(CultureInfo.InvariantCulture, $"{Name}{number}"))
+            .Where(name => !used.Contains(name)).Take(upTo - used.Count);
+    }
+
+    /// <summary>The machines beyond the count, which exist only while they are needed.</summary>
+    public IEnumerable<string> ExtrasOf(IEnumerable<string> machines) => machines.Where(Has).Distinct().OrderBy(NumberOf).Skip(Count);
+
+    /// <summary>The machines that go, because the group has more than its count and its max.</summary>
+    /// <param name="rank">The lowest go first, and of those the highest numbers.</param>
+    public IEnumerable<string> SurplusOf(IEnumerable<string> machines, Func<string, int> rank) =>
+        machines.Where(Has).Distinct().ToList() is var own && own.Count > Math.Max(Count, Most)
+            ? own.OrderByDescending(rank).ThenBy(NumberOf).Skip(Math.Max(Count, Most))
+            : [];
 
     private int? NumberOf(string machine) =>
         machine.StartsWith(Name, StringComparison.Ordinal) && int.TryParse(machine.AsSpan(Name.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;

@@ -68,48 +68,10 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     /// <summary>Changes a node's spec. If somebody else changes it at the same moment, both changes are made.</summary>
     public Task UpdateAsync(string nodeId, Action<Types.NodeSpec> change, CancellationToken cancellation) => api.UpdateAsync($"/nodes/{nodeId}", change, cancellation);
 
-    /// <summary>Drains a node, and notes on it that skep did.</summary>
-    /// <returns>False if it was drained before, so that there is nothing to give back.</returns>
-    public Task<bool> DrainAsync(string nodeId, CancellationToken cancellation) =>
-        DrainAsync(nodeId, isMaintenance: false, cancellation);
-
-    /// <summary>Drains a node, and keeps deployments from reactivating it until <see cref="EndMaintenanceAsync"/>.</summary>
-    /// <returns>False if it was drained before.</returns>
-    public Task<bool> BeginMaintenanceAsync(string nodeId, CancellationToken cancellation) =>
-        DrainAsync(nodeId, isMaintenance: true, cancellation);
-
-    /// <param name="reactivate">Whether the node gets its former availability back.</param>
-    public Task EndMaintenanceAsync(string nodeId, bool reactivate, CancellationToken cancellation) => UpdateAsync(nodeId, spec =>
-    {
-        spec.Labels?.Remove(SpareManagers.MaintenanceLabel);
-        if (reactivate && spec.Labels?.Remove(NodeFacts.DrainedLabel, out var former) == true)
-            spec.Availability = former;
-    }, cancellation);
-
-    private async Task<bool> DrainAsync(string nodeId, bool isMaintenance, CancellationToken cancellation)
-    {
-        var isNew = false;
-        await UpdateAsync(nodeId, spec =>
-        {
-            if (isMaintenance)
-                (spec.Labels ??= [])[SpareManagers.MaintenanceLabel] = "true";
-            isNew = spec.Availability != "drain";
-            if (!isNew)
-                return;
-            (spec.Labels ??= [])[NodeFacts.DrainedLabel] = spec.Availability is { Length: > 0 } former ? former : "active";
-            spec.Availability = "drain";
-        }, cancellation);
-        return isNew;
-    }
-
     /// <summary>Gives a node that skep drained its former availability.</summary>
     public Task UseAgainAsync(string nodeId, CancellationToken cancellation) => DrainedNodes.UseAgainAsync(api, nodeId, cancellation);
 
     public Task RemoveAsync(string nodeId, CancellationToken cancellation) => api.DeleteAsync($"/nodes/{nodeId}?force=1", cancellation);
-
-    /// <summary>How many containers a node still runs.</summary>
-    public async Task<int> TasksOnAsync(string nodeId, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Task>("/tasks", cancellation, ("node", nodeId))).Count(task => task.Status.State is "running" or "starting" or "preparing");
 
     public void Dispose() => api.Dispose();
 }

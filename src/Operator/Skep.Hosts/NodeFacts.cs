@@ -20,7 +20,9 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
     public const string DrainedLabel = DockerLabels.Drained;
 
     /// <summary>The availability that a node had before skep drained it; null if skep did not.</summary>
-    public string? Formerly => Availability == "drain" ? Labels.GetValueOrDefault(DrainedLabel) : null;
+    public string? Formerly => Availability == "drain" || Labels.ContainsKey(SpareManagers.MaintenanceLabel)
+        ? Labels.GetValueOrDefault(DrainedLabel)
+        : null;
 
     /// <summary>The node's address, as the managers see it.</summary>
     public string Address { get; init; } = "";
@@ -32,6 +34,12 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
 
     /// <summary>See <see cref="NodeTraits.NeededManagers"/>.</summary>
     public bool IsNeeded { get; init; }
+
+    /// <summary>See <see cref="Planning.Nodes.NodeCost.HasData"/>. It is known only of nodes that a plan would take away.</summary>
+    public bool HasData { get; init; }
+
+    /// <summary>Whether it has joined in this run, so that its first tasks have no data worth keeping.</summary>
+    public bool IsNew { get; init; }
 
     public static IReadOnlyList<NodeFacts> From(IReadOnlyList<Types.Node> nodes, IEnumerable<Types.Service> services)
     {

@@ -3,7 +3,7 @@ namespace Skep.Docker;
 /// <summary>Managers that skep has drained because no service needs them. See <see cref="DockerLabels.Drained"/>.</summary>
 public static class SpareManagers
 {
-    /// <summary>On a node that skep has drained for an upgrade. No deployment may end that drain.</summary>
+    /// <summary>On a node while skep drains it, or works on it. No deployment may end that drain.</summary>
     public const string MaintenanceLabel = "skep.maintenance";
 
     public static bool IsSpare(Types.Node node) =>

@@ -45,6 +45,10 @@ public sealed class SimulatedCloud : IAsyncDisposable
         return Command.Run("env", AtHome(SkepTool.Program, line), TimeSpan.FromSeconds(seconds));
     }
 
+    /// <summary>Runs the docker command in the operator's home, where it must succeed.</summary>
+    public async Task<CommandResult> Docker(string line) =>
+        (await Command.Run("env", AtHome(Cluster.DockerCli, line), TimeSpan.FromMinutes(1))).OrFail();
+
     /// <summary>Starts a program in the operator's home.</summary>
     public BackgroundProgram Start(string program, string line) => new("env", AtHome(program, line));
 

@@ -12,6 +12,12 @@ internal static class Invariant
     public const string SafeEdit = "every safe edit succeeds";
     public const string NoJobAgain = "rollback and undo start no job";
     public const string OneClient = "one client changes a project at a time";
+
+    public const string SameCopy = "no node command starts a service on another copy without the flag that names it";
+    public const string KeptDisk = "no node command destroys a disk with data without the flag that names it";
+    public const string ListedDrain = "the dry run lists every drain and removal that then happens";
+    public const string StartFirst = "a drain stops a start-first task only when its successor runs";
+    public const string NoLeftovers = "a node command without data at risk succeeds, and leaves specs as they were";
 }
 
 /// <summary>Ends a sequence at its first violation.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
+using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Deployments.Users;
 
 namespace Skep.Simulation.Deployments;
@@ -19,6 +20,11 @@ internal class Mutant
         [nameof(RefusesRemovals)] = () => new RefusesRemovals(),
         [nameof(RestartsJobs)] = () => new RestartsJobs(),
         [nameof(SplitsLeases)] = () => new SplitsLeases(),
+        [nameof(NodeMutant.DropsWaits)] = () => new NodeMutant.DropsWaits(),
+        [nameof(NodeMutant.HidesDisks)] = () => new NodeMutant.HidesDisks(),
+        [nameof(NodeMutant.HidesActiveManager)] = () => new NodeMutant.HidesActiveManager(),
+        [nameof(NodeMutant.HidesUpdateOrder)] = () => new NodeMutant.HidesUpdateOrder(),
+        [nameof(NodeMutant.KeepsConstraints)] = () => new NodeMutant.KeepsConstraints(),
     };
 
     /// <summary>The invariant that must catch it; null for no mutant.</summary>

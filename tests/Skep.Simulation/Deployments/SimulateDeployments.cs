@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Engine;
 
 namespace Skep.Simulation.Deployments;
@@ -9,12 +10,13 @@ internal static class SimulateDeployments
     private const string Usage = """
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
-          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
+          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--nodes] [--keep-going]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
           --trace FILE   write every command, write and container (with --seeds 1)
           --mutant NAME  inject a bug (Deployments/Mutant.cs), which must be found
+          --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
           --keep-going   report every sequence that fails, not only the first
 
         Exit code 0: no violation; 1: a violation, printed with the command that repeats it; 2: wrong usage.
@@ -24,7 +26,7 @@ internal static class SimulateDeployments
     {
         int seeds = 100, first = Environment.TickCount & 0xFFFFFF;
         string? trace = null, mutant = null;
-        var keepsGoing = false;
+        var (keepsGoing, ofNodes) = (false, false);
         for (var i = 0; i < args.Length; i++)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
@@ -35,6 +37,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
+                "--nodes" => ofNodes = true,
                 _ => false,
             };
             if (!isValid)
@@ -47,22 +50,26 @@ internal static class SimulateDeployments
         }
         using var text = trace is null ? null : new StreamWriter(trace);
         return Run(first, seeds, keepsGoing,
-            seed => new Sequence(seed, mutant is null ? null : Mutant.All[mutant](), text));
+            seed => RunOne(seed, mutant is null ? ofNodes ? new NodeMutant() : null : Mutant.All[mutant](), text));
     }
+
+    /// <param name="mutant">Its kind chooses the kind of sequence.</param>
+    public static SequenceResult RunOne(int seed, Mutant? mutant, TextWriter? trace = null) =>
+        mutant is NodeMutant ofNodes ? new NodeSequence(seed, ofNodes, trace).Run() : new Sequence(seed, mutant, trace).Run();
 
     public static string Describe(SequenceResult result) => result.Failure is not { } failure ? "" : $"""
         VIOLATED: {failure.Invariant}
           at {failure.At.TotalSeconds:0.000} s of seed {result.Seed}: {failure.Message}
-          repeat: ./test simulate deployments --seed {result.Seed} --seeds 1 --trace /tmp/run.txt
+          repeat: ./test simulate deployments --seed {result.Seed} --seeds 1 --trace /tmp/run.txt{(result.IsOfNodes ? " --nodes" : "")}
         """;
 
-    private static int Run(int first, int seeds, bool keepsGoing, Func<int, Sequence> sequenceOf)
+    private static int Run(int first, int seeds, bool keepsGoing, Func<int, SequenceResult> run)
     {
         var (watch, counts, simulated) = (Stopwatch.StartNew(), new FaultCount(), TimeSpan.Zero);
         var (done, failed) = (0, 0);
         while (done < seeds && (failed == 0 || keepsGoing))
         {
-            var result = sequenceOf(first + done++).Run();
+            var result = run(first + done++);
             counts.Add(result.Counts);
             simulated += result.Simulated;
             if (result.Failure is not null)

@@ -1,4 +1,5 @@
 using Skep.Simulation.Deployments;
+using Skep.Simulation.Deployments.Nodes;
 using Xunit;
 
 namespace Skep.Simulation.Tests;
@@ -29,6 +30,19 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void Fresh_sequences_hold() => Hold(Environment.TickCount & 0xFFFFFF, 50);
 
     [Fact]
+    public void A_few_sequences_of_node_commands_hold() => Hold(1, 10, ofNodes: true);
+
+    [Fact]
+    [Trait("Category", "slow")]
+    public void Fixed_sequences_of_node_commands_hold() => Hold(11, 90, ofNodes: true);
+
+    [Theory]
+    [InlineData(44)] // The engine of a drained node is upgraded.
+    [InlineData(94)] // A removal is killed while a start-first task moves.
+    [InlineData(275)] // A waiting task starts on a new host that is to be drained.
+    public void A_rare_sequence_of_node_commands_holds(int seed) => Hold(seed, 1, ofNodes: true);
+
+    [Fact]
     public void A_sequence_repeats_exactly()
     {
         Assert.Equal(new Sequence(2).Run().TraceHash, new Sequence(2).Run().TraceHash);
@@ -41,7 +55,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void A_mutant_is_caught_by_its_invariant(string name)
     {
         var found = Enumerable.Range(1, MaxSeedsForMutant)
-            .Select(seed => new Sequence(seed, Mutant.All[name]()).Run())
+            .Select(seed => SimulateDeployments.RunOne(seed, Mutant.All[name]()))
             .FirstOrDefault(result => result.Failure is not null);
         Assert.True(found is not null, $"{name} was not found in {MaxSeedsForMutant} sequences");
         output.WriteLine(SimulateDeployments.Describe(found));
@@ -53,9 +67,9 @@ public sealed class DeploymentTests(ITestOutputHelper output)
         typeof(Invariant).GetFields().Select(invariant => (string?)invariant.GetValue(null)).Order(),
         Mutant.All.Values.Select(create => create().Breaks).Distinct().Order());
 
-    private static void Hold(int first, int seeds)
+    private static void Hold(int first, int seeds, bool ofNodes = false)
     {
-        foreach (var result in Enumerable.Range(first, seeds).Select(seed => new Sequence(seed).Run()))
+        foreach (var result in Enumerable.Range(first, seeds).Select(seed => SimulateDeployments.RunOne(seed, ofNodes ? new NodeMutant() : null)))
             Assert.True(result.Failure is null, SimulateDeployments.Describe(result));
     }
 }

@@ -32,7 +32,7 @@ public sealed class ReferencesTests
         ["Skep.Manager"] = ["Skep.Dispatch", "Skep.Errands", "Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire", "Skep.Work"],
         ["Skep.Client"] = ["Skep.Docker", "Skep.Routes", "Skep.View"],
         ["Skep.Dashboard"] = ["Skep.Client", "Skep.Docker", "Skep.History", "Skep.View", "Skep.Web"],
-        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Stacks", "Skep.View"],
+        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Planning", "Skep.Stacks", "Skep.View"],
         ["Skep.Machines"] = ["Skep.Client"],
         ["Skep.Edge"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Stacks"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Routes", "Skep.View"],

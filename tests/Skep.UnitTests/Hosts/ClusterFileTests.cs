@@ -78,7 +78,8 @@ public sealed class ClusterFileTests
         Assert.Equal((TlsPlaces.All, "skep-prod-1", 505), (spec.Tls, spec.MachineTag, spec.Size));
         Assert.Equal(("sgp1", "east"), (spec.Groups[1].Settings.Settings["region"], spec.Groups[1].Labels["site"]));
         Assert.Equal(["db1", "db2"], spec.Groups[2].Names);
-        Assert.Equal((true, false, true, false), (spec.Groups[2].Wants("db2"), spec.Groups[2].Wants("db3"), spec.Groups[2].Has("db3"), spec.Groups[2].Has("dbs1")));
+        Assert.Equal((true, false), (spec.Groups[2].Has("db3"), spec.Groups[2].Has("dbs1")));
+        Assert.Equal(["db3"], spec.Groups[2].SurplusOf(["db1", "db2", "db3"], _ => 0));
     }
 
     [Fact]

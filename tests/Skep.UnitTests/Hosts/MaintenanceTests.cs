@@ -1,6 +1,7 @@
 using Skep.Client;
 using Skep.Docker;
 using Skep.Hosts;
+using Skep.Stacks.Nodes;
 using Skep.UnitTests.Api.Swarm;
 using Xunit;
 
@@ -18,18 +19,20 @@ public sealed class MaintenanceTests
         await using var host = await SwarmHost.StartAsync();
         using var link = new ManagerLink(DockerApi.Connect($"unix://{host.SocketPath}"));
         Task<Docker.Types.Node> ReadAsync() => link.Api.ReadAsync<Docker.Types.Node>($"/nodes/{Given.Node1}", End);
+        var drain = new NodeDrain(link.Api, new(), TimeProvider.System, _ => { });
         if (wasSpare)
-            await link.DrainAsync(Given.Node1, End);
+            await drain.DrainAsync(Given.Node1, isSpare: true, End);
 
-        var isDrained = await link.BeginMaintenanceAsync(Given.Node1, End);
-        Assert.False(SpareManagers.IsSpare(await ReadAsync()));
-        await DrainedNodes.UseAgainAsync(link.Api, Given.Node1, End);
-        var refusal = await Assert.ThrowsAsync<CommandException>(
-            () => DrainedNodes.NeedAsync(link.Api, $"node.id=={Given.Node1}", "the proxy", _ => { }, End));
-        Assert.Contains("drained for maintenance", refusal.Message);
-        Assert.Equal("drain", (await ReadAsync()).Spec.Availability);
+        await drain.MaintainAsync(Given.Node1, async () =>
+        {
+            Assert.False(SpareManagers.IsSpare(await ReadAsync()));
+            await DrainedNodes.UseAgainAsync(link.Api, Given.Node1, End);
+            var refusal = await Assert.ThrowsAsync<CommandException>(
+                () => DrainedNodes.NeedAsync(link.Api, $"node.id=={Given.Node1}", "the proxy", _ => { }, End));
+            Assert.Contains("drained for maintenance", refusal.Message);
+            Assert.Equal("drain", (await ReadAsync()).Spec.Availability);
+        }, End);
 
-        await link.EndMaintenanceAsync(Given.Node1, isDrained, End);
         var node = await ReadAsync();
         Assert.Equal((wasSpare, wasSpare ? "drain" : "active"), (SpareManagers.IsSpare(node), node.Spec.Availability));
         Assert.DoesNotContain(SpareManagers.MaintenanceLabel, (node.Spec.Labels ?? []).Keys);

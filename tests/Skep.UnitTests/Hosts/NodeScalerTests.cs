@@ -9,7 +9,8 @@ public sealed class NodeScalerTests
     private readonly List<string> _machines = ["w1"];
     private readonly List<Docker.Types.Task> _tasks = [TaskOn("w1")];
     private readonly List<Docker.Types.Service> _services = [];
-    private readonly HashSet<string> _dataNodes = [];
+    private readonly Dictionary<string, Docker.VolumeRecord> _records = [];
+    private readonly HashSet<string> _down = [];
     private readonly NodeScaler _scaler = new(
         ClusterFile.Parse("max-cost: $0.45\nworkers: {driver: digitalocean, name: w, count: 1, max: 9, labels: {disk: ssd}}", "cluster.yaml", _ => null), new Dictionary<string, decimal> { ["w"] = 0.1m });
 
@@ -41,7 +42,7 @@ public sealed class NodeScalerTests
     {
         _machines.AddRange(["w2", "w3", "w4"]);
         _tasks[0] = TaskOn("w2");
-        _tasks.Add(new() { NodeID = "w3", Status = new() { State = "shutdown" }, Spec = new() { ContainerSpec = new() { Mounts = [new() { Type = "volume" }] } } });
+        _tasks.Add(new() { NodeID = "w3", Status = new() { State = "shutdown" }, Spec = new() { ContainerSpec = new() { Mounts = [new() { Type = "volume", Source = "data" }] } } });
         _services.Add(new() { ID = "tied", Spec = new() { TaskTemplate = new() { Placement = new() { Constraints = ["node.id == w4"] } } } });
         Assert.Null(At(0) ?? At(60));
     }
@@ -50,7 +51,7 @@ public sealed class NodeScalerTests
     public void A_machine_that_a_volume_record_names_stays()
     {
         _machines.Add("w2");
-        _dataNodes.Add("w2");
+        _records["data"] = new("data", "id", "w2", "w2");
         Assert.Null(At(0) ?? At(60));
     }
 
@@ -59,6 +60,34 @@ public sealed class NodeScalerTests
     {
         _tasks.Add(TaskOn(""));
         _tasks[^1].Status.Err = $"no suitable node ({new Docker.VolumeWait("data", "w1", "is down")})";
+        Assert.Null(At(0) ?? At(1));
+    }
+
+    [Fact]
+    public void A_dead_machine_that_holds_a_place_is_named()
+    {
+        _machines.AddRange(["w2", "w3", "w4"]);
+        _tasks.AddRange([TaskOn("w2"), TaskOn("w3"), TaskOn("")]);
+        _down.Add("w4");
+        _records["data"] = new("data", "id", "w4", "w4");
+        Assert.EndsWith(
+            "w4 is down, and keeps its place because it has volume data that no service uses. To free it: skep machine rm w4",
+            (At(0) ?? At(1))!.Why, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Tasks_that_need_a_node_each_get_their_machines_at_once()
+    {
+        _tasks.AddRange([TaskOn("", cpus: 0), TaskOn("", cpus: 0)]);
+        _tasks.ForEach(task => task.Spec.Placement!.MaxReplicas = 1);
+        Assert.Equal(["w2", "w3"], (At(0) ?? At(1))!.Make);
+    }
+
+    [Fact]
+    public void No_machine_is_made_for_a_task_that_does_not_fit_beside_a_global_service()
+    {
+        _services.Add(new() { ID = _tasks[0].ServiceID = "agent", Spec = new() { Mode = new() { Global = new() } } });
+        _tasks.AddRange([TaskOn("w1", cpus: 0), TaskOn("", cpus: 2)]);
         Assert.Null(At(0) ?? At(1));
     }
 
@@ -74,8 +103,8 @@ public sealed class NodeScalerTests
     {
         ID = name,
         Spec = new() { Availability = "active" },
-        Status = new() { State = "ready" },
+        Status = new() { State = _down.Contains(name) ? "down" : "ready" },
         Description = new() { Hostname = name, Resources = new() { NanoCPUs = 2_000_000_000, MemoryBytes = 1 << 30 } },
     })], _services, _tasks)
-    { DataNodes = _dataNodes }, _machines, TimeSpan.FromMinutes(minute));
+    { Records = _records }, _machines, TimeSpan.FromMinutes(minute));
 }

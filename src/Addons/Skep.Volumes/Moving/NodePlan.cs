@@ -9,24 +9,22 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
     /// <summary>Whether the node is drained or paused, and must take a helper beside its data.</summary>
     public bool NeedsActivation => Plans.Count > 0 && Node.Spec.Availability != "active";
 
-    /// <summary>Moves all data, and drains the node. After a failure it has its former availability.</summary>
+    /// <summary>Moves all data. Afterwards the node has its former availability.</summary>
     public async Task EmptyAsync(DockerApi api, Func<MovePlan, Task> move, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
         ArgumentNullException.ThrowIfNull(move);
-        var availability = NeedsActivation ? Node.Spec.Availability : null;
         try
         {
             if (NeedsActivation)
                 await SetAsync("active", cancellation);
             foreach (var plan in Plans)
                 await move(plan);
-            availability = "drain";
         }
         finally
         {
-            if (availability is not null)
-                await SetAsync(availability, CancellationToken.None);
+            if (NeedsActivation)
+                await SetAsync(Node.Spec.Availability, CancellationToken.None);
         }
 
         Task SetAsync(string value, CancellationToken stop) =>

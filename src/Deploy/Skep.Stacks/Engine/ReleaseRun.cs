@@ -1,5 +1,6 @@
 using Skep.Docker;
 using Skep.Planning;
+using Skep.Planning.Nodes;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
@@ -166,13 +167,17 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             await DrainAgainAsync(manager.Id);
     }
 
-    /// <summary>Drains a manager that this run has activated, unless a service that stays needs it.</summary>
+    /// <summary>Drains a manager that this run has activated, unless a service that stays needs it or has data there.</summary>
     private async Task DrainAgainAsync(string id)
     {
         var services = await context.Api.ListAsync<Types.Service>("/services", CancellationToken.None);
         var needed = NodeTraits.NeededManagers(
             before.Nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.Constraints()));
         if (needed.Any(manager => manager.Id == id))
+            return;
+        var costs = await new Nodes.NodeGuard().CostsAsync(
+            context.Api, new Dictionary<string, NodeAction> { [id] = NodeAction.Drain }, CancellationToken.None);
+        if (costs.Any(cost => cost.Data.Any(data => data is { Evidence: DataEvidence.Current, Service.Length: > 0 })))
             return;
         await leases.KeepAsync(CancellationToken.None);
         await context.Api.UpdateAsync<Types.NodeSpec>($"/nodes/{id}", spec =>

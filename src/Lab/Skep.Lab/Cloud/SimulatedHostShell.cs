@@ -76,7 +76,7 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
             case HostScripts.InstallEngine:
                 await InstallEngineAsync(arguments[0], isTrial: arguments.Length > 1);
                 break;
-            case HostScripts.StartEngine:
+            case HostScripts.StartEngine or Hosts.Nodes.HostDisks.Script:
                 break;
             case HostScripts.RaiseNeighbourLimit:
                 host.NeighbourLimit = int.Parse(arguments[0], CultureInfo.InvariantCulture);

@@ -37,7 +37,7 @@ internal static class DoctorCommand
                 if (machines is not null)
                     spec = spec! with { Hosts = [.. spec.Hosts, .. machines.Hosts] };
                 using var ssh = common.Ssh.Connect(arguments, machines?.Identity, acceptsNewHosts: machines is not null);
-                using var doctor = new ClusterDoctor(spec, ssh, () => DockerApi.Connect(arguments.GetValue(host))) { LostMachines = machines?.Lost ?? new Dictionary<string, string>() };
+                using var doctor = new ClusterDoctor(spec, ssh, () => DockerApi.Connect(arguments.GetValue(host))) { LostMachines = machines?.Lost ?? new Dictionary<string, string>(), Guard = DataOption.Guard(spec is null ? null : ssh) };
                 var seen = await doctor.ExamineAsync(cancellation);
                 findings.AddRange(Checks.Run(seen));
                 var repairs = arguments.GetValue(fix) ? await RepairAsync(doctor, findings, cancellation) : [];

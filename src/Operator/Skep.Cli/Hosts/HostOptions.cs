@@ -28,6 +28,8 @@ internal sealed class HostOptions
 
     public Option<bool> DryRun { get; } = CommonOptions.DryRun();
 
+    public DataOption Data { get; } = new();
+
     /// <summary>The file of an existing cluster: the given one, this folder's, or the one that the docker context remembers.</summary>
     public string ExistingFile(ParseResult arguments)
     {
@@ -60,6 +62,7 @@ internal sealed class HostOptions
         command.Add(File);
         Ssh.AddTo(command);
         command.Add(Packages);
+        command.Add(Data.Option);
         command.Add(Json);
         command.Add(Yes);
         command.Add(DryRun);

@@ -7,7 +7,10 @@ using Skep.Cli.Automation;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Hosts.Access;
+using Skep.Hosts.Nodes;
+using Skep.Planning.Nodes;
 using Skep.Stacks;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Cli.Hosts;
 
@@ -54,13 +57,15 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         ClusterPlan.CheckManagers(spec);
         using var machines = await MachinesAsync(isDryRun: true, cancellation);
         using var ssh = Connect(machines);
-        var wanted = With(machines, isDryRun: true);
+        var guard = options.Data.GuardOf(arguments, ssh);
         // As in a real run, machines, rebalancing and namespaces change only without a scope.
         var groups = scope is null ? machines : null;
+        var destroyed = await ChooseSurplusAsync(groups, ssh, guard, cancellation);
+        var wanted = With(machines, isDryRun: true);
         var lines = (groups?.Missing ?? []).Select(machine => (Host: machine.Name, Text: "create the machine"))
-            .Concat((groups?.Surplus ?? []).Select(machine => (Host: machine.Name, Text: "remove its node, and destroy the machine")))
+            .Concat((groups?.Surplus ?? []).Select(machine => (Host: machine.Name, Text: "drain and remove its node, and destroy the machine")))
             .ToList();
-        using var maker = new ClusterMaker(wanted, ssh, Packages(), Tell);
+        using var maker = new ClusterMaker(wanted, ssh, Packages(), guard, Tell) { MissingMachines = MissingOf(groups) };
         // Before the first machine exists there is nothing to look at.
         if (wanted.Hosts.Count > 0 || spec.Groups.Count == 0)
             lines.InsertRange(0, (await maker.PlanAsync(scope?.Invoke(wanted).Select(host => host.Target).ToHashSet(), cancellation))
@@ -72,8 +77,19 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         _output.WriteLine(lines.Count == 0 ? "Nothing would change." : $"{lines.Count} change{(lines.Count == 1 ? "" : "s")} would be made:");
         foreach (var (host, text) in lines)
             _output.WriteLine($"  {host.PadRight(Width)}  {text}");
+        var differences = await ReportDifferencesAsync(scope is null, machines, maker.Nodes, cancellation);
+        List<NodeCost> costs = [.. destroyed.UnionBy(maker.Costs, cost => cost.Action == NodeAction.Remove ? (cost.Node.ID, NodeAction.Destroy) : (cost.Node.ID, cost.Action))];
+        DataOption.Report(guard, costs, isDryRun: true, _output);
         if (arguments.GetValue(options.Json))
-            Console.WriteLine(new JsonObject { ["changes"] = new JsonArray([.. lines.Select(line => (JsonNode)new JsonObject { ["host"] = line.Host, ["change"] = line.Text })]), ["failures"] = Failures(maker) }.ToJsonString());
+        {
+            Console.WriteLine(new JsonObject
+            {
+                ["changes"] = new JsonArray([.. lines.Select(line => (JsonNode)new JsonObject { ["host"] = line.Host, ["change"] = line.Text })]),
+                ["failures"] = Failures(maker),
+                ["data"] = DataOption.ToJson(guard, costs),
+                ["differences"] = differences,
+            }.ToJsonString());
+        }
         var missing = machines?.Missing.Select(machine => machine.Name).ToHashSet() ?? [];
         var failures = FailuresOf(maker, groups?.Lost.Where(machine => !missing.Contains(machine.Key)));
         ThrowForFailures(maker, failures, scope is null ? "skep apply --dry-run" + options.Given(arguments) : "run the same command");
@@ -90,14 +106,23 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         }
         ClusterPlan.CheckManagers(spec);
         using var machines = await MachinesAsync(isDryRun: false, cancellation);
-        if (scope is null && machines is not null)
-        {
-            await AgreeAsync(machines, cancellation);
-            machines.Order(cancellation);
-        }
         using var ssh = Connect(machines);
+        var guard = options.Data.GuardOf(arguments, ssh);
+        var groups = scope is null ? machines : null;
+        DataOption.Report(guard, await ChooseSurplusAsync(groups, ssh, guard, cancellation), isDryRun: false, _output);
+        var missing = MissingOf(groups);
+        if (groups is not null)
+        {
+            await AgreeAsync(groups, cancellation);
+            groups.Order(cancellation);
+        }
         var wanted = With(machines, isDryRun: false);
-        using var maker = new ClusterMaker(wanted, ssh, Packages(), Tell, scope is null ? machines : null) { Agree = AgreeTo, Settled = Keep };
+        using var maker = new ClusterMaker(wanted, ssh, Packages(), guard, Tell, groups)
+        {
+            MissingMachines = missing,
+            Agree = (losses, costs) => AgreeTo(losses, guard, costs),
+            Settled = Keep,
+        };
         var nodes = await maker.MakeAsync(scope?.Invoke(wanted).Select(host => host.Target).ToHashSet(), cancellation);
         foreach (var name in scope is null && machines is not null ? await machines.DestroySurplusAsync(nodes, cancellation) : [])
             Tell(null, $"{name}: machine destroyed");
@@ -106,6 +131,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
             Tell(null, rebalancing);
         var managers = nodes.Count(node => node.Role == HostRole.Manager);
         var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
+        var differences = await ReportDifferencesAsync(scope is null, machines, nodes, cancellation);
         _output.WriteLine();
         _output.WriteLine($"The cluster has {Amounts.Say((managers, "manager"))} and {Amounts.Say((nodes.Count - managers, "worker"))}. "
             + Outcome(maker, failures.Count));
@@ -117,8 +143,36 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         if (setsContext)
             DockerEndpoint.Named(spec.Name)?.Remember(Machines.ClusterHome.Here.Owns(file) ? null : file, arguments.GetValue(options.Packages));
         if (arguments.GetValue(options.Json))
-            Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))) }.ToJsonString());
+            Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))), ["differences"] = differences }.ToJsonString());
         ThrowForFailures(maker, failures, Retry(maker.Failures.Keys) + options.Given(arguments));
+    }
+
+    /// <returns>What destroying the surplus machines costs.</returns>
+    private async Task<IReadOnlyList<NodeCost>> ChooseSurplusAsync(ClusterMachines? machines, Ssh ssh, NodeGuard guard, CancellationToken cancellation)
+    {
+        if (machines is not { AreTooMany: true })
+            return [];
+        using var link = spec.ClusterId is null ? null : await ManagerLink.AnyAsync(spec with { Hosts = [.. spec.Hosts, .. machines.Hosts] }, ssh, cancellation);
+        return await machines.ChooseSurplusAsync(link?.Api, guard, cancellation);
+    }
+
+    private static List<HostSpec> MissingOf(ClusterMachines? machines) =>
+    [
+        .. (machines?.Missing ?? []).Select(machine => new HostSpec(SshTarget.Parse(machine.Name), machine.Group.Role)
+        {
+            Machine = machine.Name,
+            Availability = machine.Group.Availability,
+            Labels = machine.Group.Labels,
+        }),
+    ];
+
+    /// <param name="isWhole">Whether the run concerns the whole cluster.</param>
+    private async Task<JsonArray> ReportDifferencesAsync(bool isWhole, ClusterMachines? machines, IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
+    {
+        var differences = isWhole ? await GroupDifferences.FindAsync(spec, machines, nodes, cancellation) : [];
+        foreach (var difference in differences)
+            _output.WriteLine($"note: {difference}");
+        return [.. differences.Select(difference => (JsonNode)difference)];
     }
 
     private string Outcome(ClusterMaker maker, int failures)
@@ -158,13 +212,14 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
             TextFile.Write(file, text);
     }
 
-    private void AgreeTo(IReadOnlyList<HostChange> losses)
+    private void AgreeTo(IReadOnlyList<HostChange> losses, NodeGuard guard, IReadOnlyList<NodeCost> costs)
     {
         if (IsAgreed)
             return;
         _output.WriteLine("These changes are destructive:");
         foreach (var loss in losses)
             _output.WriteLine($"  {loss.Host.Target.ToString().PadRight(Width)}  {loss.Text}");
+        DataOption.Report(guard, costs, isDryRun: false, _output);
         options.Confirm(arguments);
     }
 

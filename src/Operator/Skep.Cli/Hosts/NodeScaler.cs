@@ -13,6 +13,8 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
     /// <summary>A machine that has not become a node gets at least so long for it.</summary>
     private static readonly TimeSpan Boot = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan SlowBoot = TimeSpan.FromMinutes(1);
+
     /// <summary>Tasks that waited though an empty node of the group was there. More of that kind would not help them.</summary>
     private readonly HashSet<(string Group, string Task)> _hopeless = [];
     private HashSet<string> _waited = [];
@@ -27,34 +29,66 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
         _waited = [.. groups.SelectMany(group => group.Waiting).Select(task => task.ID)];
         _hopeless.RemoveWhere(task => !_waited.Contains(task.Task));
         _emptySince = machines.Where(machine => demand.NodeOf(machine) is not { } node || (demand.IsEmpty(node) && IsInUse(node))).ToDictionary(machine => machine, machine => wereEmpty.GetValueOrDefault(machine, now));
-        var spare = spec.MostCost - spec.Groups.Sum(group => machines.Union(group.Names).Count(group.Has) * costs.GetValueOrDefault(group.Name));
-        NodeDecision? refusal = null;
+        var spare = spec.MostCost - spec.Groups.Sum(group => Math.Max(group.Count, machines.Count(group.Has)) * costs.GetValueOrDefault(group.Name));
+        NodeDecision? decision = null;
         foreach (var (group, all) in groups)
         {
             // A task that waits for a moment, as in an update, is no reason.
             var waiting = all.FindAll(task => waited.Contains(task.ID) && !_hopeless.Contains((group.Name, task.ID)));
             var empty = _emptySince.Keys.Where(group.Has).ToList();
-            if (empty.FindLast(machine => group.IsExtra(machine) && now - _emptySince[machine] >= group.Idle + (demand.NodeOf(machine) is null ? Boot : default)) is { } idle)
+            var extras = group.ExtrasOf(machines).ToHashSet();
+            if (empty.FindLast(machine => extras.Contains(machine) && now - _emptySince[machine] >= group.Idle + (demand.NodeOf(machine) is null ? Boot : default)) is { } idle)
                 return new(group, [], idle, demand.NodeOf(idle) is null ? "it did not join the cluster" : "it was idle");
             if (empty.Exists(machine => demand.NodeOf(machine) is { Status.State: "ready", Spec.Availability: "active" }))
                 _hopeless.UnionWith(waiting.Select(task => (group.Name, task.ID)));
-            else if (waiting.Count > 0 && !empty.Exists(machine => group.IsExtra(machine) && demand.NodeOf(machine) is null) && (refusal = Grow(group, demand.MachinesFor(group, waiting), waiting.Count, machines, spare)).Make.Count > 0)
+            else if (waiting.Count > 0 && empty.Find(machine => extras.Contains(machine) && demand.NodeOf(machine) is null) is { } booting)
+                decision = now - _emptySince[booting] < SlowBoot ? decision : new(group, [], null, $"{booting} has not joined yet, and tasks wait "
+                    + $"for it. It is destroyed after {(group.Idle + Boot).TotalMinutes:0} minutes. To free its place now: skep machine rm {booting}");
+            else if (waiting.Count > 0)
+                decision = Grow(group, demand, waiting, machines, spare);
+            if (decision is { Make.Count: > 0 })
                 break;
         }
-        return refusal;
+        return decision;
     }
+
+    /// <summary>Starts a machine's idle time again, because it has turned out to have data.</summary>
+    public void Keep(string machine) => _emptySince.Remove(machine);
 
     /// <summary>A node that a person has drained or paused is theirs. One that a watch paused before it was killed is not.</summary>
     private static bool IsInUse(Types.Node node) => node.Spec.Availability == "active" || (node.Spec.Availability == "pause" && node.Spec.Labels?.ContainsKey(NodeFacts.DrainedLabel) == true);
 
-    private NodeDecision Grow(MachineGroup group, int needed, int waiting, IReadOnlyList<string> machines, decimal? spare)
+    /// <param name="budget">Null for no limit.</param>
+    private NodeDecision Grow(MachineGroup group, MachineDemand demand, List<Types.Task> waiting, IReadOnlyList<string> machines, decimal? budget)
     {
-        var free = (group with { Count = group.Most }).Names.Where(group.IsExtra).Except(machines).Take(needed).ToList();
-        var make = free.TakeWhile((_, before) => !((before + 1) * costs.GetValueOrDefault(group.Name) > spare)).ToList();
-        var why = $"{waiting} {(waiting == 1 ? "task" : "tasks")} could not be scheduled";
-        return new(group, make, null, make.Count > 0 ? why : free.Count == 0
-            ? $"{why}, but {group.Name} has reached its max of {group.Most} machines"
-            : string.Create(CultureInfo.InvariantCulture,
-                $"{why}, but one more machine would exceed max-cost ({spec.MostCost} per hour)"));
+        // Machines below the count are left to skep apply, which asks.
+        var free = group.FreeNames(machines.Concat(group.MissingBeside(machines)), upTo: group.Most).Take(demand.MachinesFor(group, waiting)).ToList();
+        bool IsAffordable(int count) => budget is null || count * costs.GetValueOrDefault(group.Name) <= budget;
+        var toCreate = free.TakeWhile((_, index) => IsAffordable(index + 1)).ToList();
+        var why = $"{waiting.Count} {(waiting.Count == 1 ? "task" : "tasks")} could not be scheduled";
+        if (toCreate.Count > 0)
+            return new(group, toCreate, null, why);
+        var limit = free.Count == 0
+            ? $"{group.Name} has reached its max of {group.Most} machines"
+            : string.Create(CultureInfo.InvariantCulture, $"one more machine would exceed max-cost ({spec.MostCost} per hour)");
+        return new(group, [], null, string.Join(". ", DeadMachines(group, demand, machines).Prepend($"{why}, but {limit}")));
+    }
+
+    /// <summary>Says which machines hold a place without taking tasks, and why they are kept.</summary>
+    private static IEnumerable<string> DeadMachines(MachineGroup group, MachineDemand demand, IReadOnlyList<string> machines)
+    {
+        var extras = group.ExtrasOf(machines).ToHashSet();
+        foreach (var machine in machines.Where(machine => group.Has(machine) && demand.NodeOf(machine)?.Status.State != "ready"))
+        {
+            var node = demand.NodeOf(machine);
+            var reason = node is not null && demand.DataOn(node).ToList() is { Count: > 0 } data ? $"it has {string.Join(", ", data)}"
+                : !extras.Contains(machine) ? "it is within the group's count"
+                : node is null || demand.IsEmpty(node) ? "it may still come up"
+                : "a service's constraint names it";
+            yield return $"{machine} {(node is null ? "has not joined" : "is down")}, and keeps its place because {reason}. "
+                + $"To free it: skep machine rm {machine}";
+        }
+        if (group.MissingBeside(machines).ToList() is { Count: > 0 } missing)
+            yield return $"To create {string.Join(", ", missing)}: skep apply";
     }
 }

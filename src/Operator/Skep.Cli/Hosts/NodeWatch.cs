@@ -4,6 +4,8 @@ using System.Globalization;
 using Skep.Cli.Automation;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Stacks.Nodes;
+using Skep.Stacks.Records;
 
 namespace Skep.Cli.Hosts;
 
@@ -17,6 +19,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Dictionary<string, (TimeSpan At, string Why)> _ordered = [];
+    private readonly HashSet<string> _kept = [];
     private string _told = "";
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -30,7 +33,9 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         foreach (var group in spec.Groups.Where(group => group.Grows))
             Console.WriteLine(
                 $"{group.Name}: {group.Count} to {group.Most} machines. Idle machines beyond {group.Count} are "
-                + "destroyed with all their data.");
+                + "destroyed, unless they have data.");
+        if (arguments.IsGiven(options.Data.Option))
+            throw new CommandException($"--watch never destroys a machine with data, so it does not take {options.Data.Option.Name}");
         options.Confirm(arguments);
         using var ssh = options.Ssh.Connect(arguments, machines.Identity, acceptsNewHosts: true);
         while (true)
@@ -41,7 +46,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
                 using var link = await ManagerLink.AnyAsync(spec with { Hosts = [.. spec.Hosts, .. machines.Hosts] }, ssh, cancellation);
                 if (SkepManagers.ArePaused(await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation)))
                     Tell(PauseCommands.Paused);
-                else if (await StepAsync(link, machines, scaler, cancellation))
+                else if (await StepAsync(link, machines, scaler, DataOption.Guard(ssh), cancellation))
                     continue;
             }
             catch (CommandException e)
@@ -56,17 +61,14 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         new(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation))
         {
             Owners = spec.Namespaces.Where(space => space.OwnNodes).Select(space => space.Name).ToHashSet(),
-            DataNodes = (await api.ListAsync<Types.Config>(
-                "/configs", cancellation, ("label", $"{Docker.RecordLabels.Kind}={Docker.RecordLabels.Volume}")))
-                .Select(config => Docker.VolumeRecord.Parse(config.Spec.Labels)).OfType<Docker.VolumeRecord>()
-                .SelectMany(record => new[] { record.NodeId, record.Hostname }).ToHashSet(),
+            Records = await new VolumeRecordStore(api).ReadAllAsync(cancellation),
         };
 
     /// <summary>The history tells of this label.</summary>
     private static Task NoteAsync(ManagerLink link, Types.Node node, string words, CancellationToken cancellation) => link.UpdateAsync(node.ID, node => (node.Labels ??= [])[Wire.AutomationLabels.Decision] = words, cancellation);
 
     /// <returns>Whether a machine has gone, so that the next one may follow at once.</returns>
-    private async Task<bool> StepAsync(ManagerLink link, ClusterMachines machines, NodeScaler scaler, CancellationToken cancellation)
+    private async Task<bool> StepAsync(ManagerLink link, ClusterMachines machines, NodeScaler scaler, NodeGuard guard, CancellationToken cancellation)
     {
         var demand = await ReadAsync(link.Api, cancellation);
         foreach (var (name, (at, why)) in _ordered.ToList())
@@ -78,7 +80,10 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         }
         var decision = scaler.Decide(demand, [.. machines.Names.Union(_ordered.Keys)], _clock.Elapsed);
         if (decision is { Destroy: { } idle })
-            return await DestroyAsync(link, machines, idle, demand.NodeOf(idle), decision.Why, cancellation);
+        {
+            Task<bool> HasDataAsync() => KeepsDataAsync(link, machines, scaler, guard, idle, cancellation);
+            return !await HasDataAsync() && await DestroyAsync(link, machines, idle, demand.NodeOf(idle), decision.Why, HasDataAsync, cancellation);
+        }
         if (decision is not null)
             Tell(decision.Make.Count > 0 ? $"creating {string.Join(", ", decision.Make)}: {decision.Why}" : decision.Why);
         if (decision is { Make.Count: > 0 })
@@ -87,14 +92,28 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
                 _ordered[name] = (_clock.Elapsed, decision.Why);
             await machines.OrderAsync(decision.Group, decision.Make, cancellation);
         }
-        var joining = machines.Hosts.Select(host => host.Machine!).Where(name => demand.NodeOf(name) is null && spec.Groups.Any(group => group.IsExtra(name))).ToHashSet();
+        var joining = machines.Hosts.Select(host => host.Machine!).Where(name => demand.NodeOf(name) is null)
+            .Intersect(spec.Groups.Where(group => group.Grows).SelectMany(group => group.ExtrasOf(machines.Names)).Concat(_ordered.Keys)).ToHashSet();
         if (joining.Count > 0)
             await new HostRun(arguments, options, spec, file) { KeepsContext = true }.MakeAsync(all => all.Hosts.Where(host => joining.Contains(host.Machine ?? "")), cancellation);
         return false;
     }
 
+    /// <summary>Asks an idle machine and the registry what the managers do not know.</summary>
+    private async Task<bool> KeepsDataAsync(ManagerLink link, ClusterMachines machines, NodeScaler scaler, NodeGuard guard, string name, CancellationToken cancellation)
+    {
+        var data = (await machines.AssessAsync(link.Api, guard, [name], cancellation)).Of([name])[0].AtRisk;
+        if (data.Count == 0)
+            return false;
+        scaler.Keep(name);
+        var note = $"{name} is idle, and stays because it has {string.Join(", ", data.Select(one => one.Details))}. To destroy it: skep machine rm {name}";
+        if (_kept.Add(note))
+            Tell(note);
+        return true;
+    }
+
     /// <summary>The node is closed to new tasks and looked at again, because one may have come meanwhile.</summary>
-    private async Task<bool> DestroyAsync(ManagerLink link, ClusterMachines machines, string name, Types.Node? node, string why, CancellationToken cancellation)
+    private async Task<bool> DestroyAsync(ManagerLink link, ClusterMachines machines, string name, Types.Node? node, string why, Func<Task<bool>> hasData, CancellationToken cancellation)
     {
         var isGone = false;
         try
@@ -102,7 +121,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
             if (node is not null)
             {
                 await link.UpdateAsync(node.ID, closed => (closed.Availability, (closed.Labels ??= [])[NodeFacts.DrainedLabel]) = ("pause", "active"), cancellation);
-                if (!(await ReadAsync(link.Api, cancellation)).IsEmpty(node))
+                if (!(await ReadAsync(link.Api, cancellation)).IsEmpty(node) || await hasData())
                     return false;
                 await NoteAsync(link, node, $"its machine is destroyed, because {why}", cancellation);
             }

@@ -1,7 +1,10 @@
 using System.Security.Cryptography;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Hosts.Nodes;
 using Skep.Machines;
+using Skep.Planning.Nodes;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Cli.Machines;
 
@@ -88,6 +91,37 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
         return null;
     }
 
+    /// <summary>What it costs to take these machines away.</summary>
+    /// <returns>Null if no manager answers.</returns>
+    public async Task<IReadOnlyList<NodeCost>?> CostsAsync(
+        IReadOnlyList<Machine> machines, NodeAction action, NodeGuard guard, CancellationToken cancellation) => Spec().ClusterId is null
+        ? []
+        : await AskManagersAsync(async link =>
+        {
+            var targets = machines.Select(machine => (machine.Name, machine.Address is null ? null : TargetOf(machine)));
+            return (await MachineCosts.ReadAsync(link.Api, guard, targets, action, cancellation)).Of(machines.Select(machine => machine.Name));
+        }, cancellation);
+
+    /// <summary>Drains a machine's node while some work restarts the machine. Without a node or a manager, it only does the work.</summary>
+    public async Task MaintainAsync(Machine machine, NodeGuard guard, Func<Task> work, CancellationToken cancellation)
+    {
+        var host = machine.Address is null ? null : TargetOf(machine);
+        async Task<Tuple<SshTarget, NodeFacts?>> FindAsync(ManagerLink link) => Tuple.Create(
+            link.Host!, (await link.NodesAsync(cancellation)).FirstOrDefault(node => node.IsReady && node.Host == host?.ToString()));
+        // The only manager is asked again when it is back.
+        var found = host is null ? null : await AskManagersAsync(FindAsync, cancellation, except: new HashSet<SshTarget> { host })
+            ?? await AskManagersAsync(FindAsync, cancellation);
+        if (found is not (var manager, { } own))
+        {
+            await work();
+            return;
+        }
+        using var ssh = new Ssh(driver.Identity, acceptsNewHosts: true);
+        using var api = DockerApi.Connect(ssh, manager, Spec().ManagerSocket);
+        await new NodeDrain(api, guard, TimeProvider.System, text => Console.Error.WriteLine($"{machine.Name}: {text}"))
+            .MaintainAsync(own.Id, work, cancellation);
+    }
+
     /// <summary>Lets hosts leave a cluster that ends, as far as they can be reached.</summary>
     public async Task LetGoAsync(IReadOnlyList<SshTarget> hosts, CancellationToken cancellation)
     {
@@ -111,7 +145,7 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
     internal IEnumerable<SshTarget> Managers(ClusterSpec spec, IReadOnlyList<Machine> machines)
     {
         var reached = machines.Where(machine => machine.Address is not null).ToLookup(machine => machine.State == MachineState.Off);
-        var ofGroups = reached[false].Where(machine => spec.Groups.Any(group => group.Role == HostRole.Manager && group.Wants(machine.Name)));
+        var ofGroups = reached[false].Where(machine => spec.Groups.Any(group => group.Role == HostRole.Manager && group.Has(machine.Name)));
         return spec.Managers.Select(host => host.Target).Concat(ofGroups.Select(TargetOf)).Except(reached[true].Select(TargetOf));
     }
 

@@ -6,6 +6,7 @@ using Skep.Cli.Hosts;
 using Skep.Hosts;
 using Skep.Hosts.Access;
 using Skep.Machines;
+using Skep.Planning.Nodes;
 
 namespace Skep.Cli.Machines;
 
@@ -121,8 +122,8 @@ internal static partial class MachineCommands
         };
         var options = new HostOptions();
         var command = new Command("rm", """
-            Remove machines from the cluster, and destroy them. Only machines that skep created are destroyed. If no
-            host is left, the cluster is deleted too.
+            Remove machines from the cluster, and destroy them. Only machines that skep created are destroyed. One
+            with data needs --abandon-volume, or --all. If no host is left, the cluster is deleted too.
 
             Examples:
               skep machine rm node[41:60]
@@ -159,12 +160,19 @@ internal static partial class MachineCommands
                 Console.Error.WriteLine(
                     "These hosts were not created by skep. They leave the cluster, and are not destroyed: "
                     + $"{Fleet.Shorten([.. others.Select(host => host.ToString())])}");
+            using var ssh = options.Ssh.Connect(arguments, fleet.Driver.Identity, acceptsNewHosts: true);
+            var guard = options.Data.GuardOf(arguments, ssh);
+            var costs = await fleet.CostsAsync(found, NodeAction.Destroy, guard, cancellation) ?? (arguments.GetValue(all) ? [] : throw new CommandException(
+                "no manager is responding, so the data on these machines is unknown. Start the managers, or delete the whole cluster with --all"));
+            if (arguments.GetValue(all))
+                guard = guard with { Abandoned = costs.SelectMany(cost => cost.AtRisk).Select(data => data.Name).ToHashSet() };
+            DataOption.Report(guard, costs, fleet.IsDryRun, Console.Error);
             if (fleet.IsDryRun)
             {
                 if (arguments.GetValue(options.Json))
                 {
                     var changes = found.Select(machine => new JsonObject { ["host"] = machine.Name, ["change"] = "destroy the machine" });
-                    Console.WriteLine(new JsonObject { ["changes"] = new JsonArray([.. changes]) }.ToJsonString());
+                    Console.WriteLine(new JsonObject { ["changes"] = new JsonArray([.. changes]), ["data"] = DataOption.ToJson(guard, costs) }.ToJsonString());
                 }
                 Confirmation.ReportDryRun();
                 return;

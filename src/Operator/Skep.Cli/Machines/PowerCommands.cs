@@ -2,6 +2,8 @@ using System.CommandLine;
 using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Machines;
+using Skep.Planning.Nodes;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Cli.Machines;
 
@@ -14,7 +16,8 @@ internal static class PowerCommands
 
     public static Command Stop() => Power("stop", """
         Shut machines down. In a cluster with several managers, it refuses to break the quorum. If you stop the only
-        manager, containers keep running, but nothing can be changed until you start it again.
+        manager, containers keep running, but nothing can be changed until you start it again. A service that would
+        start elsewhere without its data needs --abandon-volume.
 
         Example:
           skep machine stop mg1
@@ -24,7 +27,8 @@ internal static class PowerCommands
     {
         var size = new Argument<string>("SIZE") { Description = "New machine size, as the provider names it" };
         return Power("resize", """
-            Resize machines. Running machines are stopped and restarted, one at a time.
+            Resize machines. Running machines are drained, stopped and restarted, one at a time. Services with data on a
+            machine wait for it.
 
             Example:
               skep machine resize s-8vcpu-16gb mg1
@@ -41,7 +45,10 @@ internal static class PowerCommands
             command.Add(size);
         command.Add(names);
         if (mayTakeQuorum)
+        {
             command.Add(force);
+            command.Add(options.Data.Option);
+        }
         if (size is not null)
             command.Add(options.Yes);
         command.Add(options.DryRun);
@@ -57,6 +64,10 @@ internal static class PowerCommands
                     Console.WriteLine(ChangeList.ToJson(machines.Select(machine => $"{name} {machine.Name}")));
             }
 
+            using var ssh = new Ssh(fleet.Driver.Identity, acceptsNewHosts: true);
+            var guard = options.Data.GuardOf(arguments, ssh);
+            if (mayTakeQuorum)
+                await ReportDataAsync(fleet, machines, size is null ? NodeAction.Drain : NodeAction.Maintenance, guard, cancellation);
             if (fleet.IsDryRun)
             {
                 if (mayTakeQuorum && !arguments.GetValue(force))
@@ -76,18 +87,38 @@ internal static class PowerCommands
                 await LeadAwayAsync(fleet, machines, cancellation);
             await Parallel.ForEachAsync(machines, new ParallelOptions { MaxDegreeOfParallelism = size is null ? AtOnce : 1, CancellationToken = cancellation }, async (machine, stop) =>
             {
-                await changes(fleet, machine, stop);
+                // One that was off stays off.
+                if (size is null || machine.State == MachineState.Off)
+                {
+                    await changes(fleet, machine, stop);
+                }
+                else
+                {
+                    await fleet.MaintainAsync(machine, guard, async () =>
+                    {
+                        await changes(fleet, machine, stop);
+                        // The next manager may go only when this one is back.
+                        if (!arguments.GetValue(force))
+                            await Quorum.WaitAsync(fleet, stop);
+                    }, stop);
+                }
                 output.WriteLine(machine.Name);
-                // The next manager may go only when this one is back. One that was off stays off.
-                if (size is not null && machine.State != MachineState.Off && !arguments.GetValue(force))
-                    await Quorum.WaitAsync(fleet, stop);
             });
             PrintJson();
         });
     }
 
+    private static async Task ReportDataAsync(Fleet fleet, IEnumerable<Machine> machines, NodeAction action, NodeGuard guard, CancellationToken cancellation)
+    {
+        // Without a manager, no task starts elsewhere.
+        var costs = await fleet.CostsAsync([.. machines.Where(machine => machine.State != MachineState.Off)], action, guard, cancellation) ?? [];
+        DataOption.Report(guard, costs, fleet.IsDryRun, Console.Error);
+        foreach (var cost in costs.Where(cost => cost.WaitingServices.Any()))
+            Console.Error.WriteLine($"note: these services wait for their data on {cost.Hostname}: {string.Join(", ", cost.WaitingServices)}");
+    }
+
     private static string ResizeDetails(Machine machine, string size, string? price) =>
-        $"  to {size}{(price is null ? "" : $" ({price} per hour)")}{(machine.State == MachineState.Off ? "" : ", with a restart")}";
+        $"  to {size}{(price is null ? "" : $" ({price} per hour)")}{(machine.State == MachineState.Off ? "" : ", with a drain and a restart")}";
 
     private static async Task<Func<Fleet, Machine, CancellationToken, Task>> ResizeAsync(Fleet fleet, IReadOnlyList<Machine> machines, string size, HostOptions options, ParseResult arguments, CancellationToken cancellation)
     {

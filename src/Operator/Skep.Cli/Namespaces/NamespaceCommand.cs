@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
+using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Hosts.Namespaces;
 
@@ -14,6 +15,7 @@ internal sealed class NamespaceCommand(Option<string?> host)
     private readonly Confirmation _confirmation = new();
     private readonly Option<int> _limit = CommonOptions.Seconds("--timeout", "How long to wait for a node's tasks to stop", 300);
     private readonly RuleOptions _rules = new();
+    private readonly DataOption _data = new();
 
     public static Command Create(Option<string?> host)
     {
@@ -45,7 +47,7 @@ internal sealed class NamespaceCommand(Option<string?> host)
               skep namespace create team-a --nodes a1,a2
               skep namespace create team-b --label rack=b
               skep namespace create trials --cpus 4 --memory 8g --tasks 50
-            """) { _name, names, label, _limit, _confirmation.DryRun, _confirmation.Yes }), async (arguments, api, spaces, cancellation) =>
+            """) { _name, names, label, _limit, _data.Option, _confirmation.DryRun, _confirmation.Yes }), async (arguments, api, spaces, cancellation) =>
         {
             var spec = _rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! });
             if (!Docker.Access.NamespaceName.IsValid(spec.Name))
@@ -55,10 +57,10 @@ internal sealed class NamespaceCommand(Option<string?> host)
                     $"namespace {spec.Name} already exists. To change it, use 'skep namespace update' or 'skep "
                     + "namespace move'");
             var nodes = await NodeMoves.FindAsync(api, RuleOptions.ListOf(arguments.GetValue(names)), arguments.GetValue(label), cancellation);
-            var moves = new NodeMoves(api, nodes, spec.Name);
+            var moves = new NodeMoves(api, nodes, spec.Name, _data.GuardOf(arguments, ssh: null));
             spec.OwnNodes |= nodes.Count > 0;
             var ownNodes = nodes.Count > 0 ? $" with {NamespaceTable.Few([.. nodes.Select(node => node.Description.Hostname)])}" : "";
-            if (!Proceed(arguments, await moves.LossesAsync(cancellation), $"create  namespace {spec.Name}{ownNodes}"))
+            if (!await ProceedAsync(arguments, moves, $"create  namespace {spec.Name}{ownNodes}", cancellation))
                 return;
             await spaces.CreateAsync(spec, cancellation);
             if (nodes.Count > 0)
@@ -98,16 +100,17 @@ internal sealed class NamespaceCommand(Option<string?> host)
             Examples:
               skep namespace move a2 team-b
               skep namespace move a1,a2 common        back to the common nodes
-            """) { names, _name, _limit, _confirmation.DryRun, _confirmation.Yes }, async (arguments, api, spaces, cancellation) =>
+            """) { names, _name, _limit, _data.Option, _confirmation.DryRun, _confirmation.Yes }, async (arguments, api, spaces, cancellation) =>
         {
             var goal = arguments.GetValue(_name) is var name and not "common" ? await spaces.FindAsync(name!, cancellation) : null;
             if (goal is { Spec.OwnNodes: false, Services: > 0 })
                 throw new CommandException(
                     $"namespace {goal.ID} has services in the routing mesh of the common nodes. It can get dedicated "
                     + "nodes only while it has no services");
-            var moves = new NodeMoves(api, await NodeMoves.FindAsync(api, arguments.GetValue(names)!.Split(','), label: null, cancellation), goal?.ID);
+            var nodes = await NodeMoves.FindAsync(api, arguments.GetValue(names)!.Split(','), label: null, cancellation);
+            var moves = new NodeMoves(api, nodes, goal?.ID, _data.GuardOf(arguments, ssh: null));
             var change = $"move  {arguments.GetValue(names)}  to {goal?.ID ?? "the common nodes"}";
-            if (!Proceed(arguments, await moves.LossesAsync(cancellation), change))
+            if (!await ProceedAsync(arguments, moves, change, cancellation))
                 return;
             if (goal is { Spec.OwnNodes: false })
             {
@@ -156,7 +159,14 @@ internal sealed class NamespaceCommand(Option<string?> host)
     private Task RunAsync(ParseResult arguments, NodeMoves moves, CancellationToken cancellation) =>
         moves.RunAsync(TimeSpan.FromSeconds(arguments.GetValue(_limit)), new DeployProgress(Output(arguments).WriteLine), cancellation);
 
-    private bool Proceed(ParseResult arguments, IReadOnlyList<string> losses, string change)
+    private async Task<bool> ProceedAsync(ParseResult arguments, NodeMoves moves, string change, CancellationToken cancellation)
+    {
+        var (losses, costs) = (await moves.LossesAsync(cancellation), await moves.CostsAsync(cancellation));
+        DataOption.Report(moves.Guard, costs, _confirmation.IsDryRun(arguments), Output(arguments));
+        return Proceed(arguments, losses, change, DataOption.ToJson(moves.Guard, costs));
+    }
+
+    private bool Proceed(ParseResult arguments, IReadOnlyList<string> losses, string change, JsonArray? data = null)
     {
         if (_confirmation.IsDryRun(arguments))
             Output(arguments).WriteLine(change);
@@ -166,7 +176,7 @@ internal sealed class NamespaceCommand(Option<string?> host)
         {
             var changes = new JsonArray(new JsonObject { ["change"] = change });
             var warnings = new JsonArray([.. losses.Select(loss => (JsonNode)loss)]);
-            Console.WriteLine(new JsonObject { ["changes"] = changes, ["warnings"] = warnings }.ToJsonString());
+            Console.WriteLine(new JsonObject { ["changes"] = changes, ["warnings"] = warnings, ["data"] = data ?? [] }.ToJsonString());
         }
         return _confirmation.Proceed(arguments, asks: losses.Count > 0);
     }

@@ -3,12 +3,14 @@ using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Hosts.Namespaces;
+using Skep.Planning.Nodes;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Cli.Namespaces;
 
 /// <summary>Moves nodes to a namespace: says what that stops, and waits until the managers have done it.</summary>
 /// <param name="space">Null for the common nodes.</param>
-internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, string? space)
+internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, string? space, NodeGuard guard)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -29,6 +31,11 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
         return [.. found.DistinctBy(node => node.ID)];
     }
 
+    public NodeGuard Guard => guard;
+
+    public Task<IReadOnlyList<NodeCost>> CostsAsync(CancellationToken cancellation) =>
+        guard.CostsAsync(api, Elsewhere.ToDictionary(node => node.ID, _ => NodeAction.NamespaceMove), cancellation);
+
     /// <summary>What people should know before, a sentence each; none if nobody will notice the move.</summary>
     /// <exception cref="CommandException">A node cannot be drained.</exception>
     public async Task<IReadOnlyList<string>> LossesAsync(CancellationToken cancellation)
@@ -48,9 +55,6 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
         [
             .. Of(service => running.Contains(service.ID), names =>
                 $"Tasks of {names} stop on {Names(Elsewhere)}, and are rescheduled if another node can take them."),
-            .. Of(service => running.Contains(service.ID) && !VolumeLabels.IsSkeps(service.Spec.Labels)
-                && service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Any(mount => mount is { Type: "volume", Source.Length: > 0 }) == true,
-                names => $"The data of {names} stays behind. Move it first: skep node empty {Elsewhere.First().Description.Hostname}"),
             .. Of(service => Wire.FullName.NamespaceOf(service.Spec.Name) is var home && former.Contains(sharing.Contains(home) ? "" : home) && service.Spec.EndpointSpec?.Ports?.Any(port => port.PublishMode != "host") == true,
                 names => $"The published ports of {names} will no longer be reachable on {Names(Elsewhere)}."),
         ];
@@ -63,8 +67,9 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
     public async Task RunAsync(TimeSpan limit, DeployProgress progress, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
+        var drain = new NodeDrain(api, guard, TimeProvider.System, progress.Tell);
         foreach (var node in Elsewhere)
-            await _spaces.MoveAsync(node.ID, space, cancellation);
+            await drain.MoveAsync(node.ID, () => _spaces.MoveAsync(node.ID, space, cancellation), cancellation);
         while (await MovingAsync(cancellation) is { Count: > 0 } moving)
         {
             var tasks = await TasksOnAsync(moving, cancellation);

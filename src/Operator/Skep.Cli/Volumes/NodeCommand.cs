@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Skep.Cli.Hosts;
 using Skep.Client;
+using Skep.Planning.Nodes;
+using Skep.Stacks.Nodes;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
 
@@ -18,15 +21,21 @@ internal static class NodeCommand
 
     private static Command CreateEmpty(Option<string?> host)
     {
-        var (node, to, replace) = (Node(), To(), MoveCommand.Replace());
+        var (node, to, replace, data) = (Node(), To(), MoveCommand.Replace(), new DataOption());
         return new VolumeOptions(host).Does(new("empty", """
             Move all volumes and their services off a node, and drain it.
-            """) { node, to, replace }, async (arguments, work, cancellation) =>
+            """) { node, to, replace, data.Option }, async (arguments, work, cancellation) =>
         {
             var all = await NodePlan.ReadAsync(work.Api, arguments.GetValue(node)!, arguments.GetValue(to), isSaved: false, cancellation);
             var name = all.Node.Description.Hostname;
             if (all.Faults.Count > 0)
                 throw new CommandException("not all data can move, so nothing was changed") { Details = all.Faults };
+            var guard = data.GuardOf(arguments, ssh: null);
+            var moved = all.Plans.SelectMany(plan => plan.Volumes).Select(volume => volume.Source).ToHashSet();
+            var costs = await guard.CostsAsync(work.Api, new Dictionary<string, NodeAction> { [all.Node.ID] = NodeAction.Drain }, cancellation);
+            DataOption.Report(guard, [.. costs.Select(cost => cost.Without(moved))], work.IsDryRun, Console.Error);
+            foreach (var staying in costs.SelectMany(cost => cost.Data.Except(cost.AtRisk)).Where(one => !moved.Contains(one.Name)))
+                work.Say($"note: this stays on {name}: {staying.Details}");
             if (all.NeedsActivation)
                 work.Say($"activate  {name}  until its data is copied. Tasks can start there meanwhile");
             foreach (var plan in all.Plans)
@@ -38,6 +47,7 @@ internal static class NodeCommand
                 return;
             Task MoveAsync(MovePlan plan) => MoveCommand.MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
             await all.EmptyAsync(work.Api, plan => PlaceAsync(work, all, plan, MoveAsync, cancellation), cancellation);
+            await new NodeDrain(work.Api, guard, TimeProvider.System, work.Say).DrainAsync(all.Node.ID, isSpare: false, cancellation);
             work.Say($"{name} is empty. When it is to take tasks again: docker node update --availability active {name}");
         });
     }

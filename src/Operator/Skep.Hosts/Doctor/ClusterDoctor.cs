@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Skep.Planning.Nodes;
+using Skep.Stacks.Nodes;
 
 namespace Skep.Hosts.Doctor;
 
@@ -14,6 +16,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
 
     /// <summary>See <see cref="Examination.LostMachines"/>.</summary>
     public IReadOnlyDictionary<string, string> LostMachines { get; init; } = new Dictionary<string, string>();
+
+    public NodeGuard Guard { get; init; } = new();
 
     public async Task<Examination> ExamineAsync(CancellationToken cancellation)
     {
@@ -42,7 +46,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
     public Task RepairAsync(Repair repair, CancellationToken cancellation) => repair switch
     {
         Repair.Run run => ssh.RunAsync(run.Host, run.Script, run.Arguments, cancellation: cancellation),
-        Repair.Drain drain => _managers!.DrainAsync(drain.NodeId, cancellation),
+        Repair.Drain drain => new NodeDrain(_managers!.Api, Guard, TimeProvider.System, _ => { }).DrainAsync(drain.NodeId, isSpare: true, cancellation),
         _ => throw new InvalidOperationException($"Nobody does {repair}."),
     };
 
@@ -69,6 +73,21 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
         return ([.. specs.Where(host => seen.ContainsKey(host.Target)).Select(host => seen[host.Target])], failures);
     }
 
+    private async Task<ILookup<string, LocalData>?> DataOnManagersAsync(IEnumerable<Types.Node> nodes, List<string> unseen, CancellationToken cancellation)
+    {
+        try
+        {
+            var active = nodes.Where(node => node.Spec is { Role: "manager", Availability: not "drain" });
+            var costs = await Guard.CostsAsync(_managers!.Api, active.ToDictionary(node => node.ID, _ => NodeAction.Drain), cancellation);
+            return costs.SelectMany(cost => cost.Data, (cost, data) => (cost.Node.ID, Data: data)).ToLookup(one => one.ID, one => one.Data);
+        }
+        catch (CommandException e)
+        {
+            unseen.Add($"the data on the managers: {e.Message}");
+            return null;
+        }
+    }
+
     private async Task<(ClusterFacts? Cluster, string? Silence)> AskAsync(List<SeenHost> hosts, List<string> unseen, CancellationToken cancellation)
     {
         try
@@ -89,6 +108,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
             return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm")) with
             {
                 IsSkep = version?.Components?.Exists(component => component.Name == "Skep") == true,
+                Data = tasks is null ? null : await DataOnManagersAsync(nodes, unseen, cancellation),
                 Backups = ClusterFacts.BackupsIn(await ReadAsync<IEnumerable<Types.Secret>>("the backups", "/secrets")),
             }, null);
         }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Skep.Planning.Nodes;
 using Skep.View;
 
 namespace Skep.Hosts.Doctor;
@@ -12,8 +13,8 @@ public sealed record ClusterFacts
 
     public IReadOnlyList<TaskFacts> Tasks { get; init; } = [];
 
-    /// <summary>What tasks keep on their nodes; null if the services or the tasks could not be read.</summary>
-    public IReadOnlyList<LocalData>? Data { get; init; } = [];
+    /// <summary>By node ID: what the managers have on their disks. Null if the services or the tasks could not be read.</summary>
+    public ILookup<string, LocalData>? Data { get; init; } = Array.Empty<LocalData>().ToLookup(_ => "");
 
     /// <summary>The overlay networks of the cluster.</summary>
     public IReadOnlyList<NetworkFacts> Networks { get; init; } = [];
@@ -49,11 +50,18 @@ public sealed record ClusterFacts
             Nodes = NodeFacts.From([.. nodes], services ?? []),
             Services = [.. (services ?? []).Select(ServiceFacts.From)],
             Tasks = [.. (tasks ?? []).Select(TaskFacts.From)],
-            Data = services is null || tasks is null ? null : LocalData.Find(services, tasks),
+            Data = services is null || tasks is null ? null : DataOnManagers(new([.. nodes], [.. services], [.. tasks])),
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
             RootEnd = swarm?.TLSInfo.TrustRoot is { Length: > 0 } root ? CertificateLife.FromPem(root).End : DateTimeOffset.MaxValue,
         };
+
+    private static ILookup<string, LocalData> DataOnManagers(DataFacts facts)
+    {
+        var assessment = new NodeAssessment(facts);
+        return facts.Nodes.Where(node => node.Spec.Role == "manager")
+            .SelectMany(node => assessment.DataOn(node), (node, data) => (node.ID, Data: data)).ToLookup(one => one.ID, one => one.Data);
+    }
 }
 
 /// <param name="HasData">Whether its containers keep data in volumes.</param>

@@ -1,3 +1,5 @@
+using Skep.Planning.Nodes;
+
 namespace Skep.Hosts.Doctor;
 
 /// <summary>Checks whether the managers can agree quickly, and also after a failure.</summary>
@@ -49,7 +51,7 @@ internal static class ManagerChecks
         var hosts = seen.HostsOfNodes();
         // In cluster.yaml the user may have decided that a manager runs tasks too.
         return cluster.Managers.Where(manager => manager is { Availability: not "drain", IsNeeded: false } && hosts.GetValueOrDefault(manager.Id)?.Spec.Availability is null)
-            .Select(manager => DrainAdvice(manager, cluster.NameOf(manager), [.. data.Where(one => one.NodeId == manager.Id)]));
+            .Select(manager => DrainAdvice(manager, cluster.NameOf(manager), [.. data[manager.Id].Where(one => one.Evidence != DataEvidence.LeftBehind)]));
     }
 
     public static IEnumerable<Finding> Snapshots(Examination seen)

@@ -46,6 +46,8 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         if (desired <= _desired)
             return;
         _desired = desired;
+        if (wasWanted && !IsWanted && IsRunning)
+            cluster.OnStopping(this);
         if (wasWanted && (!IsWanted || wasWaiting))
             Advance();
     }
@@ -96,7 +98,8 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         else
         {
             var mounts = Spec.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume);
-            Volumes.AddRange(mounts.Select(mount => host.EnsureVolume(mount.Source)));
+            Volumes.AddRange(mounts.Select(mount => host.EnsureVolume(
+                mount.Source.Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal))));
             Become(TaskState.Ready);
         }
     }

@@ -7,19 +7,19 @@ using Skep.State;
 
 namespace Skep.Simulation.Deployments.Cluster;
 
-/// <summary>One real leader with all its reconcilers and a log that commits at once, and three simulated hosts.</summary>
+/// <summary>One real leader with all its reconcilers and a log that commits at once, and a few simulated hosts.</summary>
 internal sealed class SimulatedCluster : IProposer, IProposalSequence
 {
     private const string Self = "manager";
 
     private readonly StateStore _store = new();
 
-    public SimulatedCluster(EventLoop loop, Random random, Trace trace)
+    public SimulatedCluster(EventLoop loop, Random random, Trace trace, int hosts = 3)
     {
         (Loop, Random, Trace) = (loop, random, trace);
         Clock = new MachineClock(loop, 1);
         Inline = new InlineContext(loop);
-        Hosts = [new(this, "h1"), new(this, "h2"), new(this, "h3")];
+        Hosts = [.. Enumerable.Range(1, hosts).Select(number => new SimulatedHost(this, $"h{number}"))];
         Manager = new(new(Self, Self), _store, this, ManagerRules.Create, NewSeed, Clock.ForProcess(() => true),
             NullLogger<ManagerService>.Instance);
         Manager.Failed += fault => loop.Fail("no exceptions", $"{fault}");
@@ -29,6 +29,9 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
 
     /// <summary>Raised before the container's first write.</summary>
     public event Action<Container>? ContainerStarting;
+
+    /// <summary>Raised when a running container is told to stop.</summary>
+    public event Action<Container>? ContainerStopping;
 
     public event Action<Wire.Config>? ConfigCreated;
 
@@ -89,6 +92,8 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
         Containers.Add(container);
         ContainerStarting?.Invoke(container);
     }
+
+    public void OnStopping(Container container) => ContainerStopping?.Invoke(container);
 
     public TimeSpan Between(double minSeconds, double maxSeconds) =>
         TimeSpan.FromSeconds(minSeconds + ((maxSeconds - minSeconds) * Random.NextDouble()));

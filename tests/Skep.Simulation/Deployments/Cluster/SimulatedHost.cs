@@ -37,7 +37,7 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     public Dictionary<string, VolumeCopy> Volumes { get; } = [];
 
     public bool TakesTasks =>
-        IsUp && cluster.State.Nodes[NodeId].Spec.Availability == Wire.NodeSpec.Types.Availability.Active;
+        IsUp && cluster.State.Nodes.GetValueOrDefault(NodeId)?.Spec.Availability == Wire.NodeSpec.Types.Availability.Active;
 
     public async Task JoinAsync()
     {
@@ -84,6 +84,15 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
 
     /// <summary>Forgets its node ID, as after docker swarm leave. It must be off.</summary>
     public void Leave() => NodeId = "";
+
+    /// <summary>The machine goes with its disk. Its node must have been removed.</summary>
+    public void Destroy()
+    {
+        (IsUp, NodeId) = (false, "");
+        foreach (var container in _containers.Values)
+            container.Kill();
+        Volumes.Clear();
+    }
 
     /// <param name="task">Null if the manager has deleted it.</param>
     public void Assign(string taskId, TaskRecord? task)

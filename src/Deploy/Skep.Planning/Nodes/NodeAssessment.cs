@@ -1,0 +1,151 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning.Nodes;
+
+/// <summary>Finds the data on a node. Every command that drains, removes or destroys one decides by it.</summary>
+public sealed class NodeAssessment
+{
+    private const string OwnVolumes = "skep-";
+    private const string BackupsVolume = "skep-backups";
+
+    private readonly Dictionary<string, Service> _services;
+    private readonly ILookup<string, SwarmTask> _tasksByNode;
+    private readonly HashSet<SwarmTask> _current;
+    private readonly HashSet<string> _readyNodes;
+    private readonly List<(Service Service, Mount Mount)> _unlocated;
+
+    public NodeAssessment(DataFacts facts)
+    {
+        ArgumentNullException.ThrowIfNull(facts);
+        Facts = facts;
+        _services = facts.Services.ToDictionary(service => service.ID);
+        _readyNodes = [.. facts.Nodes.Where(node => node.Status.State == "ready").Select(node => node.ID)];
+        var placed = facts.Tasks.Where(task => task.NodeID.Length > 0).ToList();
+        _tasksByNode = placed.ToLookup(task => task.NodeID);
+        // The last task of a slot counts even if it has ended: a job or a crashed database needs its data again.
+        _current = new(
+            placed.Where(task => _services.ContainsKey(task.ServiceID)).GroupBy(task => (task.ServiceID, task.Place()))
+                .SelectMany(slot => slot.OrderByDescending(task => task.CreatedAt).Where((task, index) => index == 0 || !task.HasEnded())),
+            ReferenceEqualityComparer.Instance);
+        // Managers delete the tasks of a service that is scaled to 0.
+        var located = placed.Select(task => task.ServiceID).ToHashSet();
+        _unlocated =
+        [
+            .. from service in facts.Services
+               where !located.Contains(service.ID) && !service.Spec.IsGlobal()
+               from mount in DataMounts.Of(service.Spec.TaskTemplate, service.Spec)
+               where mount.Source.Length > 0 && !DataMounts.IsTemplate(mount) && !facts.Records.ContainsKey(mount.Source)
+               select (service, mount),
+        ];
+    }
+
+    public DataFacts Facts { get; }
+
+    /// <param name="node">For a machine that is not in the cluster, a node that <see cref="DataFacts.Nodes"/> lacks.</param>
+    /// <param name="leaving">The IDs of other nodes that go with it, so that their copies of images do not count.</param>
+    public IReadOnlyList<LocalData> DataOn(Node node, IReadOnlySet<string>? leaving = null)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        var disk = Facts.Disks.GetValueOrDefault(node.ID);
+        var ofServices = OfTasks(node, disk).Concat(OfServicesWithoutTasks(node, disk)).Concat(OfRecords(node, disk))
+            .OrderBy(data => data.Evidence).DistinctBy(data => (data.Kind, data.Name, data.Service)).ToList();
+        return
+        [
+            .. ofServices.Where(data => data.Service.Length > 0 || !ofServices.Exists(other => other.Name == data.Name && other.Service.Length > 0))
+                .Concat(UnusedVolumes(node, disk).Where(unused => !ofServices.Exists(data => data.Name == unused.Name)))
+                .OrderBy(data => data.Name, StringComparer.Ordinal).ThenBy(data => data.Service, StringComparer.Ordinal),
+            .. LastImages(node, leaving),
+        ];
+    }
+
+    public bool HasRegistryReplica(Node node) => _tasksByNode[node?.ID ?? ""].Any(IsRegistryReplica);
+
+    private IEnumerable<LocalData> OfTasks(Node node, DiskContents? disk)
+    {
+        foreach (var task in _tasksByNode[node.ID])
+        {
+            var service = _services.GetValueOrDefault(task.ServiceID);
+            foreach (var mount in DataMounts.Of(task.Spec, service?.Spec))
+            {
+                var (kind, name) = (DataMounts.KindOf(mount), DataMounts.NameOf(mount, task, service?.Spec.Name ?? "", node));
+                var hasMoved = kind == DataKind.Volume && service?.Spec.IsPerNode() != true && IsRecordedElsewhere(name, node);
+                if (_current.Contains(task) && !(hasMoved && task.HasEnded()))
+                    yield return DataOf(kind, name, service, node, DataEvidence.Current);
+                else if (kind != DataKind.AnonymousVolume && !hasMoved && task.Status.State != "rejected" && Has(disk, kind, name) != false)
+                    yield return DataOf(kind, name, service, node, DataEvidence.LeftBehind);
+            }
+        }
+    }
+
+    private IEnumerable<LocalData> OfServicesWithoutTasks(Node node, DiskContents? disk)
+    {
+        foreach (var (service, mount) in _unlocated)
+        {
+            var kind = DataMounts.KindOf(mount);
+            var mayRunThere = service.Spec.Fits(node) && Facts.Nodes.Contains(node);
+            // Every host may have a folder of that name.
+            if (Has(disk, kind, mount.Source) == true && (mayRunThere || kind == DataKind.Volume))
+                yield return DataOf(kind, mount.Source, service, node, DataEvidence.Current);
+            else if (disk is null && mayRunThere)
+                yield return DataOf(kind, mount.Source, service, node, DataEvidence.Possible);
+        }
+    }
+
+    private IEnumerable<LocalData> OfRecords(Node node, DiskContents? disk)
+    {
+        foreach (var volume in Facts.Records.Values.Where(record => Names(record, node)).Select(record => record.Volume))
+        {
+            var users = Facts.Services.Where(service => service.Spec.TaskTemplate.LocalVolumes().Contains(volume)).ToList();
+            foreach (var service in users.Where(service => DataMounts.Of(service.Spec.TaskTemplate, service.Spec).Any()))
+                yield return DataOf(DataKind.Volume, volume, service, node, DataEvidence.Current);
+            if (users.Count == 0 && Has(disk, DataKind.Volume, volume) != false)
+                yield return DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.Current);
+        }
+    }
+
+    private IEnumerable<LocalData> UnusedVolumes(Node node, DiskContents? disk) =>
+        from volume in disk?.Volumes.AsEnumerable() ?? []
+        where volume == BackupsVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
+        where !IsRecordedElsewhere(volume, node)
+        select DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.LeftBehind);
+
+    private IEnumerable<LocalData> LastImages(Node node, IReadOnlySet<string>? leaving)
+    {
+        bool Stays(string other) => other != node.ID && leaving?.Contains(other) != true && _readyNodes.Contains(other);
+        var data = new LocalData(DataKind.Images, BuiltInRegistry.Stack, BuiltInRegistry.Service, DataEvidence.Current) { IsUnpinned = true };
+        if (Facts.Images.TryGetValue(node.ID, out var images))
+        {
+            var last = images.Except(Facts.Images.Where(replica => Stays(replica.Key)).SelectMany(replica => replica.Value));
+            if (last.Order(StringComparer.Ordinal).ToList() is { Count: > 0 } names)
+                yield return data with { Images = names };
+        }
+        else if (HasRegistryReplica(node) && !Facts.Tasks.Any(task => IsRegistryReplica(task) && task.IsRunning() && Stays(task.NodeID)))
+        {
+            yield return data;
+        }
+    }
+
+    private bool IsRegistryReplica(SwarmTask task) =>
+        _current.Contains(task) && _services[task.ServiceID].Spec.Name == BuiltInRegistry.Service;
+
+    private LocalData DataOf(DataKind kind, string name, Service? service, Node node, DataEvidence evidence) =>
+        new(kind, name, service?.Spec.Name ?? "", evidence)
+        {
+            IsMovable = kind == DataKind.Volume && evidence == DataEvidence.Current && service is not null
+                && !service.Spec.IsPerNode() && !VolumeLabels.IsSkeps(service.Spec.Labels),
+            IsUnpinned = evidence != DataEvidence.LeftBehind && service is not null && !service.Spec.IsGlobal()
+                && Facts.Nodes.Any(other => other.ID != node.ID && service.Spec.Fits(other)),
+            LastBackup = kind == DataKind.Volume && Facts.Backups.TryGetValue(name, out var time) ? time : null,
+        };
+
+    /// <summary>A host that has rejoined has another node ID than the record.</summary>
+    private bool Names(VolumeRecord record, Node node) =>
+        record.NodeId == node.ID || (record.Hostname == node.Description.Hostname && !_readyNodes.Contains(record.NodeId));
+
+    private bool IsRecordedElsewhere(string volume, Node node) =>
+        Facts.Records.TryGetValue(volume, out var record) && !Names(record, node);
+
+    /// <returns>Null if the host has not answered.</returns>
+    private static bool? Has(DiskContents? disk, DataKind kind, string name) =>
+        (kind == DataKind.BindMount ? disk?.Paths : disk?.Volumes)?.Contains(name);
+}

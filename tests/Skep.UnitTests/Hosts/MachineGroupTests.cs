@@ -1,0 +1,36 @@
+using Skep.Hosts;
+using Skep.Hosts.Nodes;
+using Skep.Machines;
+using Xunit;
+
+namespace Skep.UnitTests.Hosts;
+
+public sealed class MachineGroupTests
+{
+    private static readonly MachineGroup Two = new(HostRole.Worker, "w", "digitalocean", 2, MachineTemplate.Empty);
+
+    [Fact]
+    public void Empty_machines_go_first_and_of_those_the_highest_numbers()
+    {
+        string[] machines = ["w1", "w2", "w3", "w10", "other1"];
+        Assert.Equal(["w10", "w3"], Two.SurplusOf(machines, _ => 0).Order());
+        Assert.Equal(["w2", "w3"], Two.SurplusOf(machines, name => name == "w10" ? 4 : 1).Order());
+        Assert.Empty((Two with { Most = 4 }).SurplusOf(machines, _ => 0));
+    }
+
+    [Fact]
+    public void Machines_count_whatever_their_number()
+    {
+        Assert.Empty(Two.MissingBeside(["w3", "w4"]));
+        Assert.Equal(["w1"], Two.MissingBeside(["w4", "other1"]));
+        Assert.Equal(["w9"], Two.ExtrasOf(["w9", "w3", "w4"]));
+    }
+
+    [Fact]
+    public void A_host_reports_its_named_local_volumes()
+    {
+        var disk = HostDisks.Parse($"volume db -\nvolume {new string('a', 64)} -\nvolume media nfs\nvolume bound none\npath /srv/my files\n");
+        Assert.Equal(["bound", "db"], disk.Volumes.Order());
+        Assert.Equal(["/srv/my files"], disk.Paths);
+    }
+}
