@@ -216,11 +216,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     /// <summary>Drains a node, does what restarts its engine, and uses the node again when it is back.</summary>
     private async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)
     {
-        await Drain!.MaintainAsync(node.Id, async () =>
-        {
-            await restart();
-            await HostLoop.UntilAsync("timed out waiting for the restarted engine to reconnect to the cluster", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.IsReady), cancellation);
-        }, cancellation);
+        await Drain!.MaintainAsync(node.Id, restart, cancellation);
         await ManagersWorkAsync(managers, cancellation);
     }
 

@@ -19,7 +19,7 @@ public sealed class FleetTests : IDisposable
     {
         var home = new ClusterHome(_folder);
         home.Save("a1", "digitalocean", MachineTemplate.Empty);
-        _fleet = new Fleet(home, "a1", _provider);
+        _fleet = new Fleet(home.FileOf("a1"), "a1", _provider);
     }
 
     public void Dispose()

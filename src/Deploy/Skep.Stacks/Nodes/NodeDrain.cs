@@ -25,9 +25,18 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     /// </summary>
     public SemaphoreSlim? Turn { get; init; }
 
-    /// <summary>Drains a node, does some work, and gives the node its former availability.</summary>
-    public async Task MaintainAsync(string nodeId, Func<Task> work, CancellationToken cancellation) =>
-        await EndAsync(nodeId, reactivate: await RunAsync(nodeId, NodeAction.Maintenance, work, cancellation), cancellation);
+    /// <summary>Drains a node, does work that restarts it, and gives it its former availability when it is back.</summary>
+    public async Task MaintainAsync(string nodeId, Func<Task> work, CancellationToken cancellation)
+    {
+        async Task<bool> IsReadyAsync() => (await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation)).Status.State == "ready";
+        var wasInUse = await RunAsync(nodeId, NodeAction.Maintenance, async () =>
+        {
+            await work();
+            if (!await _poller.UntilAsync(IsReadyAsync, cancellation))
+                throw new CommandException("timed out waiting for the restarted engine to reconnect to the cluster");
+        }, cancellation);
+        await EndAsync(nodeId, reactivate: wasInUse, cancellation);
+    }
 
     /// <summary>Drains a node, and does the work that takes it out of the cluster.</summary>
     public Task RemoveAsync(string nodeId, Func<Task> work, CancellationToken cancellation) =>

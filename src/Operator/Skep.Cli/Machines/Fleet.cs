@@ -9,7 +9,7 @@ using Skep.Stacks.Nodes;
 namespace Skep.Cli.Machines;
 
 /// <summary>A cluster with its provider and its machines.</summary>
-internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver driver) : IDisposable
+internal sealed class Fleet(string file, string cluster, IMachineDriver driver) : IDisposable
 {
     public string Cluster => cluster;
 
@@ -18,15 +18,18 @@ internal sealed class Fleet(ClusterHome home, string cluster, IMachineDriver dri
     /// <summary>In a dry run, a missing cluster.yaml is not created.</summary>
     public bool IsDryRun { get; init; }
 
-    public string File => home.FileOf(cluster);
+    public string File => file;
 
-    /// <summary>The chosen cluster.</summary>
+    /// <summary>The chosen cluster. Without a template, it is that of the machine groups in this folder's cluster.yaml.</summary>
     /// <exception cref="CommandException">No cluster is chosen, or its template is wrong.</exception>
     public static Fleet Open(bool isDryRun = false)
     {
+        if (ClusterHome.Here is { Active: null, DefaultFile: var plain } && System.IO.File.Exists(plain)
+            && ClusterFile.Open(plain) is { Groups: [var group, ..], MachineTag: not null } spec)
+            return new Fleet(plain, spec.Name, MachineDrivers.Open(group.Driver, group.Settings)) { IsDryRun = isDryRun };
         var cluster = ClusterHome.Here.Chosen;
         var (driver, template) = ClusterHome.Here.TemplateOf(cluster);
-        return new Fleet(ClusterHome.Here, cluster, MachineDrivers.Open(driver, template)) { IsDryRun = isDryRun };
+        return new Fleet(ClusterHome.Here.FileOf(cluster), cluster, MachineDrivers.Open(driver, template)) { IsDryRun = isDryRun };
     }
 
     /// <summary>What the cluster's file says. The file is written if there is none yet.</summary>
