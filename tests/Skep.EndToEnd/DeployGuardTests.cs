@@ -108,7 +108,11 @@ public sealed class DeployGuardTests(SecondCluster second) : SecondClusterTest(s
 
         await RefusesAsync(_folder, Project("other:/data"), "--abandon-volume mounts_data");
         await RefusesAsync(_folder, Project("data:/data", "{ driver_opts: { type: tmpfs, device: tmpfs } }"), "would ignore its new driver options");
-        await RefusesAsync(_folder, Project("{ type: volume, source: data, target: /data, volume: { subpath: pg } }"), "subpath");
+        var subpath = Project("{ type: volume, source: data, target: /data, volume: { subpath: pg } }");
+        if (Cluster.Peer is SkepdPeer)
+            await RefusesAsync(_folder, subpath, "ignores subpath");
+        else
+            Assert.Contains("subpath: the manager ignores this setting", (await _folder.DeployAsync(subpath)).Out, StringComparison.Ordinal);
     }
 
     [Fact]

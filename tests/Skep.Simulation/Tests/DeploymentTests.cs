@@ -40,6 +40,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     [InlineData(44)] // The engine of a drained node is upgraded.
     [InlineData(94)] // A removal is killed while a start-first task moves.
     [InlineData(275)] // A waiting task starts on a new host that is to be drained.
+    [InlineData(545)] // A new machine has the name that a volume record has.
     public void A_rare_sequence_of_node_commands_holds(int seed) => Hold(seed, 1, ofNodes: true);
 
     [Fact]

@@ -93,12 +93,14 @@ public sealed class NodeAssessment
 
     private IEnumerable<LocalData> OfRecords(Node node, DiskContents? disk)
     {
-        foreach (var volume in Facts.Records.Values.Where(record => Names(record, node)).Select(record => record.Volume))
+        // A new machine may have the name of a destroyed one.
+        var volumes = Facts.Records.Values.Where(record => Names(record, node)).Select(record => record.Volume);
+        foreach (var volume in volumes.Where(volume => Has(disk, DataKind.Volume, volume) != false))
         {
             var users = Facts.Services.Where(service => service.Spec.TaskTemplate.LocalVolumes().Contains(volume)).ToList();
             foreach (var service in users.Where(service => DataMounts.Of(service.Spec.TaskTemplate, service.Spec).Any()))
                 yield return DataOf(DataKind.Volume, volume, service, node, DataEvidence.Current);
-            if (users.Count == 0 && Has(disk, DataKind.Volume, volume) != false)
+            if (users.Count == 0)
                 yield return DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.Current);
         }
     }
