@@ -27,7 +27,8 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
     {
         ArgumentNullException.ThrowIfNull(service);
         var spec = service.Spec;
-        var byVersion = tasks.ToLookup(task => SpecDiff.IsCurrent(task, service, cluster));
+        var byVersion = tasks.Where(task => task.Status.Message != JobPlaceholder.Message)
+            .ToLookup(task => SpecDiff.IsCurrent(task, service, cluster));
         var slots = byVersion[true].GroupBy(SlotOf).ToList();
         var wanted = byVersion[true].Where(task => task.IsWanted()).ToList();
         var desired = spec.IsGlobal()

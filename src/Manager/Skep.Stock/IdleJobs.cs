@@ -11,8 +11,6 @@ namespace Skep.Stock;
 /// </summary>
 internal static class IdleJobs
 {
-    private const string PlaceholderMessage = "not run: skipped on the return to stock managers";
-
     /// <summary>The tasks with which a stock manager sees nothing to do where skepd sees nothing.</summary>
     public static IEnumerable<Task> PlaceholdersOf(ClusterState state, Service job) =>
         SkippedSlotsOf(state, job).Select(slot => new Task
@@ -26,7 +24,7 @@ internal static class IdleJobs
             Slot = slot.Slot > 0 ? slot.Slot - 1 : 0,
             NodeId = slot.NodeId,
             DesiredState = TaskState.Complete,
-            Status = new() { State = TaskState.Complete, Timestamp = job.Meta.UpdatedAt, Message = PlaceholderMessage },
+            Status = new() { State = TaskState.Complete, Timestamp = job.Meta.UpdatedAt, Message = Docker.JobPlaceholder.Message },
             JobIteration = job.JobStatus.JobIteration,
         });
 
@@ -59,7 +57,7 @@ internal static class IdleJobs
     public static bool IsSurplus(ClusterState state, TaskRecord task) => task.State == TaskState.Complete
         && task.Slot > state.Services.GetValueOrDefault(task.ServiceId)?.Spec.ReplicatedJob?.TotalCompletions;
 
-    public static bool IsPlaceholder(Task task) => task.Status?.Message == PlaceholderMessage;
+    public static bool IsPlaceholder(Task task) => task.Status?.Message == Docker.JobPlaceholder.Message;
 
     /// <summary>
     /// Whether a stock manager has ended the job's run with slots or nodes left over, which skepd would fill: after a
