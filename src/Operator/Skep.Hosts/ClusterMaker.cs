@@ -273,7 +273,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             var managers = spec.Managers.Where(manager => seen.NodeOf(manager.Target) is { Role: HostRole.Manager } && _facts.ContainsKey(manager.Target))
                 .Select(manager => HostWork.AddressOf(manager, _facts[manager.Target])).ToList();
             var drain = _managers is null ? null : new NodeDrain(_managers.Api, guard, TimeProvider.System, text => tell(host, text)) { Turn = _moveTurn };
-            var work = new HostWork(spec, ssh, packages) { Drain = drain }.DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
+            var work = new HostWork(spec, ssh, packages) { Drain = drain, AllHosts = _facts.Select(host => host.Value) }
+                .DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
             for (var pause = news; await Task.WhenAny(work, Task.Delay(pause, CancellationToken.None)) != work && change.Text.Length > 0; pause = LaterNews)
                 tell(host, change.Text + " …");
             if (await work is { } facts)

@@ -30,6 +30,7 @@ public sealed record HostFacts
         echo "system-images=$(ls /var/lib/skep-system-image 2>/dev/null | sed -n 's/\.tar$//p' | tr '\n' ' ' | grep . || echo none)"
         echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
         echo "addresses=$(ip -o -4 addr show scope global 2>/dev/null | awk '$2 !~ /^(docker|veth|br-)/ { sub("/.*", "", $4); print $4 }' | tr '\n' ' ')"
+        echo "routes=$(ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | tr '\n' ' ')"
         echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
         """;
 
@@ -81,6 +82,9 @@ public sealed record HostFacts
     /// <summary>The addresses at which other hosts may reach this one.</summary>
     public IReadOnlyList<string> Addresses { get; init; } = [];
 
+    /// <summary>The destinations of its IPv4 routes, such as 10.0.0.0/16.</summary>
+    public IReadOnlyList<string> Routes { get; init; } = [];
+
     /// <summary>The most neighbours that the kernel remembers; null where the host cannot say.</summary>
     public int? NeighbourLimit { get; init; }
 
@@ -106,6 +110,7 @@ public sealed record HostFacts
             EngineTls = Value("engine-tls"),
             SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
             Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
+            Routes = Value("routes")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
             NeighbourLimit = int.TryParse(Value("neighbours"), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null,
         };
     }

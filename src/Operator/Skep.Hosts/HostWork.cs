@@ -132,10 +132,17 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
             await ManagersWorkAsync(managers!, cancellation);
     }
 
+    /// <summary>All hosts, whose networks a new cluster's address pool avoids.</summary>
+    public IEnumerable<HostFacts> AllHosts { get; init; } = [];
+
     private async Task InitAsync(HostSpec host, HostFacts facts, CancellationToken cancellation)
     {
         using var api = DockerApi.Connect(ssh, host.Target, spec.ManagerSocket);
-        await api.SendAsync("/swarm/init", new Types.InitRequest { ListenAddr = $"0.0.0.0:{ClusterPort}", AdvertiseAddr = AddressOf(host, facts) }, cancellation);
+        var request = new Types.InitRequest { ListenAddr = $"0.0.0.0:{ClusterPort}", AdvertiseAddr = AddressOf(host, facts) };
+        var networks = AllHosts.SelectMany(other => other.Addresses.Concat(other.Routes)).Append(request.AdvertiseAddr);
+        if (AddressPools.Choose(AddressPools.Parse(networks)) is { Count: > 0 } pools)
+            (request.DefaultAddrPool, request.SubnetSize) = ([.. pools.Select(pool => pool.ToString())], 24);
+        await api.SendAsync("/swarm/init", request, cancellation);
     }
 
     /// <returns>What the joined engine or skepd says of its swarm.</returns>

@@ -147,7 +147,7 @@ public sealed class LoopHarness
     public string Arrive(string nodeId, string? run = null, Wire.NodeDescription? description = null)
     {
         var session = $"session{++_sessions}";
-        Call(new NodeArrived(nodeId, description, "10.0.1.1", run ?? Run, session));
+        Call(new NodeArrived(nodeId, description, "192.0.2.1", run ?? Run, session));
         return session;
     }
 

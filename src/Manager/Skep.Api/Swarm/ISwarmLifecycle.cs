@@ -107,7 +107,7 @@ public sealed record SwarmInit
     /// <summary>The availability of the node that hosts this manager.</summary>
     public Wire.NodeSpec.Types.Availability Availability { get; init; }
 
-    /// <summary>The address pools of overlay networks in CIDR notation; empty means 10.0.0.0/8.</summary>
+    /// <summary>The address pools of overlay networks in CIDR notation; empty means 10.0.0.0/8, unless the host's networks are there.</summary>
     public IReadOnlyList<string> DefaultAddrPool { get; init; } = [];
 
     /// <summary>The prefix length of a network's subnet; 0 means 24.</summary>

@@ -10,7 +10,7 @@ internal static class NewCluster
         var cluster = ClusterFactory.Create(new ClusterSettings
         {
             Spec = init.Spec,
-            DefaultAddressPools = init.DefaultAddrPool,
+            DefaultAddressPools = init.DefaultAddrPool.Count > 0 ? init.DefaultAddrPool : PoolsAwayFromHost(init, file),
             SubnetSize = init.SubnetSize,
             DataPathPort = init.DataPathPort,
         }, now);
@@ -19,4 +19,11 @@ internal static class NewCluster
         var identity = new Wire.NodeIdentity(file.ManagerId, Wire.NodeRole.Manager, cluster.Id) { RaftId = file.RaftId };
         return (cluster, ManagerCertificate.Create(certificateDirectory, keys, root, identity, ClusterFactory.NodeCertificateLifetime(cluster.Spec), now));
     }
+
+    private static List<string> PoolsAwayFromHost(SwarmInit init, SwarmFile file) =>
+    [
+        .. Docker.AddressPools.Choose(HostNetworks.Read(IPEndPoint.Parse(file.AdvertiseAddr).Address))
+            .Where(pool => init.SubnetSize == 0 || pool.PrefixLength <= init.SubnetSize)
+            .Select(pool => pool.ToString()),
+    ];
 }

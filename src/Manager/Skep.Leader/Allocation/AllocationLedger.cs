@@ -163,6 +163,7 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
 
     private void UpdateNode(Wire.Node? old, Wire.Node? node)
     {
+        Subnets.Nodes.Update(old?.Status?.Addr, node?.Status?.Addr);
         if ((old?.Attachments.Count ?? 0) > 0 || (node?.Attachments.Count ?? 0) > 0)
             Exchange(AddressUse.Of(old), AddressUse.Of(node));
     }

@@ -5,6 +5,9 @@ internal sealed class SubnetTable
 {
     private static readonly string[] StockPool = ["10.0.0.0/8"];
 
+    /// <summary>The assumed prefix lengths of the nodes' networks. The second is for pools that have no room otherwise.</summary>
+    private static readonly int?[] AwayFromNodes = [Docker.AddressPools.PrivateNetworkBits, NodeAddresses.Bits];
+
     /// <summary>More subnets than are ever freed while engines still remove the first of these networks.</summary>
     private const int MaxResting = 256;
 
@@ -17,8 +20,12 @@ internal sealed class SubnetTable
     /// </summary>
     private readonly List<IpPrefix> _resting = [];
 
+    /// <summary>New subnets keep away from these.</summary>
+    public NodeAddresses Nodes { get; } = new();
+
     public void Clear()
     {
+        Nodes.Clear();
         _held.Clear();
         _resting.Clear();
     }
@@ -43,17 +50,17 @@ internal sealed class SubnetTable
             WakeLongest();
     }
 
-    /// <summary>Finds the lowest free subnet in the cluster's pools, without taking it.</summary>
+    /// <summary>Finds the lowest free subnet in the cluster's pools, without taking it. One with a node in it is the last resort.</summary>
     /// <param name="cluster">Has the pools and the usual size.</param>
     /// <param name="bits">The length of its prefix; null for the usual one.</param>
     public IpPrefix? FindFree(Wire.Cluster? cluster, int? bits = null)
     {
         while (true)
         {
-            if (FindUnheld(cluster, bits) is { } subnet)
+            if (FindUnheld(cluster, bits, AwayFromNodes) is { } subnet)
                 return subnet;
             if (_resting.Count == 0)
-                return null;
+                return FindUnheld(cluster, bits, [null]);
             WakeLongest();
         }
     }
@@ -64,33 +71,41 @@ internal sealed class SubnetTable
         _resting.RemoveAt(0);
     }
 
-    private IpPrefix? FindUnheld(Wire.Cluster? cluster, int? asked)
+    private IpPrefix? FindUnheld(Wire.Cluster? cluster, int? asked, int?[] nodeBits)
     {
         var pools = cluster is { DefaultAddressPool.Count: > 0 } ? cluster.DefaultAddressPool : (IEnumerable<string>)StockPool;
         var bits = asked ?? (cluster is { SubnetSize: > 0 } ? (int)cluster.SubnetSize : 24);
         foreach (var text in pools)
         {
-            if (IpPrefix.TryParse(text, out var pool) && (asked is null || asked >= pool.Bits) && FindUnheld(pool, Math.Max(bits, pool.Bits)) is { } subnet)
-                return subnet;
+            if (!IpPrefix.TryParse(text, out var pool) || asked < pool.Bits)
+                continue;
+            foreach (var distance in nodeBits)
+            {
+                if (FindUnheld(pool, Math.Max(bits, pool.Bits), distance) is { } subnet)
+                    return subnet;
+            }
         }
         return null;
     }
 
-    private IpPrefix? FindUnheld(IpPrefix pool, int bits)
+    /// <param name="nodeBits">The prefix length of the networks to avoid around nodes; null to ignore nodes.</param>
+    private IpPrefix? FindUnheld(IpPrefix pool, int bits, int? nodeBits)
     {
         var candidate = IpPrefix.Containing(pool.IsV6, pool.First, bits);
         // The subnets are sorted by their first address, so one pass finds the first gap that is large enough.
-        foreach (var held in _held)
+        for (var at = 0; ;)
         {
-            if (!held.Overlaps(candidate))
-                continue;
-            var next = held.Last + 1;
-            if (held.Last >= pool.Last)
+            while (at < _held.Count && (_held[at].IsV6 != pool.IsV6 || _held[at].Last < candidate.First))
+                at++;
+            var obstacle = at < _held.Count && _held[at].Overlaps(candidate) ? _held[at]
+                : nodeBits is null ? null
+                : Nodes.FindOverlap(candidate, nodeBits.Value);
+            if (obstacle is not { } found)
+                return candidate;
+            var last = UInt128.Max(found.Last, candidate.Last);
+            if (last >= pool.Last)
                 return null;
-            candidate = IpPrefix.Containing(pool.IsV6, next, bits);
-            if (candidate.First < next)
-                candidate = candidate with { First = candidate.First + candidate.Size };
+            candidate = IpPrefix.Containing(pool.IsV6, last + 1, bits);
         }
-        return candidate.Last <= pool.Last && candidate.First >= pool.First ? candidate : null;
     }
 }

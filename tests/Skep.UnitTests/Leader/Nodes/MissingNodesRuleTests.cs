@@ -38,7 +38,7 @@ public sealed class MissingNodesRuleTests
         Assert.Equal("new-run", _harness.State.Managers["manager"].Run);
         Assert.Equal(NodeState.Unknown, StateOf("here"));
         Assert.Equal("Node moved to \"unknown\" state due to leadership change in cluster", _harness.State.Nodes["here"].Status.Message);
-        Assert.Equal("10.0.1.1", _harness.State.Nodes["here"].Status.Addr);
+        Assert.Equal("192.0.2.1", _harness.State.Nodes["here"].Status.Addr);
         Assert.Equal(NodeState.Ready, StateOf("there"));
         _harness.Advance(TimeSpan.FromSeconds(29));
         Assert.Equal(NodeState.Unknown, StateOf("here"));
