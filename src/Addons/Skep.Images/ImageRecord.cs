@@ -27,4 +27,5 @@ public sealed record ImageRecord(string Name, string Tag, string? Digest, long S
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(ImageRecord))]
 [JsonSerializable(typeof(IReadOnlyList<ImageRecord>))]
+[JsonSerializable(typeof(IReadOnlyList<ReplicaImages>))]
 internal sealed partial class StoreJson : JsonSerializerContext;

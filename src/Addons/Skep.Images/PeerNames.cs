@@ -12,7 +12,7 @@ public static class PeerNames
     {
         try
         {
-            var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(link => link.GetIPProperties().UnicastAddresses).Select(address => address.Address).ToHashSet();
+            var own = OwnAddresses().ToHashSet();
             return [.. (await Dns.GetHostAddressesAsync(name, cancellation)).Where(address => !own.Contains(address)).Select(address => new Uri($"http://{new IPEndPoint(address, port)}"))];
         }
         catch (SocketException)
@@ -20,4 +20,8 @@ public static class PeerNames
             return []; // no store has started yet
         }
     }
+
+    internal static IEnumerable<IPAddress> OwnAddresses() => NetworkInterface.GetAllNetworkInterfaces()
+        .SelectMany(link => link.GetIPProperties().UnicastAddresses)
+        .Select(address => address.Address);
 }

@@ -31,11 +31,18 @@ internal sealed class StoreFiles
     private readonly string _blobs;
     private readonly string _records;
     private readonly string _arrivals;
+    private readonly string _incompleteMarker;
     private readonly Dictionary<string, ImageRecord> _known = [];
 
     public StoreFiles(string folder)
     {
         (_blobs, _records, _arrivals) = (Path.Combine(folder, "blobs"), Path.Combine(folder, "records"), Path.Combine(folder, "arrivals"));
+        _incompleteMarker = Path.Combine(folder, "incomplete");
+        if (!Directory.Exists(_records))
+        {
+            Directory.CreateDirectory(folder);
+            File.WriteAllBytes(_incompleteMarker, []);
+        }
         if (Directory.Exists(_arrivals))
             Directory.Delete(_arrivals, recursive: true);
         foreach (var part in (string[])[_blobs, _records, _arrivals])
@@ -55,6 +62,11 @@ internal sealed class StoreFiles
                 return [.. _known.Values];
         }
     }
+
+    /// <summary>Whether the folder has ever been served. A new one has not, nor has one whose first copy was interrupted.</summary>
+    public bool IsComplete => !File.Exists(_incompleteMarker);
+
+    public void MarkComplete() => File.Delete(_incompleteMarker);
 
     /// <returns>Null if the blob is not here.</returns>
     public StoredBlob? Find(string digest) => ((bool[])[false, true]).Select(isPacked => new StoredBlob(FileOf(digest, isPacked), isPacked)).FirstOrDefault(blob => File.Exists(blob.File));

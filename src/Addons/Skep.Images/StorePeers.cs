@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -11,7 +12,10 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
     /// <summary>Marks requests of stores, which ask no further ones.</summary>
     public const string Header = "Skep-Store";
 
+    private const int MaxParallelRequests = 32;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RecordsLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CopyLimit = TimeSpan.FromMinutes(30);
@@ -51,27 +55,62 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
         while (await timer.WaitForNextTickAsync(cancellation));
     }
 
+    /// <summary>Copies what is missing. A folder that has never been complete waits until it has all that another replica has.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        for (var attempts = 0; !await CopyMissingAsync(cancellation) && !files.IsComplete; attempts++)
+        {
+            if (attempts == 0)
+                Tell("this node has no complete copy of the images yet. Waiting for a replica that has one");
+            await Task.Delay(RetryDelay, cancellation);
+        }
+    }
+
     /// <summary>Learns all records of the others, and copies their images.</summary>
-    public async Task CopyMissingAsync(CancellationToken cancellation)
+    /// <returns>Whether one has answered, and all images were copied.</returns>
+    public async Task<bool> CopyMissingAsync(CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation);
         try
         {
+            var (hasAnswer, hasAll) = (false, true);
             foreach (var peer in await find(cancellation))
             {
-                foreach (var record in await RecordsOfAsync(peer, cancellation))
+                var records = await RecordsOfAsync(peer, cancellation);
+                hasAnswer |= records is not null;
+                foreach (var record in records ?? [])
                 {
                     if (files.Records.Any(known => known.Title == record.Title && known.Changed >= record.Changed))
                         continue;
                     if (record.Digest is null || await CopyAsync(record.Digest, cancellation))
+                    {
                         files.Keep(record);
+                        continue;
+                    }
+                    hasAll = false;
+                    Tell($"cannot copy {record.Title} from {peer}");
                 }
             }
+            return hasAnswer && hasAll;
         }
         finally
         {
             _turn.Release();
         }
+    }
+
+    /// <summary>The images of this replica, and of the others that answer.</summary>
+    public async Task<IReadOnlyList<ReplicaImages>> ListCopiesAsync(CancellationToken cancellation)
+    {
+        var copies = new ConcurrentQueue<ReplicaImages>();
+        copies.Enqueue(new([.. PeerNames.OwnAddresses().Select(address => address.ToString())], files.Records));
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelRequests, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(await find(cancellation), options, async (peer, stop) =>
+        {
+            if (await RecordsOfAsync(peer, stop) is { } records)
+                copies.Enqueue(new([peer.IdnHost], records));
+        });
+        return [.. copies];
     }
 
     /// <summary>Gets a blob from any other store.</summary>
@@ -141,18 +180,19 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
         return true;
     }
 
-    private async Task<IReadOnlyList<ImageRecord>> RecordsOfAsync(Uri peer, CancellationToken cancellation)
+    /// <returns>Null if it does not answer.</returns>
+    private async Task<IReadOnlyList<ImageRecord>?> RecordsOfAsync(Uri peer, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(RecordsLimit);
         try
         {
-            return await _client.GetFromJsonAsync(new Uri(peer, "/images"), StoreJson.Default.IReadOnlyListImageRecord, limit.Token) ?? [];
+            return await _client.GetFromJsonAsync(new Uri(peer, "/images"), StoreJson.Default.IReadOnlyListImageRecord, limit.Token);
         }
         catch (Exception e) when (IsFailure(e, cancellation))
         {
             Tell($"cannot reach {peer}: {e.Message}");
-            return [];
+            return null;
         }
     }
 

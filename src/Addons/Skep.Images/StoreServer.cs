@@ -14,6 +14,11 @@ public sealed class StoreServer : IAsyncDisposable
     /// <summary>Says how many stores have a pushed image, and how many there are.</summary>
     public const string CopiesHeader = "Skep-Copies";
 
+    /// <summary>The environment variable whose value <see cref="FromCopy"/> sets <see cref="StartsFromCopy"/>.</summary>
+    public const string StartVariable = "SKEP_REGISTRY_START";
+
+    public const string FromCopy = "from-copy";
+
     private const int MostConnections = 300;
     private const long LargestBlob = 50L << 30;
 
@@ -38,9 +43,15 @@ public sealed class StoreServer : IAsyncDisposable
         _app.Run(AnswerAsync);
     }
 
+    /// <summary>Whether it listens only when it has caught up with the other replicas, and never with a new, empty folder.</summary>
+    public bool StartsFromCopy { get; init; }
+
     /// <summary>Serves, and copies what others have, until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        if (StartsFromCopy)
+            await _peers.CatchUpAsync(cancellation);
+        _files.MarkComplete();
         await _app.StartAsync(cancellation);
         await _peers.RunAsync(cancellation);
     }
@@ -89,6 +100,10 @@ public sealed class StoreServer : IAsyncDisposable
             case ["images"] when isRead:
                 await WriteAsync(response, "application/json", JsonSerializer.SerializeToUtf8Bytes(_files.Records, StoreJson.Default.IReadOnlyListImageRecord), request);
                 return;
+            case ["copies"] when isRead:
+                var copies = await _peers.ListCopiesAsync(cancellation);
+                await response.WriteAsJsonAsync(copies, StoreJson.Default.IReadOnlyListReplicaImages, cancellationToken: cancellation);
+                return;
             case ["copy"] when HttpMethods.IsPost(request.Method):
                 await _peers.CopyMissingAsync(cancellation);
                 return;
@@ -127,7 +142,7 @@ public sealed class StoreServer : IAsyncDisposable
         if (digest is null || _files.Find(digest) is null)
         {
             if (!http.Request.Headers.ContainsKey(StorePeers.Header))
-                await (isDigest ? _peers.FetchAsync(wanted, cancellation) : _peers.CopyMissingAsync(cancellation));
+                await (isDigest ? (Task)_peers.FetchAsync(wanted, cancellation) : _peers.CopyMissingAsync(cancellation));
             digest ??= _files.Find(name, wanted)?.Digest;
         }
         if (digest is null || _files.FindManifest(digest) is not { } manifest)

@@ -56,7 +56,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     {
         if (await ServiceAsync(cancellation) is not { } service || StoreSpec.IsPinned(service))
             return await UpAsync(new StoreOptions(), cancellation);
-        await Setup.ResizeAsync(service, cancellation);
+        await new StoreScale(api, this).FitAsync(StoreSpec.ReplicasOf(service), cancellation);
         return (await FindAsync(cancellation))!;
     }
 
@@ -95,6 +95,10 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     internal async Task<StoreKey?> KeyAsync(CancellationToken cancellation) => await KeyConfigAsync(cancellation) is { } config ? new StoreKey(config.Spec.Data ?? []) : null;
 
+    /// <summary>With those that have ended.</summary>
+    internal Task<IReadOnlyList<Types.Task>> TasksAsync(CancellationToken cancellation) =>
+        api.ListAsync<Types.Task>("/tasks", cancellation, ("service", FullName));
+
     /// <summary>How many stores run.</summary>
     /// <param name="node">The only node that counts; null for all.</param>
     internal async Task<int> RunningAsync(CancellationToken cancellation, string? node = null) =>
@@ -104,11 +108,15 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <summary>The way leads through a container on the manager's node, so it is there wherever the Docker API is reached, and needs no open port.</summary>
     internal async Task<StoreClient> OpenAsync(StoreKey key, string image, CancellationToken cancellation)
     {
-        var program = await SystemImageLoader.HasAsync(api, image, cancellation)
-            ? image
-            : SystemImage.NameOf(await new SystemImageLoader(api, SystemImage.Find(), say).LoadOnManagerAsync(cancellation));
+        var program = await RelayImageAsync(image, cancellation);
         return new StoreClient(key, _ => ValueTask.FromResult(RunOnManager(program, "connect")));
     }
+
+    /// <summary>The registry's own image if the manager has it, or else the system image.</summary>
+    internal async Task<string> RelayImageAsync(string image, CancellationToken cancellation) =>
+        await SystemImageLoader.HasAsync(api, image, cancellation)
+            ? image
+            : SystemImage.NameOf(await new SystemImageLoader(api, SystemImage.Find(), say).LoadOnManagerAsync(cancellation));
 
     /// <summary>Runs a command of skep image in the manager's own network.</summary>
     internal Stream RunOnManager(string image, string command) => DockerStream.Open(

@@ -6,16 +6,16 @@ using Skep.Stacks.Engine;
 namespace Skep.Images;
 
 /// <summary>
-/// Creates, repairs, upgrades and resizes the built-in registry. Its nodes pull its own image from it, so a first
+/// Creates, repairs and upgrades the built-in registry. Its nodes pull its own image from it, so a first
 /// deployment on the manager alone comes before the real one.
 /// </summary>
 /// <param name="log">Reports progress.</param>
 internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<string> log)
 {
-    private const int MaxReplicas = 3;
-
     private static readonly TimeSpan PortTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
+
+    private readonly StoreScale _scale = new(api, registry);
 
     public static async Task RefuseInNamespaceAsync(DockerApi api, CancellationToken cancellation)
     {
@@ -49,58 +49,77 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         // Without the routing mesh, only the manager's own replica can answer.
         var isUsable = present is not null && !StoreSpec.IsPinned(present) && !StoreSpec.ChangesMode(present, spec.ToSpec());
         var working = isUsable && await registry.RunningAsync(cancellation, options.IsEverywhere ? manager : null) > 0 ? present : null;
-        if (working is null)
+        // The manager is the one node that is sure to have the image. The others pull it from there.
+        var pin = working is not null || system is null || options.IsEverywhere ? null : manager;
+        var holders = working is not null || present is null || options.IsEverywhere ? [] : StoreTasks.NodesToRecover(
+            await api.ListAsync<Types.Node>("/nodes", cancellation), await registry.TasksAsync(cancellation), pin);
+        try
         {
-            // The manager is the one node that is sure to have the image. The others pull it from there.
-            var pin = system is null || options.IsEverywhere ? null : manager;
-            if (pin is not null)
-                await DrainedNodes.NeedAsync(api, $"node.id=={pin}", "the built-in registry", log, cancellation);
-            log($"starting the built-in registry ({StoreService.FullName}){(options.IsEverywhere ? " on every node" : "")}");
-            await DeployAsync(spec.ToSpec(pin), key, cancellation);
-            if (pin is not null && !await HasIpvsAsync(image, cancellation))
+            if (working is null)
             {
-                log($"the kernel of {info.Name} has no IPVS, so there is no routing mesh");
-                return await UpAsync(options with { IsEverywhere = true }, cancellation, system);
+                await StartAsync(spec, present, pin, holders, key, cancellation);
+                if (pin is not null && !await HasIpvsAsync(image, cancellation))
+                {
+                    log($"the kernel of {info.Name} has no IPVS, so there is no routing mesh");
+                    return await UpAsync(options with { IsEverywhere = true }, cancellation, system);
+                }
             }
-        }
-        else if (StoreService.ImageOf(working) != image)
-        {
-            log($"updating the built-in registry to {image}");
-        }
+            else
+            {
+                if (StoreService.ImageOf(working) != image)
+                    log($"updating the built-in registry to {image}");
+                await _scale.PrepareUpdateAsync(working, cancellation);
+            }
 
-        if (system is not null)
-        {
-            using var store = await ConnectAsync(key, image, cancellation);
-            await system.PushAsync(store, cancellation);
+            if (system is not null)
+            {
+                using var store = await ConnectAsync(key, image, cancellation);
+                await system.PushAsync(store, cancellation);
+            }
+            if (pin is not null && holders.Count > 0)
+                await DeployAsync(await OnNodesAsync(spec, [pin, .. holders], mayStartEmpty: false, cancellation), key, cancellation);
+            await DeployAsync(spec.ToSpec(await _scale.RunnableAsync(spec.ToSpec(), cancellation)), key, cancellation);
         }
-        await DeployAsync(await WithReplicasAsync(spec.ToSpec(), cancellation), key, cancellation);
+        finally
+        {
+            await _scale.FitAsync(StoreSpec.ReplicasOf(present), CancellationToken.None);
+        }
         return await ConnectAsync(key, image, cancellation);
     }
 
     public async Task<DeployPlan> PlanAsync(string image, StoreOptions options, CancellationToken cancellation)
     {
         await RefuseInNamespaceAsync(api, cancellation);
-        options = options with { IsEverywhere = options.IsEverywhere || (await registry.ServiceAsync(cancellation))?.Spec.Mode.Global is not null };
-        return await StackOf(await WithReplicasAsync(new StoreSpec(image, options).ToSpec(), cancellation))
-            .DeployAsync(credentials: null, isDryRun: true, cancellation);
+        var present = await registry.ServiceAsync(cancellation);
+        var spec = new StoreSpec(image, options with { IsEverywhere = options.IsEverywhere || present?.Spec.Mode.Global is not null });
+        var replicas = await _scale.WantedAsync(spec.ToSpec(), StoreSpec.ReplicasOf(present), cancellation);
+        return await StackOf(spec.ToSpec(replicas)).DeployAsync(credentials: null, isDryRun: true, cancellation);
     }
 
-    /// <summary>Fits the number of replicas to the nodes that there are now.</summary>
-    public async Task ResizeAsync(Types.Service service, CancellationToken cancellation)
+    /// <summary>Starts the first replicas of a registry that is new or down. Only these may be empty.</summary>
+    /// <param name="pin">The only node that has the registry's image yet; null if all can get it.</param>
+    /// <param name="holders">Other nodes that have a copy.</param>
+    private async Task StartAsync(
+        StoreSpec spec, Types.Service? present, string? pin, IReadOnlyList<string> holders, StoreKey key, CancellationToken cancellation)
     {
-        if (service.Spec.Mode.Replicated is not { } replicated
-            || replicated.Replicas == await ReplicasAsync(service.Spec, cancellation))
-            return;
-        // It keeps its spec, which may be that of an older version.
-        foreach (var network in service.Spec.TaskTemplate.Networks ?? [])
-            network.Target = StoreService.Stack;
-        await DeployAsync(await WithReplicasAsync(service.Spec, cancellation), await EnsureKeyAsync(cancellation), cancellation);
+        if (pin is not null)
+            await DrainedNodes.NeedAsync(api, $"node.id=={pin}", "the built-in registry", log, cancellation);
+        var first = pin is not null ? spec.ToSpec(1, [$"node.id=={pin}"], mayStartEmpty: true)
+            : holders.Count > 0 ? await OnNodesAsync(spec, holders, mayStartEmpty: true, cancellation)
+            : spec.ToSpec(mayStartEmpty: true);
+        log($"starting the built-in registry ({StoreService.FullName}){(first.Mode.Global is null ? "" : " on every node")}");
+        // A task that waits for a copy would be kept, and go on waiting.
+        if (present is not null && await registry.RunningAsync(cancellation) == 0)
+            await _scale.SetAsync(present, 0, cancellation);
+        await DeployAsync(first, key, cancellation);
     }
 
-    private async Task<Types.ServiceSpec> WithReplicasAsync(Types.ServiceSpec spec, CancellationToken cancellation)
+    /// <summary>One replica on each of these nodes. Constraints have no "or", so they exclude all others.</summary>
+    private async Task<Types.ServiceSpec> OnNodesAsync(
+        StoreSpec spec, IReadOnlyList<string> nodeIds, bool mayStartEmpty, CancellationToken cancellation)
     {
-        spec.Mode.Replicated?.Replicas = await ReplicasAsync(spec, cancellation);
-        return spec;
+        var others = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Select(node => node.ID).Except(nodeIds);
+        return spec.ToSpec((ulong)nodeIds.Count, [.. others.Select(id => $"node.id!={id}")], mayStartEmpty);
     }
 
     private AddonStack StackOf(Types.ServiceSpec spec)
@@ -163,18 +182,6 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
                 }
             }
         }
-    }
-
-    /// <summary>Up to three replicas on nodes that can run the image, or one on each.</summary>
-    private async Task<ulong> ReplicasAsync(Types.ServiceSpec spec, CancellationToken cancellation)
-    {
-        var image = new ServiceImage(spec.TaskTemplate.ContainerSpec!.Image);
-        // A registry of 0.2.0 runs on one architecture only.
-        var only = spec.TaskTemplate.Placement?.Platforms is [var platform] ? platform.Architecture : null;
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation))
-            .Where(node => DockerLabels.NamespaceOf(node) is null && node is { Status.State: "ready", Spec.Availability: "active" })
-            .Count(node => only is null ? image.RunsOn(node) : node.Description.Platform.Architecture == only);
-        return (ulong)(spec.Mode.Replicated is null ? nodes : Math.Clamp(nodes, 1, MaxReplicas));
     }
 
     /// <summary>The key is no part of the stack: services have its password, and it must outlive the registry.</summary>

@@ -11,7 +11,7 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
     public IReadOnlyList<Types.Node> Nodes { get; } = [.. nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)];
 
     public IReadOnlyList<(string Name, ulong Running, ulong Desired)> Services { get; } =
-        [.. services.Select(service => (service.Spec.Name, service.ServiceStatus?.RunningTasks ?? 0, (RunsByTheClock(service) ? service.ServiceStatus?.RunningTasks : service.ServiceStatus?.DesiredTasks) ?? 0)).OrderBy(service => service.Name, StringComparer.Ordinal)];
+        [.. services.Select(service => (service.Spec.Name, service.ServiceStatus?.RunningTasks ?? 0, (RunsByTheClock(service) ? service.ServiceStatus?.RunningTasks : service.ServiceStatus?.DesiredTasks - Docker.RegistryReplicas.Spare(service, nodes)) ?? 0)).OrderBy(service => service.Name, StringComparer.Ordinal)];
 
     public IReadOnlyList<ErrandStatus> Errands => errands;
 

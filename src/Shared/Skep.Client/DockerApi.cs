@@ -292,6 +292,27 @@ public sealed class DockerApi : IDisposable
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<Stream> FollowAsync(string path, JsonNode body, CancellationToken cancellation) => await (await OpenAsync(path, cancellation, body)).ReadAsStreamAsync(cancellation);
 
+    /// <summary>Opens a connection in both directions, such as that to a container's standard streams.</summary>
+    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
+    public async Task<Stream> AttachAsync(string path, CancellationToken cancellation)
+    {
+        try
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, path);
+            request.Headers.Connection.Add("Upgrade");
+            request.Headers.Upgrade.Add(new("tcp"));
+            var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            if (answer.StatusCode == System.Net.HttpStatusCode.SwitchingProtocols)
+                return await answer.Content.ReadAsStreamAsync(cancellation);
+            using (answer)
+                throw Refusal(answer, await answer.Content.ReadAsStringAsync(cancellation));
+        }
+        catch (HttpRequestException e)
+        {
+            throw NoAnswer(e);
+        }
+    }
+
     /// <summary>The namespace in which this connection lives; empty for the whole cluster.</summary>
     public async Task<string> NamespaceAsync(CancellationToken cancellation) => (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Namespace") ?? "";
 

@@ -30,6 +30,21 @@ public static class RegistryTroubles
         return null;
     }
 
+    /// <summary>A replica of the registry is starting until it has copied the images from another one.</summary>
+    /// <returns>Null for other services, and if no replica is starting.</returns>
+    internal static Trouble? Copying(ServiceCase about, List<TaskGroup> groups)
+    {
+        if (about.Service.Name != BuiltInRegistry.Service || groups.Find(group => group.State == "starting") is not { } starting)
+            return null;
+        var who = $"The built-in registry on {starting.Newest.Node}";
+        return about.Service.Running > 0
+            ? about.Trouble($"{who} is copying the images.", $"`docker service logs {BuiltInRegistry.Service}`", starting.Began)
+            : about.Trouble(
+                $"{who} is waiting for a copy of the images, and no replica with one is running.",
+                "make the node that ran the registry ready and active again. If the registry stays down: `skep image up`",
+                starting.Began);
+    }
+
     /// <summary>While the registry itself lacks its image, it is the one cause of all failed pulls.</summary>
     internal static IEnumerable<Trouble> Merge(IEnumerable<Trouble> troubles)
     {

@@ -22,8 +22,11 @@ public static class ServiceTroubles
             $"No node can satisfy the constraint {constraint} of {service.Name}: the key is unknown.", $"`docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}`")));
         if (service.Impossible.Count == 0 && WaitingTasks.Of(about) is { } waiting)
             troubles.Add(waiting);
+        var slow = groups.Where(group => TaskStates.IsStarting(group.State) && (about.TellsAll || about.Now - group.Began >= Patience)).ToList();
+        if (RegistryTroubles.Copying(about, slow) is { } copying)
+            troubles.Insert(0, copying);
         if (troubles.Count == 0)
-            troubles.AddRange(groups.Where(group => TaskStates.IsStarting(group.State) && (about.TellsAll || about.Now - group.Began >= Patience)).Select(group => Starting(about, group)));
+            troubles.AddRange(slow.Select(group => Starting(about, group)));
         return troubles;
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Http.Json;
 using System.Text;
 using Skep.Client;
 using Skep.Images;
@@ -146,9 +147,67 @@ public sealed class StoreTests : IAsyncLifetime
         Assert.Equal(["web:1"], (await other.ListAsync(Cancellation)).Select(image => image.Title));
     }
 
-    private void Start(int number)
+    [Fact]
+    public async Task A_new_replica_does_not_serve_before_it_has_the_images()
     {
-        var server = new StoreServer(Path.Combine(_folder.FullName, $"{number}"), _key, _ports[number], _ => Task.FromResult<IReadOnlyList<Uri>>(_hasTwo ? [Address(1 - number)] : []));
+        using var client = Client();
+        await PushAsync(client, "web", "1", SampleArchive.Docker("a"));
+        Start(1, startsFromCopy: true);
+        using var other = Client(1);
+        await Task.Delay(TimeSpan.FromSeconds(1), Cancellation);
+        await Assert.ThrowsAsync<CommandException>(() => other.ListAsync(Cancellation));
+        Assert.False(new StoreFiles(Path.Combine(_folder.FullName, "1")).IsComplete);
+
+        _hasTwo = true;
+        Assert.Equal(["web:1"], await FirstAnswerAsync(other));
+    }
+
+    [Fact]
+    public async Task A_replica_with_the_volume_of_an_earlier_version_serves_alone()
+    {
+        _folder.CreateSubdirectory("1/records");
+        Start(1, startsFromCopy: true);
+        using var client = Client(1);
+        Assert.Empty(await FirstAnswerAsync(client));
+    }
+
+    [Fact]
+    public async Task A_replica_lists_the_copies_of_those_that_answer()
+    {
+        using var client = Client();
+        await PushAsync(client, "web", "1", SampleArchive.Docker("a"));
+        using var writer = new HttpClient { BaseAddress = Address(0), DefaultRequestHeaders = { Authorization = _key.Writer } };
+        async Task<IReadOnlyList<ReplicaImages>> CopiesAsync() =>
+            (await writer.GetFromJsonAsync("/copies", StoreJson.Default.IReadOnlyListReplicaImages, Cancellation))!;
+        _hasTwo = true;
+        Assert.Contains("127.0.0.1", Assert.Single(await CopiesAsync()).Addresses);
+        Start(1, startsFromCopy: true);
+        await Eventually.SeeAsync("two copies", 20, CopiesAsync, copies => copies.Count(copy => copy.Images.Count == 1) == 2);
+        using var node = Engine(_key.ReadPassword);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await node.GetAsync("/copies", Cancellation)).StatusCode);
+    }
+
+    private static async Task<IEnumerable<string>> FirstAnswerAsync(StoreClient client)
+    {
+        for (var attempts = 0; ; attempts++)
+        {
+            try
+            {
+                return (await client.ListAsync(Cancellation)).Select(image => image.Title);
+            }
+            catch (CommandException) when (attempts < 400)
+            {
+                await Task.Delay(50, Cancellation);
+            }
+        }
+    }
+
+    private void Start(int number, bool startsFromCopy = false)
+    {
+        var server = new StoreServer(Path.Combine(_folder.FullName, $"{number}"), _key, _ports[number], _ => Task.FromResult<IReadOnlyList<Uri>>(_hasTwo ? [Address(1 - number)] : []))
+        {
+            StartsFromCopy = startsFromCopy,
+        };
         _servers.Add((server, server.RunAsync(_end.Token)));
     }
 

@@ -35,6 +35,20 @@ public sealed class RegistryTroublesTests
         Assert.EndsWith("Waiting for the registry: shop_db, skep-edge_edge", merged[0].Text);
     }
 
+    [Theory]
+    [InlineData(0, "is waiting for a copy of the images", "ready and active again")]
+    [InlineData(1, "is copying the images", "docker service logs")]
+    public void A_starting_replica_is_getting_its_copy(int running, string text, string remedy)
+    {
+        const string Name = "skep-images_store";
+        var service = new ServiceRow(Name, Name, SystemImage, "replicated", "", running, 2, [], "", "", 1, s_now.AddHours(-5));
+        var task = new TaskRow("t", $"{Name}.1", Name, Name, "n", "w1", SystemImage, "starting", "running", s_now, "", null, "c");
+        var about = new ServiceCase(service, [new("starting", "", 1, task, task.Since, Places: 1, Repeats: 1)], s_now) { TellsAll = true };
+        var trouble = Assert.Single(ServiceTroubles.Of(about));
+        Assert.StartsWith($"The built-in registry on w1 {text}", trouble.Text);
+        Assert.Contains(remedy, trouble.Remedy);
+    }
+
     private static Trouble Rejected(string name, string image)
     {
         var service = new ServiceRow(name, name, image, "replicated", "", 0, 1, [], "", "", 1, s_now.AddHours(-5));

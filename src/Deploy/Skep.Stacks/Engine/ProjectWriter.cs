@@ -101,7 +101,8 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
 
     /// <summary>Whether two specs of a service differ in more than the replicas that the cluster decides.</summary>
     public static bool IsChanged(Types.ServiceSpec before, Types.ServiceSpec now, ClusterFacts cluster) =>
-        SpecDiff.Of(before, now, cluster).Any(change => !(change.IsReplicas && Labels.HasAutomaticReplicas(now.Labels)));
+        SpecDiff.Of(before, now, cluster).Any(change =>
+            !(change.IsReplicas && (Labels.HasAutomaticReplicas(now.Labels) || now.Name == Docker.BuiltInRegistry.Service)));
 
     private async Task SendAsync<T>(string path, T body, CancellationToken cancellation, (string, string)? header = null)
     {

@@ -1,5 +1,6 @@
 using Skep.Leader.Reaping;
 using Skep.Leader.Rebalancing;
+using Skep.Leader.Scaling;
 using Skep.Leader.Schedules;
 using Skep.Leader.Updating;
 
@@ -21,6 +22,7 @@ public static class ServiceRules
             new ScheduleRule(restarts),
             new TaskMover(),
             new ReplicatedServices(restarts, updates),
+            new RegistryScaleRule(),
             new GlobalServices(restarts, updates),
             new JobServices(restarts),
             updates,

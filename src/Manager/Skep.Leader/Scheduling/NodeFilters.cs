@@ -80,7 +80,7 @@ internal sealed class NodeFilters
 
     private void AddTaken(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, string> describe) => _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: true));
 
-    private static bool Runs(Wire.Platform? node, Wire.Platform image) =>
+    public static bool Runs(Wire.Platform? node, Wire.Platform image) =>
         node is not null
         && (image.Architecture.Length == 0 || Canonical(image.Architecture) == Canonical(node.Architecture))
         && (image.Os.Length == 0 || image.Os == node.Os);

@@ -42,6 +42,7 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
         var foreign = services.Where(service => (Wire.FullName.NamespaceOf(service.Spec.Name) is var space && Owners.Contains(space) ? space : "") != owner).Select(service => service.ID).ToHashSet();
         return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID) && task is { Status.State: "pending", DesiredState: not ("shutdown" or "remove") } && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
             && VolumeWait.Parse(task.Status.Err) is null
+            && !services.Any(service => service.ID == task.ServiceID && service.Spec.Name == BuiltInRegistry.Service)
             && Constraint.Match(Constraint.Of(task.Spec.Placement?.Constraints), node) && ShareOf(task, sample) <= 1)];
     }
 

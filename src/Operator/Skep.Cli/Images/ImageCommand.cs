@@ -159,7 +159,10 @@ internal static class ImageCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             var own = new StoreKey(await File.ReadAllBytesAsync(arguments.GetRequiredValue(key), cancellation));
-            await using var server = new StoreServer(arguments.GetRequiredValue(folder), own, arguments.GetValue(port), stop => PeerNames.FindAsync(arguments.GetRequiredValue(peers), arguments.GetValue(port), stop));
+            await using var server = new StoreServer(arguments.GetRequiredValue(folder), own, arguments.GetValue(port), stop => PeerNames.FindAsync(arguments.GetRequiredValue(peers), arguments.GetValue(port), stop))
+            {
+                StartsFromCopy = Environment.GetEnvironmentVariable(StoreServer.StartVariable) == StoreServer.FromCopy,
+            };
             await ServiceProgram.RunAsync(server.RunAsync, cancellation);
         }));
         return command;

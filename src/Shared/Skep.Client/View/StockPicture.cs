@@ -18,6 +18,7 @@ internal sealed class StockPicture : ClusterPicture
     /// <param name="silence">What the managers say instead of an answer; then the lists are old. Empty if they answer.</param>
     public StockPicture(StockLists lists, string silence, DateTimeOffset now)
     {
+        lists = lists with { Tasks = [.. RegistryReplicas.WithoutSpare(lists.Tasks, lists.Services, lists.Nodes)] };
         (_lists, _silence, Time) = (lists, silence, now);
         _byService = lists.Tasks.ToLookup(task => task.ServiceID);
         _byNode = lists.Tasks.Where(task => task.ServiceID.Length > 0).ToLookup(task => task.NodeID);
@@ -149,6 +150,7 @@ internal sealed class StockPicture : ClusterPicture
         var running = tasks.Where(task => task.Status.State == "running").ToList();
         var image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
         var wanted = spec.Mode.Replicated is { } replicated ? (long)(replicated.Replicas ?? 1) : tasks.Count(task => !HasEnded(task));
+        wanted -= (long)RegistryReplicas.Spare(service, _lists.Nodes);
         return new(
             service.ID,
             spec.Name,
