@@ -99,6 +99,13 @@ public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<
         using var answer = await AskAsync(request, cancellation);
     }
 
+    /// <summary>Makes the replicas copy what they lack now, and not within the next minute.</summary>
+    public async Task SynchronizeAsync(CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/copy");
+        using var answer = await AskAsync(request, cancellation);
+    }
+
     public void Dispose() => _client.Dispose();
 
     /// <summary>Whether the content gets smaller, by its beginning. Layers may be packed already, or have files that are.</summary>

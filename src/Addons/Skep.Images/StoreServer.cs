@@ -106,6 +106,8 @@ public sealed class StoreServer : IAsyncDisposable
                 return;
             case ["copy"] when HttpMethods.IsPost(request.Method):
                 await _peers.CopyMissingAsync(cancellation);
+                if (!request.Headers.ContainsKey(StorePeers.Header))
+                    await _peers.SpreadAsync(cancellation);
                 return;
             case ["v2", .. var name, "blobs", "uploads"] when HttpMethods.IsPost(request.Method) && IsName(name) && request.Query["digest"].ToString() is var digest && Manifest.IsDigest(digest):
                 http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = LargestBlob;

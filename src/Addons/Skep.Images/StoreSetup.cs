@@ -77,7 +77,11 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
                 await system.PushAsync(store, cancellation);
             }
             if (pin is not null && holders.Count > 0)
+            {
                 await DeployAsync(await OnNodesAsync(spec, [pin, .. holders], mayStartEmpty: false, cancellation), key, cancellation);
+                using var store = await ConnectAsync(key, image, cancellation);
+                await store.SynchronizeAsync(cancellation);
+            }
             await DeployAsync(spec.ToSpec(await _scale.RunnableAsync(spec.ToSpec(), cancellation)), key, cancellation);
         }
         finally

@@ -187,6 +187,19 @@ public sealed class StoreTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Unauthorized, (await node.GetAsync("/copies", Cancellation)).StatusCode);
     }
 
+    [Fact]
+    public async Task Replicas_that_started_apart_get_each_others_images_on_request()
+    {
+        Start(1);
+        using StoreClient client = Client(), other = Client(1);
+        await FirstAnswerAsync(other);
+        await PushAsync(client, "web", "1", SampleArchive.Docker("a"));
+        await PushAsync(other, "db", "1", SampleArchive.Docker("b"));
+        _hasTwo = true;
+        await client.SynchronizeAsync(Cancellation);
+        Assert.Equal((2, 2), ((await client.ListAsync(Cancellation)).Count, (await other.ListAsync(Cancellation)).Count));
+    }
+
     private static async Task<IEnumerable<string>> FirstAnswerAsync(StoreClient client)
     {
         for (var attempts = 0; ; attempts++)
