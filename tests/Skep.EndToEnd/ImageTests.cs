@@ -52,7 +52,12 @@ public sealed class ImageTests(SecondCluster second) : SecondClusterTest(second)
             await Cluster.WaitForReplicas("shop_web", "2/2");
 
             Assert.Equal(2, (await ListAsync()).Count);
-            await Cluster.Docker("service rm shop_web");
+            await Cluster.Docker("service create -d --no-resolve-image --replicas 0 --name shop_ghost 127.0.0.1:9326/ghost:1");
+            var findings = (await SkepAsync("doctor")).Out;
+            Assert.Contains("shop_ghost: the built-in registry lacks the image", findings, StringComparison.Ordinal);
+            Assert.DoesNotContain("shop_web: the built-in registry lacks", findings, StringComparison.Ordinal);
+            Assert.DoesNotContain("Not checked: the copies", findings, StringComparison.Ordinal);
+            await Cluster.Docker("service rm shop_web shop_ghost");
             (await SkepAsync("image", "rm", "--unused", "--yes")).OrFail();
             Assert.Empty(await ListAsync());
         }

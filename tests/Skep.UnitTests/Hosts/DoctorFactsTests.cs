@@ -61,7 +61,9 @@ public sealed class DoctorFactsTests
             DockerObject.List<NetworkResource>("""[{"Id":"o1","Name":"back","Driver":"overlay","Scope":"swarm","IPAM":{"Config":[{"Subnet":"10.0.1.0/24"}]},"Options":{"encrypted":"","com.docker.network.driver.mtu":"1400"}},{"Id":"b","Driver":"bridge","Scope":"local"}]"""),
             new Swarm { Spec = { Raft = { KeepOldSnapshots = 1 } }, TLSInfo = { TrustRoot = Certificate } });
         Assert.Equal(("10.0.0.1", "26.1"), (cluster.Nodes[0].Address, cluster.Nodes[0].EngineVersion));
-        Assert.Equal(new NetworkFacts("o1", "back", false, true, 1400, 253), Assert.Single(cluster.Networks));
+        var network = Assert.Single(cluster.Networks);
+        Assert.Equal(new NetworkFacts("o1", "back", false, true, 1400, 253) { Source = network.Source }, network);
+        Assert.Equal("10.0.1.0/24", Assert.Single(network.Subnets).ToString());
         var service = Assert.Single(cluster.Services);
         Assert.Equal((true, "o1", "o1"), (service.HasData, Assert.Single(service.Networks), Assert.Single(service.VirtualAddresses)));
         var task = Assert.Single(cluster.Tasks);

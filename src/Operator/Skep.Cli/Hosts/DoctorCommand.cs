@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Hosts.Doctor;
+using Skep.Images;
 using Spectre.Console;
 
 namespace Skep.Cli.Hosts;
@@ -37,13 +38,17 @@ internal static class DoctorCommand
                 if (machines is not null)
                     spec = spec! with { Hosts = [.. spec.Hosts, .. machines.Hosts] };
                 using var ssh = common.Ssh.Connect(arguments, machines?.Identity, acceptsNewHosts: machines is not null);
-                using var doctor = new ClusterDoctor(spec, ssh, () => DockerApi.Connect(arguments.GetValue(host))) { LostMachines = machines?.Lost ?? new Dictionary<string, string>(), Guard = DataOption.Guard(spec is null ? null : ssh) };
-                var seen = await doctor.ExamineAsync(cancellation);
+                using var doctor = new ClusterDoctor(spec, ssh, () => DockerApi.Connect(arguments.GetValue(host)))
+                {
+                    LostMachines = machines?.Lost ?? new Dictionary<string, string>(),
+                    Guard = DataOption.Guard(spec is null ? null : ssh),
+                };
+                var seen = await ExamineAsync(doctor, cancellation);
                 findings.AddRange(Checks.Run(seen));
                 var repairs = arguments.GetValue(fix) ? await RepairAsync(doctor, findings, cancellation) : [];
                 if (repairs.Count > 0)
                 {
-                    seen = await doctor.ExamineAsync(cancellation);
+                    seen = await ExamineAsync(doctor, cancellation);
                     findings.Clear();
                     findings.AddRange(Checks.Run(seen));
                 }
@@ -55,6 +60,24 @@ internal static class DoctorCommand
             return code != 0 || findings.Any(finding => finding.Severity == Severity.Trouble) ? 1 : 0;
         });
         return command;
+    }
+
+    private static async Task<Examination> ExamineAsync(ClusterDoctor doctor, CancellationToken cancellation)
+    {
+        var seen = await doctor.ExamineAsync(cancellation);
+        if (seen.Cluster?.Services.Any(service => service.Name == StoreService.FullName) != true)
+            return seen;
+        string? error;
+        try
+        {
+            seen = seen with { Registry = await RegistryInventory.ReadAsync(doctor.Api!, cancellation) };
+            error = seen.Registry.Error;
+        }
+        catch (CommandException e)
+        {
+            error = e.Message;
+        }
+        return error is null ? seen : seen with { Unseen = [.. seen.Unseen, $"the copies in the built-in registry: {error.TrimEnd('.')}"] };
     }
 
     /// <summary>Makes the repairs, and returns what came of each.</summary>

@@ -30,6 +30,8 @@ public static class Checks
         new("packet sizes (MTU)", true, NetworkChecks.PacketSizes),
         new("advertised addresses", false, NetworkChecks.Addresses),
         new("free addresses in subnets", false, NetworkChecks.Subnets),
+        new("overlapping subnets", false, OverlapChecks.Find),
+        new("built-in registry", false, RegistryChecks.Find),
         new("failing tasks", false, ServiceChecks.Flapping),
         new("pending tasks", false, ServiceChecks.Homeless),
         new("constraints", false, ServiceChecks.Constraints),

@@ -19,6 +19,9 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
 
     public NodeGuard Guard { get; init; } = new();
 
+    /// <summary>The manager that the last examination has asked.</summary>
+    public DockerApi? Api => _managers?.Api;
+
     public async Task<Examination> ExamineAsync(CancellationToken cancellation)
     {
         var unseen = new List<string>();

@@ -48,8 +48,8 @@ public sealed record ClusterFacts
         new()
         {
             Nodes = NodeFacts.From([.. nodes], services ?? []),
-            Services = [.. (services ?? []).Select(ServiceFacts.From)],
-            Tasks = [.. (tasks ?? []).Select(TaskFacts.From)],
+            Services = [.. (services ?? []).Select(service => ServiceFacts.From(service).WithRegistryReplicas(service, nodes))],
+            Tasks = [.. RegistryReplicas.WithoutSpare(tasks ?? [], services ?? [], nodes).Select(TaskFacts.From)],
             Data = services is null || tasks is null ? null : DataOnManagers(new([.. nodes], [.. services], [.. tasks])),
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
@@ -87,6 +87,32 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
     /// <summary>Since when skep volume has stopped it; null if it has not.</summary>
     public DateTimeOffset? StoppedSince { get; init; }
 
+    public string Image { get; init; } = "";
+
+    /// <summary>Its ports in the routing mesh, with the numbers that they were given.</summary>
+    public IReadOnlyList<Types.PortConfig> MeshPorts { get; init; } = [];
+
+    public IReadOnlyList<Types.NetworkAttachmentConfig> Attachments { get; init; } = [];
+
+    /// <summary>Whether its tasks can write to a volume or a directory of their node.</summary>
+    public bool WritesToNode { get; init; }
+
+    /// <summary>Null unless it is replicated.</summary>
+    public ulong? Replicas { get; init; }
+
+    /// <summary>For the built-in registry, how many replicas its nodes could run now.</summary>
+    public ulong RunnableReplicas { get; init; }
+
+    /// <inheritdoc cref="RegistryReplicas.Spare"/>
+    public ulong SpareReplicas { get; init; }
+
+    internal ServiceFacts WithRegistryReplicas(Types.Service service, IEnumerable<Types.Node> nodes) =>
+        Name != BuiltInRegistry.Service ? this : this with
+        {
+            RunnableReplicas = RegistryReplicas.OnNodes(RegistryReplicas.Members(service.Spec, nodes).Count(RegistryReplicas.IsAvailable)),
+            SpareReplicas = RegistryReplicas.Spare(service, nodes),
+        };
+
     public static ServiceFacts From(Types.Service service)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -95,6 +121,12 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
         return new ServiceFacts(service.ID, service.Spec.Name, mounts.Exists(mount => mount.Type == "volume"), [.. (template.Networks ?? []).Select(network => network.Target)], [.. (service.Endpoint.VirtualIPs ?? []).Select(address => address.NetworkID)])
         {
             Impossible = PlacementKeys.Impossible(template.Placement?.Constraints),
+            Image = template.ContainerSpec?.Image ?? "",
+            MeshPorts = [.. (service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host")],
+            Attachments = template.Networks ?? [],
+            WritesToNode = mounts.Exists(mount => mount is { Type: "volume" or "bind", ReadOnly: false, Source.Length: > 0 }
+                && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)),
+            Replicas = service.Spec.Mode.Replicated?.Replicas,
             HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
             IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
             Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)],
@@ -127,6 +159,12 @@ public sealed record NetworkFacts(string Id, string Name, bool IsIngress, bool I
 {
     private const int UsualMtu = 1500;
 
+    /// <summary>The network as the Docker API lists it.</summary>
+    public Types.NetworkResource Source { get; init; } = new();
+
+    /// <summary>Its IPv4 subnets.</summary>
+    public IEnumerable<System.Net.IPNetwork> Subnets => AddressPools.Parse((Source.IPAM.Config ?? []).Select(config => config.Subnet));
+
     public static NetworkFacts From(Types.NetworkResource network)
     {
         ArgumentNullException.ThrowIfNull(network);
@@ -137,7 +175,10 @@ public sealed record NetworkFacts(string Id, string Name, bool IsIngress, bool I
             network.Ingress,
             network.Options?.ContainsKey("encrypted") == true,
             int.TryParse(network.Options?.GetValueOrDefault("com.docker.network.driver.mtu"), NumberStyles.None, CultureInfo.InvariantCulture, out var mtu) && mtu > 0 ? mtu : UsualMtu,
-            subnets.Count > 0 ? subnets.Sum() : null);
+            subnets.Count > 0 ? subnets.Sum() : null)
+        {
+            Source = network,
+        };
     }
 }
 

@@ -22,6 +22,9 @@ public sealed record Examination
     /// <summary>The facts from the managers; null if none of them answers.</summary>
     public ClusterFacts? Cluster { get; init; }
 
+    /// <summary>What the built-in registry holds; null if it was not asked.</summary>
+    public View.RegistryCopies? Registry { get; init; }
+
     /// <summary>Why no manager answers.</summary>
     public string? Silence { get; init; }
 

@@ -1,0 +1,89 @@
+using System.Net;
+
+namespace Skep.Hosts.Doctor;
+
+/// <summary>
+/// Writes the shell commands that give an overlay network another subnet. A network cannot change and cannot be removed
+/// while services use it, so they leave it and return to a new one with the same name and settings.
+/// </summary>
+internal static class NetworkMove
+{
+    private const string AllocatedOption = "com.docker.network.driver.overlay.vxlanid_list";
+
+    public static string Advice(ClusterFacts cluster, NetworkFacts network, IPNetwork old, string subnet)
+    {
+        var users = cluster.Services
+            .Select(service => (Service: service, Flags: network.IsIngress ? PortFlags(service) : NetworkFlags(service, network)))
+            .Where(user => user.Flags.Count > 0)
+            .OrderBy(user => user.Service.Name, StringComparer.Ordinal)
+            .ToList();
+        // An update of the registry would wait for its spare replicas.
+        var paused = users.Select(user => user.Service).Where(service => service.SpareReplicas > 0).ToList();
+        // A restart could move these away from their data.
+        var movable = users.Select(user => user.Service)
+            .Where(service => service is { WritesToNode: true, Node: null, Replicas: > 0, Name: not BuiltInRegistry.Service })
+            .ToDictionary(service => service.Name, service => OnlyNodeOf(cluster, service));
+        IEnumerable<string> Pin(ServiceFacts service) =>
+            movable.GetValueOrDefault(service.Name) is { } node ? [$"--constraint-add node.id=={node}"] : [];
+        string[] commands =
+        [
+            .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max - service.SpareReplicas}"),
+            .. users.Select(user => Update(user.Service, Pin(user.Service).Concat(user.Flags.Select(flag => flag.Remove).Distinct()))),
+            // The engine lets go of a network some seconds after its last task.
+            "sleep 15",
+            Retried($"{(network.IsIngress ? "echo y | " : "")}docker network rm {network.Id}"),
+            Retried($"docker network create {string.Join(' ', CreateFlags(network, old, subnet))} {network.Name}"),
+            .. users.Select(user => Update(user.Service, user.Flags.Select(flag => flag.Add))),
+            .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max}"),
+        ];
+        var unpinned = Checks.Some(movable.Where(service => service.Value is null).Select(service => service.Key));
+        return (unpinned.Length > 0 ? $"first constrain {unpinned} to the nodes that have the data. Then " : "")
+            + $"recreate the network with another subnet, which restarts its services: {string.Join("; ", commands)}";
+    }
+
+    private static string? OnlyNodeOf(ClusterFacts cluster, ServiceFacts service) =>
+        cluster.Tasks.Where(task => task.ServiceId == service.Id && task.State == "running").Select(task => task.NodeId).Distinct().ToList()
+            is [var node] ? node : null;
+
+    private static string Update(ServiceFacts service, IEnumerable<string> flags) =>
+        $"docker service update -d {string.Join(' ', flags)} {service.Name}";
+
+    private static string Retried(string command) => $"until {command}; do sleep 5; done";
+
+    private static List<(string Remove, string Add)> PortFlags(ServiceFacts service) =>
+    [
+        .. from port in service.MeshPorts
+        let target = $"target={port.TargetPort},protocol={port.Protocol}"
+        select ($"--publish-rm {target}", $"--publish-add published={port.PublishedPort},{target}"),
+    ];
+
+    private static List<(string Remove, string Add)> NetworkFlags(ServiceFacts service, NetworkFacts network) =>
+    [
+        .. from attachment in service.Attachments
+        where attachment.Target == network.Id
+        let aliases = (attachment.Aliases ?? []).Select(alias => $",alias={alias}")
+        let options = (attachment.DriverOpts ?? []).Select(option => $",driver-opt={option.Key}={option.Value}")
+        select ($"--network-rm {network.Id}", $"--network-add {Quoted($"name={network.Name}{string.Concat(aliases.Concat(options))}")}"),
+    ];
+
+    private static IEnumerable<string> CreateFlags(NetworkFacts network, IPNetwork old, string subnet)
+    {
+        var source = network.Source;
+        (bool IsSet, string Flag)[] switches =
+            [(network.IsIngress, "--ingress"), (source.Attachable, "--attachable"), (source.Internal, "--internal"), (source.EnableIPv6, "--ipv6")];
+        return
+        [
+            "-d overlay",
+            .. switches.Where(one => one.IsSet).Select(one => one.Flag),
+            .. (source.IPAM.Config ?? []).Select(config => $"--subnet {(config.Subnet == old.ToString() ? subnet : config.Subnet)}"),
+            .. (source.Options ?? []).Where(option => option.Key != AllocatedOption).Select(option => $"--opt {Pair(option)}"),
+            .. (source.Labels ?? []).Select(label => $"--label {Pair(label)}"),
+        ];
+    }
+
+    private static string Pair(KeyValuePair<string, string> pair) => Quoted($"{pair.Key}={pair.Value}");
+
+    private static string Quoted(string word) => word.All(letter => char.IsAsciiLetterOrDigit(letter) || "=,._-/:".Contains(letter))
+        ? word
+        : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+}
