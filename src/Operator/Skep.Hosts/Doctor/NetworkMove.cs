@@ -15,7 +15,8 @@ internal static class NetworkMove
         var users = cluster.Services
             .Select(service => (Service: service, Flags: network.IsIngress ? PortFlags(service) : NetworkFlags(service, network)))
             .Where(user => user.Flags.Count > 0)
-            .OrderBy(user => user.Service.Name, StringComparer.Ordinal)
+            .OrderBy(user => user.Service.Name != BuiltInRegistry.Service)
+            .ThenBy(user => user.Service.Name, StringComparer.Ordinal)
             .ToList();
         // An update of the registry would wait for its spare replicas.
         var paused = users.Select(user => user.Service).Where(service => service.SpareReplicas > 0).ToList();
@@ -28,17 +29,18 @@ internal static class NetworkMove
         string[] commands =
         [
             .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max - service.SpareReplicas}"),
-            .. users.Select(user => Update(user.Service, Pin(user.Service).Concat(user.Flags.Select(flag => flag.Remove).Distinct()))),
-            // The engine lets go of a network some seconds after its last task.
-            "sleep 15",
+            // These updates wait for the old tasks. An engine never lets go of an ingress network that was removed under a task.
+            .. users.Select(user => Update(user.Service, [.. Pin(user.Service), .. user.Flags.Select(flag => flag.Remove).Distinct()])),
             Retried($"{(network.IsIngress ? "echo y | " : "")}docker network rm {network.Id}"),
             Retried($"docker network create {string.Join(' ', CreateFlags(network, old, subnet))} {network.Name}"),
-            .. users.Select(user => Update(user.Service, user.Flags.Select(flag => flag.Add))),
+            .. users.Select(user => Update(user.Service, ["-d", .. user.Flags.Select(flag => flag.Add)])),
             .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max}"),
         ];
         var unpinned = Checks.Some(movable.Where(service => service.Value is null).Select(service => service.Key));
         return (unpinned.Length > 0 ? $"first constrain {unpinned} to the nodes that have the data. Then " : "")
-            + $"recreate the network with another subnet, which restarts its services: {string.Join("; ", commands)}";
+            + "recreate the network with another subnet, which restarts its services. Keep this line until it has "
+            + "finished, because it restores the settings of the services: "
+            + string.Join(" && ", commands);
     }
 
     private static string? OnlyNodeOf(ClusterFacts cluster, ServiceFacts service) =>
@@ -46,7 +48,7 @@ internal static class NetworkMove
             is [var node] ? node : null;
 
     private static string Update(ServiceFacts service, IEnumerable<string> flags) =>
-        $"docker service update -d {string.Join(' ', flags)} {service.Name}";
+        $"docker service update {string.Join(' ', flags)} {service.Name}";
 
     private static string Retried(string command) => $"until {command}; do sleep 5; done";
 

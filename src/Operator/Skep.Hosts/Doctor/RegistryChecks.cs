@@ -26,10 +26,11 @@ internal static class RegistryChecks
         }
         foreach (var users in cluster.Services.Where(service => registry.Lacks(service.Image)).GroupBy(service => service.Image.Split('@')[0]))
         {
-            var remedy = users.Key.StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal)
-                ? "run 'skep image up', and then the add-on's own command again: skep edge up, skep volume up or skep monitor up"
-                : "run 'skep deploy' for the project, or 'skep image push' if the image was pushed by hand";
-            yield return new Finding(Severity.Trouble, Checks.Some(users.Select(service => service.Name)),
+            // Hosts can have the system image without the registry.
+            var (severity, remedy) = users.Key.StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal)
+                ? (Severity.Advice, "run 'skep image up', and for an add-on also its own command: skep edge up, skep volume up or skep monitor up")
+                : (Severity.Trouble, "run 'skep deploy' for the project, or 'skep image push' if the image was pushed by hand");
+            yield return new Finding(severity, Checks.Some(users.Select(service => service.Name)),
                 $"the built-in registry lacks the image {users.Key}. Tasks start only on nodes that still have it", recovery + remedy);
         }
     }
