@@ -164,9 +164,10 @@ public sealed class DeployPlanTests : PlanFixture
         Deploy(s_job);
         Tasks[0].Status.State = "failed";
         Assert.Equal(ServiceAction.Retry, Plan(s_job).Services[0].Action);
-        Tasks[0].Status = new() { State = "complete", Message = Docker.JobPlaceholder.Message };
+        Tasks.Add(ServiceSpecs.Copy(Tasks[0]));
+        Tasks[1].Status = new() { State = "complete", Message = Docker.JobPlaceholder.Message };
         Assert.Equal(ServiceAction.Retry, Plan(s_job).Services[0].Action);
-        Tasks[0].Status = new() { State = "running" };
+        Tasks[0].Status.State = "running";
         Assert.Equal(ServiceAction.Replace, Plan(WithVariable(s_job, "2")).Services[0].Action);
     }
 

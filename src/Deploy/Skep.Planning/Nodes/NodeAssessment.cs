@@ -127,8 +127,8 @@ public sealed class NodeAssessment
         }
     }
 
-    private bool IsRegistryReplica(SwarmTask task) =>
-        _current.Contains(task) && _services[task.ServiceID].Spec.Name == BuiltInRegistry.Service;
+    /// <summary>One that has ended has left its copy there.</summary>
+    private bool IsRegistryReplica(SwarmTask task) => _services.GetValueOrDefault(task.ServiceID)?.Spec.Name == BuiltInRegistry.Service;
 
     private LocalData DataOf(DataKind kind, string name, Service? service, Node node, DataEvidence evidence) =>
         new(kind, name, service?.Spec.Name ?? "", evidence)

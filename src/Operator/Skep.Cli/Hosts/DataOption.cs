@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Docker;
 using Skep.Hosts.Nodes;
+using Skep.Images;
 using Skep.Planning;
 using Skep.Planning.Nodes;
 using Skep.Stacks.Nodes;
@@ -27,6 +29,7 @@ internal sealed class DataOption
     public static NodeGuard Guard(Ssh? ssh) => new()
     {
         ReadDisk = ssh is null ? null : (node, paths, cancellation) => HostDisks.ReadAsync(ssh, node, paths, cancellation),
+        ReadImages = ReadImagesAsync,
     };
 
     /// <summary>Lists what the user has agreed to lose. In a dry run, it also says why the real run would be refused.</summary>
@@ -56,4 +59,12 @@ internal sealed class DataOption
             ["abandoned"] = guard.Abandoned.Contains(data.Name),
         }),
     ];
+
+    /// <summary>Any skep can push the system image again.</summary>
+    private static async Task<IReadOnlyDictionary<string, IReadOnlySet<string>>> ReadImagesAsync(DockerApi api, CancellationToken cancellation) =>
+        (await RegistryInventory.ReadAsync(api, cancellation)).Copies.Where(copy => copy.Images is not null).ToDictionary(
+            copy => copy.NodeId,
+            IReadOnlySet<string> (copy) => copy.Images!.Select(image => image.Title)
+                .Where(title => !$"{BuiltInRegistry.Address}/{title}".StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal))
+                .ToHashSet());
 }
