@@ -37,7 +37,7 @@ public sealed class DoctorOverlapTests
         var finding = Assert.Single(Find("10.0.0.1"));
         Assert.Equal((Severity.Trouble, "ingress"), (finding.Severity, finding.Where));
         Assert.StartsWith("its subnet 10.0.0.0/24 contains the address of h1 (10.0.0.1).", finding.Problem);
-        Assert.Contains("update --publish-rm target=80,protocol=tcp web &&", finding.Remedy);
+        Assert.Contains("update --force --publish-rm target=80,protocol=tcp web &&", finding.Remedy);
         Assert.Contains("docker network create -d overlay --ingress --subnet 10.128.0.0/24 ingress;", finding.Remedy);
         Assert.EndsWith("update -d --publish-add published=8080,target=80,protocol=tcp web", finding.Remedy);
     }
@@ -57,7 +57,7 @@ public sealed class DoctorOverlapTests
     {
         _web.Spec.TaskTemplate.ContainerSpec!.Mounts = [new() { Type = "volume", Source = "rows" }];
         _tasks.Add(new() { ServiceID = "web", NodeID = "h1", Status = new() { State = "running" } });
-        Assert.Contains("update --constraint-add node.id==h1 --publish-rm", Assert.Single(Find("10.0.0.1")).Remedy);
+        Assert.Contains("update --force --constraint-add node.id==h1 --publish-rm", Assert.Single(Find("10.0.0.1")).Remedy);
         _tasks.Add(new() { ServiceID = "web", NodeID = "h2", Status = new() { State = "running" } });
         Assert.StartsWith("first constrain web to the nodes that have the data.", Assert.Single(Find("10.0.0.1")).Remedy);
     }

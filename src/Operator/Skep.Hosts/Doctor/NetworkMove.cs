@@ -30,7 +30,9 @@ internal static class NetworkMove
         [
             .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max - service.SpareReplicas}"),
             // These updates wait for the old tasks. An engine never lets go of an ingress network that was removed under a task.
-            .. users.Select(user => Update(user.Service, [.. Pin(user.Service), .. user.Flags.Select(flag => flag.Remove).Distinct()])),
+            // Without --force, stock managers keep a task whose constraints have changed, whatever happens to its ports.
+            .. users.Select(user =>
+                Update(user.Service, ["--force", .. Pin(user.Service), .. user.Flags.Select(flag => flag.Remove).Distinct()])),
             Retried($"{(network.IsIngress ? "echo y | " : "")}docker network rm {network.Id}"),
             Retried($"docker network create {string.Join(' ', CreateFlags(network, old, subnet))} {network.Name}"),
             .. users.Select(user => Update(user.Service, ["-d", .. user.Flags.Select(flag => flag.Add)])),
