@@ -136,7 +136,7 @@ public sealed class CommonOptionsTests
             var home = new Skep.Cli.Machines.ClusterHome(folder.FullName);
             home.Save("demo", "local", Skep.Machines.MachineTemplate.Empty);
             var driver = Skep.Machines.MachineDrivers.Open("local", Skep.Machines.MachineTemplate.Empty);
-            using var fleet = new Skep.Cli.Machines.Fleet(home, "demo", driver) { IsDryRun = true };
+            using var fleet = new Skep.Cli.Machines.Fleet(home.FileOf("demo"), "demo", driver) { IsDryRun = true };
 
             Assert.NotNull(fleet.Spec().MachineTag);
             Assert.False(File.Exists(fleet.File));
