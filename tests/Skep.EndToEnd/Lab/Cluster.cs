@@ -147,6 +147,9 @@ public sealed class Cluster : IAsyncLifetime
             if (config!["Spec"]!["Labels"]?["io.skep.record"] is not null || ((string)config["Spec"]!["Name"]!).StartsWith("skep-edge_", StringComparison.Ordinal))
                 (await client.DeleteAsync($"/v1.41/configs/{config["ID"]}")).Dispose();
         }
+        // Stock managers keep the completed tasks of a removed job.
+        foreach (var host in Peer is SkepdPeer ? [] : (string[])["h1", "h2"])
+            await Engine(host, "container prune -f");
         foreach (var host in new[] { "h1", "h2" })
             await Eventually.SeeAsync($"no service's container on {host}", 40, () => EngineHttp.ContainersAsync(Hosts.EngineSocket(host), "com.docker.swarm.service.name", all: true), ids => ids.Length == 0);
         foreach (var network in (await EngineHttp.ListAsync(manager, "/networks")).Where(n => n!["Scope"]!.GetValue<string>() == "swarm" && n["Name"]!.GetValue<string>() != "ingress"))

@@ -40,6 +40,7 @@ public sealed class NodeCostTests
         Add("agent", new() { Type = "bind", Source = "/srv/agent" }, "w1").Spec.Mode = new() { Global = new() };
         var moved = Add("moved", Volume("moved-on"), "w2");
         _tasks.Add(TaskOf(moved, "w1", slot: 1, "shutdown", day: 1));
+        _services.Remove(Add("removed", new() { Type = "bind", Source = "/srv" }, "w1"));
         Disk("unused", "moved-on", "skep-images");
         Assert.Equal(atRisk, AtRisk(action));
     }
@@ -153,7 +154,7 @@ public sealed class NodeCostTests
 
     private string AtRisk(NodeAction action) => string.Join(' ', Cost(action).AtRisk.Select(data => data.Name));
 
-    private void Disk(params string[] volumes) => _disks["w1"] = new(volumes.ToHashSet(), None);
+    private void Disk(params string[] volumes) => _disks["w1"] = new(volumes.ToHashSet(), new HashSet<string> { "/srv" });
 
     /// <summary>A service with one running task on each of these nodes.</summary>
     private Service Add(string name, Mount mount, params string[] nodes)

@@ -68,6 +68,9 @@ public sealed class NodeAssessment
             foreach (var mount in DataMounts.Of(task.Spec, service?.Spec))
             {
                 var (kind, name) = (DataMounts.KindOf(mount), DataMounts.NameOf(mount, task, service?.Spec.Name ?? "", node));
+                // Stock managers keep the tasks of removed jobs, such as those that create folders for a deployment.
+                if (service is null && kind != DataKind.Volume)
+                    continue;
                 var hasMoved = kind == DataKind.Volume && service?.Spec.IsPerNode() != true && IsRecordedElsewhere(name, node);
                 if (_current.Contains(task) && !(hasMoved && task.HasEnded()))
                     yield return DataOf(kind, name, service, node, DataEvidence.Current);
