@@ -113,6 +113,8 @@ public sealed class ClusterLifeTests : IAsyncLifetime
         await File.WriteAllTextAsync($"{_machines.Home}/stack.yaml", Stack);
         await ShellAsync($"""
             for host in {string.Join(' ', Names.Select(Host))}; do ssh -o StrictHostKeyChecking=accept-new $host true; done
+            # Without IPVS there is no routing mesh, through which workers could pull the system image.
+            for host in {Host("m2")} {Host("m3")}; do skep monitor image | ssh $host docker load; done
             docker swarm init --advertise-addr {_machines.Address("m1")}
             for host in {Host("m2")} {Host("m3")}; do
               ssh $host docker swarm join --token $(docker swarm join-token -q worker) {_machines.Address("m1")}:2377

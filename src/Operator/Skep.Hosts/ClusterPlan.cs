@@ -181,6 +181,8 @@ public static class ClusterPlan
             throw new CommandException(
                 $"a stock swarm is managed by {string.Join(", ", stock)}. Migrate it with 'skep adopt --all "
                 + $"{string.Join(' ', stock)}', or set \"stock: true\" in cluster.yaml");
+        if (spec.HasStockManagers && seen.Hosts.Values.Any(facts => facts.Skepd is { IsActive: true, IsManager: true }))
+            throw new CommandException("skepd manages this cluster now. Remove \"stock: true\" from cluster.yaml");
         var away = spec.Managers.Where(host => !seen.Hosts.ContainsKey(host.Target)).Select(host => host.Target.ToString()).ToList();
         var waiting = spec.Managers.Where(host => Manager(spec, seen, host.Target) is { State: "pending" or "locked" or "error" }).Select(host => host.Target.ToString()).ToList();
         if (waiting.Count > 0)

@@ -43,6 +43,15 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void The_file_of_an_adopted_cluster_must_not_say_stock()
+    {
+        var spec = Spec("m1") with { ClusterId = "abc" };
+        var seen = Cluster(spec) with { Nodes = [], ClusterId = null };
+        var refusal = Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec with { HasStockManagers = true }, seen));
+        Assert.Contains("Remove \"stock: true\"", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Managers_are_drained_when_there_are_enough_workers()
     {
         var spec = Spec("m1", "w1");

@@ -113,6 +113,30 @@ public sealed class NodeCostTests
     }
 
     [Fact]
+    public void Emptying_the_node_is_advised_only_where_it_works()
+    {
+        Add("shards", Volume("shard{{.Task.Slot}}"), "w1");
+        Add("spread", Volume("cache"), "w1", "w2");
+        Assert.DoesNotContain(Cost(NodeAction.Remove).AtRisk, data => data.IsMovable);
+
+        Add("stopped", Volume("data"));
+        Disk("data");
+        Assert.Contains(NodeCost.Refusal([Cost(NodeAction.Remove)], None)!.Value.Details,
+            line => line.Contains("--constraint-add node.hostname==w1 stopped", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void An_anonymous_volume_cannot_wait_and_a_silent_host_is_not_taken_for_checked()
+    {
+        Add("app", Volume(""), "w1");
+        Assert.Equal("/data", AtRisk(NodeAction.Maintenance));
+        Assert.Empty(Cost(NodeAction.Maintenance).WaitingServices);
+        Assert.True(Cost(NodeAction.Destroy).IsDiskUnchecked);
+        Disk();
+        Assert.False(Cost(NodeAction.Destroy).IsDiskUnchecked);
+    }
+
+    [Fact]
     public void In_maintenance_data_waits_jobs_end_and_start_first_services_move()
     {
         Add("db", Volume("data"), "w1");

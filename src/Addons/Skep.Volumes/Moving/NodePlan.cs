@@ -63,7 +63,10 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         if (others.Count == 0)
             throw new CommandException($"no other node than {source.Description.Hostname} takes tasks. See: docker node ls");
         var (plans, faults, liked) = (new List<MovePlan>(), new List<string>(), Math.Max(1, others.Count(node => !HasBackups(node))));
-        foreach (var use in uses.Where(use => use.Node == source.ID && !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == use.Volume))))
+        // Emptying a node leaves the volumes of single replicas, and says so. See NodeCost.
+        var perReplica = uses.Where(use => !isSaved && (use.Volume.Contains("{{", StringComparison.Ordinal)
+            || uses.Any(other => other.Node != use.Node && other.Services.Intersect(use.Services).Any())));
+        foreach (var use in uses.Except(perReplica).Where(use => use.Node == source.ID && !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == use.Volume))))
         {
             try
             {

@@ -12,6 +12,7 @@ public sealed class NodeAssessment
     private readonly ILookup<string, SwarmTask> _tasksByNode;
     private readonly HashSet<SwarmTask> _current;
     private readonly HashSet<string> _readyNodes;
+    private readonly HashSet<string> _spread;
     private readonly List<(Service Service, Mount Mount)> _unlocated;
 
     public NodeAssessment(DataFacts facts)
@@ -27,6 +28,8 @@ public sealed class NodeAssessment
             placed.Where(task => _services.ContainsKey(task.ServiceID)).GroupBy(task => (task.ServiceID, task.Place()))
                 .SelectMany(slot => slot.OrderByDescending(task => task.CreatedAt).Where((task, index) => index == 0 || !task.HasEnded())),
             ReferenceEqualityComparer.Instance);
+        _spread = [.. _current.Where(ServiceSpecs.IsWanted).GroupBy(task => task.ServiceID, task => task.NodeID)
+            .Where(nodes => nodes.Distinct().Count() > 1).Select(nodes => nodes.Key)];
         // Managers delete the tasks of a service that is scaled to 0.
         var located = placed.Select(task => task.ServiceID).ToHashSet();
         _unlocated =
@@ -73,9 +76,15 @@ public sealed class NodeAssessment
                     continue;
                 var hasMoved = kind == DataKind.Volume && service?.Spec.IsPerNode() != true && IsRecordedElsewhere(name, node);
                 if (_current.Contains(task) && !(hasMoved && task.HasEnded()))
-                    yield return DataOf(kind, name, service, node, DataEvidence.Current);
+                {
+                    var data = DataOf(kind, name, service, node, DataEvidence.Current);
+                    var isPerReplica = DataMounts.IsTemplate(mount) || _spread.Contains(task.ServiceID);
+                    yield return data with { IsMovable = data.IsMovable && !isPerReplica };
+                }
                 else if (kind != DataKind.AnonymousVolume && !hasMoved && task.Status.State != "rejected" && Has(disk, kind, name) != false)
+                {
                     yield return DataOf(kind, name, service, node, DataEvidence.LeftBehind);
+                }
             }
         }
     }
@@ -87,10 +96,11 @@ public sealed class NodeAssessment
             var kind = DataMounts.KindOf(mount);
             var mayRunThere = service.Spec.Fits(node) && Facts.Nodes.Contains(node);
             // Every host may have a folder of that name.
-            if (Has(disk, kind, mount.Source) == true && (mayRunThere || kind == DataKind.Volume))
-                yield return DataOf(kind, mount.Source, service, node, DataEvidence.Current);
-            else if (disk is null && mayRunThere)
-                yield return DataOf(kind, mount.Source, service, node, DataEvidence.Possible);
+            var isThere = Has(disk, kind, mount.Source) == true && (mayRunThere || kind == DataKind.Volume);
+            if (!isThere && !(disk is null && mayRunThere))
+                continue;
+            var data = DataOf(kind, mount.Source, service, node, isThere ? DataEvidence.Current : DataEvidence.Possible);
+            yield return data with { NeedsPin = VolumeLabels.NodeIn(service.Spec.Constraints()) is null };
         }
     }
 

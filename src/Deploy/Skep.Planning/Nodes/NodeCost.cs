@@ -30,9 +30,12 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     /// <summary>Whether a service has its data there, or may. Skep does not drain such a node on its own.</summary>
     public bool HasData => Data.Any(data => data.Evidence != DataEvidence.LeftBehind);
 
+    /// <summary>Whether it is to be destroyed although its host has not answered, and so may have volumes of removed services.</summary>
+    public bool IsDiskUnchecked { get; init; }
+
     /// <summary>The services that do not run until the node is back.</summary>
     public IEnumerable<string> WaitingServices => Action is NodeAction.Maintenance or NodeAction.Drain
-        ? Data.Where(data => data is { Evidence: DataEvidence.Current, Kind: not DataKind.Images, Service.Length: > 0 })
+        ? Data.Where(data => data is { Evidence: DataEvidence.Current, Kind: DataKind.Volume or DataKind.BindMount, Service.Length: > 0 })
             .Select(data => data.Service).Except(AtRisk.Select(data => data.Service))
         : [];
 
@@ -41,14 +44,19 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     {
         ArgumentNullException.ThrowIfNull(assessment);
         var data = assessment.DataOn(node, leaving);
+        // Each new task gets a new anonymous volume, on any node.
+        bool IsLostOnRestart(LocalData one) => one.Kind == DataKind.AnonymousVolume && node.Spec.Availability != "drain";
         var atRisk = action switch
         {
-            NodeAction.Maintenance => DrainPlan.CannotWait(node, data, assessment.Facts),
-            NodeAction.Drain => data.Where(one => one.IsUnpinned),
+            NodeAction.Maintenance => DrainPlan.CannotWait(node, data, assessment.Facts).Union(data.Where(IsLostOnRestart)),
+            NodeAction.Drain => data.Where(one => one.IsUnpinned || IsLostOnRestart(one)),
             NodeAction.Destroy => data,
             _ => data.Where(one => one.Evidence != DataEvidence.LeftBehind),
         };
-        return new(node, action, data, [.. atRisk]);
+        return new(node, action, data, [.. atRisk])
+        {
+            IsDiskUnchecked = action == NodeAction.Destroy && !assessment.Facts.Disks.ContainsKey(node.ID) && assessment.Facts.Nodes.Contains(node),
+        };
     }
 
     /// <summary>The cost once these volumes have been moved.</summary>
@@ -82,12 +90,19 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     private static string RemedyFor(NodeCost cost, LocalData data) => data switch
     {
         { Kind: DataKind.Images } => "The registry copies its images once another node takes tasks. See: skep doctor",
+        { Kind: DataKind.AnonymousVolume } => "An anonymous volume is empty in each new task. To keep its data, mount a named volume there",
+        { NeedsPin: true } => $"{data.Service} has no task, so skep node empty cannot tell where {data.Name} is. First pin it to that node: "
+            + Pin(data.Service, data.Evidence == DataEvidence.Current ? cost.Hostname : "NODE"),
+        { Evidence: DataEvidence.LeftBehind, Service.Length: > 0 } =>
+            $"{data.Service} now runs without this copy. To return it there: {Pin(data.Service, cost.Hostname)}",
         { IsMovable: true } when cost.Node.Status.State == "ready" =>
             $"To move the volumes with their services first: skep node empty {cost.Hostname}",
         { IsMovable: true } => $"{cost.Hostname} is down. Start it and run 'skep node empty {cost.Hostname}', "
             + $"or restore its backups: skep node recover {cost.Hostname}",
-        _ => "skep node empty moves only the named volume that a service has on one node. Copy other data by hand",
+        _ => "skep node empty does not move bind mounts, unused volumes, or those of a service on several nodes. Copy them by hand",
     };
+
+    private static string Pin(string service, string hostname) => $"docker service update --constraint-add node.hostname=={hostname} {service}";
 
     private static string Quoted(string name) => name.All(letter => char.IsAsciiLetterOrDigit(letter) || "/_.-".Contains(letter))
         ? name

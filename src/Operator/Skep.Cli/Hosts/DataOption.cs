@@ -43,6 +43,11 @@ internal sealed class DataOption
             foreach (var data in cost.AtRisk.Where(data => guard.Abandoned.Contains(data.Name)))
                 output.WriteLine($"{(cost.Action == NodeAction.Destroy ? "Destroyed with" : "Left behind on")} {cost.Hostname}: {data.Details}");
         }
+        if (costs.Where(cost => cost.IsDiskUnchecked).Select(cost => cost.Hostname).ToList() is { Count: > 0 } silent)
+        {
+            output.WriteLine($"warning: cannot check the disk of {Machines.Fleet.Shorten(silent)} for volumes of removed services. "
+                + "To have it checked, start the machine first");
+        }
         if (NodeCost.Refusal(costs, guard.Abandoned) is var (summary, details))
             output.WriteLine($"The real run would be refused, because {summary}:\n    {string.Join("\n    ", details)}");
     }
