@@ -100,7 +100,7 @@ public sealed class ClusterLifeTests : IAsyncLifetime
 
         await AddEngineSourceAsync();
         await StepAsync("upgrade", "skep upgrade engines --to 26.1; test $(docker node ls | grep -c 'Ready *Active.* 26.1') = 3");
-        await StepAsync("return", $"skep cluster return-to-stock --all {Host("m1")}; ssh {Host("m1")} systemctl disable --now skepd");
+        await StepAsync("return", $"skep cluster return-to-stock --all {Host("m1")}; ssh {Host("m1")} apt-get -qq remove skepd");
     }
 
     private async Task MakeStockSwarmAsync()

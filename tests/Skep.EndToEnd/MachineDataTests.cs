@@ -36,6 +36,8 @@ public sealed class MachineDataTests
         await CreateAsync("db", "--constraint node.hostname==w4");
         await CreateAsync("files", "--constraint node.hostname==w3");
 
+        // As after a run that ended between the join and the labels.
+        await cloud.Docker("node update --label-rm skep.host --label-rm skep.machine w1");
         (await ApplyAsync("count: 2", "--yes")).OrFail();
         Assert.Equal(["m1 Active", "w3 Active", "w4 Active"], await NodesAsync());
         Assert.Contains("Nothing would change", (await ApplyAsync("count: 2", "--dry-run")).Out);

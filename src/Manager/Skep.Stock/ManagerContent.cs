@@ -16,6 +16,8 @@ public static class ManagerContent
         if (jobs.Count > 0)
             yield return "these jobs have failed or not run everywhere, and will be listed as completed so that stock "
                 + $"managers do not start them: {string.Join(", ", jobs)}. To run one: docker service update --force NAME";
+        foreach (var note in UnpinnedServices.NotesOn(state))
+            yield return note;
         yield return "stock managers keep no history; skepd's stays in its data directory";
         yield return "stock managers have no roles or tokens: only admins with a certificate keep their access";
     }

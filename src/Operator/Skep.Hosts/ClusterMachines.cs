@@ -119,7 +119,7 @@ public sealed class ClusterMachines : IDisposable
     {
         var targets = _machines.Where(pair => pair.Machine is { State: MachineState.Active, Address: not null })
             .ToLookup(pair => pair.Machine.Name, pair => TargetOf(pair.Group, pair.Machine));
-        return MachineCosts.ReadAsync(api, guard, names.Select(name => (name, targets[name].FirstOrDefault())), NodeAction.Destroy, cancellation);
+        return MachineCosts.ReadAsync(api, guard, [.. names.Select(name => (name, targets[name].FirstOrDefault()))], NodeAction.Destroy, cancellation);
     }
 
     /// <summary>The machines that have the cluster's tag, and belong to none of its groups and hosts.</summary>
@@ -184,6 +184,11 @@ public sealed class ClusterMachines : IDisposable
                 _refused[name] = reason;
         }));
     }
+
+    /// <summary>Where ssh reaches those of these machines that have an address.</summary>
+    public IReadOnlyDictionary<string, SshTarget> TargetsOf(IReadOnlySet<string> names) => _machines
+        .Where(pair => pair.Machine.Address is not null && names.Contains(pair.Machine.Name)).DistinctBy(pair => pair.Machine.Name)
+        .ToDictionary(pair => pair.Machine.Name, pair => TargetOf(pair.Group, pair.Machine));
 
     /// <summary>The machines that are up, as hosts of the cluster.</summary>
     public IReadOnlyList<HostSpec> Hosts => [.. Active.DistinctBy(pair => pair.Machine.Name).Select(pair =>

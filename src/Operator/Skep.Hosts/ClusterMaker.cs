@@ -77,6 +77,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <summary>The machines that the run creates, for the drains that follow when they have joined.</summary>
     public IReadOnlyList<HostSpec> MissingMachines { get; init; } = [];
 
+    /// <summary>By name: the machines that leave. Their nodes are found by hostname if they never got their labels.</summary>
+    public IReadOnlyDictionary<string, SshTarget> LeavingMachines { get; init; } = new Dictionary<string, SshTarget>();
+
     private ChangePlanner Planner => field ??= new(guard) { MissingMachines = MissingMachines };
 
     /// <summary>Returns the changes that would be made, and makes none.</summary>
@@ -148,6 +151,10 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
 
     private async Task<AssessedPlan> AssessAsync(Observation seen, IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
     {
+        NodeFacts Labelled(NodeFacts node) => node.Host is null && LeavingMachines.TryGetValue(node.Hostname, out var target)
+            ? node with { Labels = new Dictionary<string, string>(node.Labels) { [NodeFacts.HostLabel] = $"{target}", [NodeFacts.MachineLabel] = node.Hostname } }
+            : node;
+        seen = seen with { Nodes = [.. seen.Nodes.Select(Labelled)] };
         var plan = await Planner.PlanAsync(spec, _managers?.Api, seen, scope, _failures.Keys.ToHashSet(), cancellation);
         (Nodes, Costs) = (plan.Seen.Nodes, plan.Costs);
         foreach (var note in plan.Notes.Where(_noted.Add))

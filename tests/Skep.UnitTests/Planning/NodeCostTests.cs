@@ -64,8 +64,12 @@ public sealed class NodeCostTests
 
         _records["data"] = new("data", "id", "w2", "w2");
         _tasks.Add(TaskOf(Add("db", Volume("data")), "w1", slot: 1, "shutdown"));
-        Disk("data");
         Assert.Equal("", AtRisk(NodeAction.Destroy));
+        Disk();
+        Assert.Equal("", AtRisk(NodeAction.Destroy));
+        // No move has left this one.
+        Disk("data");
+        Assert.Equal(("", "data"), (AtRisk(NodeAction.Remove), AtRisk(NodeAction.Destroy)));
     }
 
     [Theory]

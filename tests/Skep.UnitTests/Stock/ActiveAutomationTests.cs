@@ -30,6 +30,29 @@ public sealed class ActiveAutomationTests
     }
 
     [Fact]
+    public void A_return_names_the_services_that_only_a_volume_record_keeps_with_their_data()
+    {
+        var record = new Docker.VolumeRecord("data", "id", "n1", "w1");
+        var config = new Wire.ConfigSpec
+        {
+            Annotations = new() { Name = record.ConfigName, Labels = { record.ToLabels() } },
+            Data = Google.Protobuf.ByteString.CopyFrom(Docker.VolumeRecord.Content),
+        };
+        _cluster.Call<Wire.CreateConfigResponse>(new Wire.CreateConfigRequest { Spec = config });
+        foreach (var (name, constraint) in new[] { ("free", "node.role==worker"), ("pinned", "node.id==n1") })
+        {
+            _cluster.CreateService(Specs.Replicated(name, 1, spec =>
+            {
+                spec.Task.Container.Mounts.Add(new Wire.Mount { Type = Wire.Mount.Types.Type.Volume, Source = "data", Target = "/data" });
+                spec.Task.Placement = new() { Constraints = { constraint } };
+            }));
+        }
+
+        var note = Assert.Single(ManagerContent.LossesOf(_cluster.State), loss => loss.Contains("volume data", StringComparison.Ordinal));
+        Assert.EndsWith("--constraint-add node.id==n1 free", note, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Schedules_that_swarm_cronjob_runs_are_not_affected()
     {
         _cluster.CreateService(Specs.Replicated("theirs", 0).Labelled(Cronjob));

@@ -1,7 +1,7 @@
 namespace Skep.Planning.Nodes;
 
 /// <summary>What a host says that it has.</summary>
-/// <param name="Volumes">Its named local volumes that are not empty.</param>
+/// <param name="Volumes">Its named local volumes that are not empty, without the copies that a move has left.</param>
 /// <param name="Paths">Those of the paths that it was asked for that exist and are not empty.</param>
 public sealed record DiskContents(IReadOnlySet<string> Volumes, IReadOnlySet<string> Paths);
 

@@ -81,7 +81,7 @@ public sealed class NodeAssessment
                     var isPerReplica = DataMounts.IsTemplate(mount) || _spread.Contains(task.ServiceID);
                     yield return data with { IsMovable = data.IsMovable && !isPerReplica };
                 }
-                else if (kind != DataKind.AnonymousVolume && !hasMoved && task.Status.State != "rejected" && Has(disk, kind, name) != false)
+                else if (kind != DataKind.AnonymousVolume && task.Status.State != "rejected" && (Has(disk, kind, name) ?? !hasMoved))
                 {
                     yield return DataOf(kind, name, service, node, DataEvidence.LeftBehind);
                 }
@@ -121,7 +121,6 @@ public sealed class NodeAssessment
     private IEnumerable<LocalData> UnusedVolumes(Node node, DiskContents? disk) =>
         from volume in disk?.Volumes.AsEnumerable() ?? []
         where volume == BackupsVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
-        where !IsRecordedElsewhere(volume, node)
         select DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.LeftBehind);
 
     private IEnumerable<LocalData> LastImages(Node node, IReadOnlySet<string>? leaving)

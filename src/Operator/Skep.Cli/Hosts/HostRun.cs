@@ -65,7 +65,11 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         var lines = (groups?.Missing ?? []).Select(machine => (Host: machine.Name, Text: "create the machine"))
             .Concat((groups?.Surplus ?? []).Select(machine => (Host: machine.Name, Text: "drain and remove its node, and destroy the machine")))
             .ToList();
-        using var maker = new ClusterMaker(wanted, ssh, Packages(), guard, Tell) { MissingMachines = MissingOf(groups) };
+        using var maker = new ClusterMaker(wanted, ssh, Packages(), guard, Tell)
+        {
+            MissingMachines = MissingOf(groups),
+            LeavingMachines = LeavingOf(machines, wanted),
+        };
         // Before the first machine exists there is nothing to look at.
         if (wanted.Hosts.Count > 0 || spec.Groups.Count == 0)
             lines.InsertRange(0, (await maker.PlanAsync(scope?.Invoke(wanted).Select(host => host.Target).ToHashSet(), cancellation))
@@ -120,6 +124,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         using var maker = new ClusterMaker(wanted, ssh, Packages(), guard, Tell, groups)
         {
             MissingMachines = missing,
+            LeavingMachines = LeavingOf(machines, wanted),
             Agree = (losses, costs) => AgreeTo(losses, guard, costs),
             Settled = Keep,
         };
@@ -155,6 +160,9 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         using var link = spec.ClusterId is null ? null : await ManagerLink.AnyAsync(spec with { Hosts = [.. spec.Hosts, .. machines.Hosts] }, ssh, cancellation);
         return await machines.ChooseSurplusAsync(link?.Api, guard, cancellation);
     }
+
+    private static IReadOnlyDictionary<string, SshTarget> LeavingOf(ClusterMachines? machines, ClusterSpec wanted) =>
+        machines?.TargetsOf(wanted.Surplus) ?? new Dictionary<string, SshTarget>();
 
     private static List<HostSpec> MissingOf(ClusterMachines? machines) =>
     [

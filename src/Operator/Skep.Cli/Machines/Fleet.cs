@@ -101,7 +101,7 @@ internal sealed class Fleet(string file, string cluster, IMachineDriver driver) 
         ? []
         : await AskManagersAsync(async link =>
         {
-            var targets = machines.Select(machine => (machine.Name, machine.Address is null ? null : TargetOf(machine)));
+            var targets = machines.Select(machine => (machine.Name, machine.Address is null ? null : TargetOf(machine))).ToList();
             return (await MachineCosts.ReadAsync(link.Api, guard, targets, action, cancellation)).Of(machines.Select(machine => machine.Name));
         }, cancellation);
 

@@ -183,7 +183,7 @@ internal static partial class MachineCommands
             var text = ClusterFile.Remove(ClusterFile.Read(fleet.File), targets.Concat(others).ToHashSet());
             TextFile.Write(fleet.File, isEnd ? ClusterFile.Unset(text, "cluster") : text);
             // Removing the nodes prints the cluster's state, which is then the only JSON object.
-            var hasReported = !isEnd && spec.ClusterId is not null && await HasNodesAsync(fleet, targets, cancellation);
+            var hasReported = !isEnd && spec.ClusterId is not null && await HasNodesAsync(fleet, found, targets, cancellation);
             if (hasReported)
             {
                 await new HostRun(arguments, options, fleet.Spec(), fleet.File)
@@ -218,8 +218,9 @@ internal static partial class MachineCommands
     }
 
     /// <summary>Whether some of these hosts are nodes of the cluster, or nobody can tell.</summary>
-    private static async Task<bool> HasNodesAsync(Fleet fleet, HashSet<SshTarget> targets, CancellationToken cancellation) =>
-        await fleet.AskManagersAsync(link => link.NodesAsync(cancellation), cancellation) is not { } nodes || nodes.Any(node => node.Host is { } host && targets.Contains(SshTarget.Parse(host)));
+    private static async Task<bool> HasNodesAsync(Fleet fleet, IReadOnlyList<Machine> machines, HashSet<SshTarget> targets, CancellationToken cancellation) =>
+        await fleet.AskManagersAsync(link => link.NodesAsync(cancellation), cancellation) is not { } nodes
+        || nodes.Any(node => node.Host is { } host ? targets.Contains(SshTarget.Parse(host)) : machines.Any(machine => machine.Name == node.Hostname));
 
     public static string StateOf(Machine machine) => machine.State switch { MachineState.New => "new", MachineState.Active => "active", _ => "off" };
 

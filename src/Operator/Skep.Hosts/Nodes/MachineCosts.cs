@@ -15,7 +15,7 @@ public sealed class MachineCosts
 
     /// <param name="machines">Target is null for a machine that ssh cannot reach.</param>
     public static async Task<MachineCosts> ReadAsync(DockerApi api, NodeGuard guard,
-        IEnumerable<(string Name, SshTarget? Target)> machines, NodeAction action, CancellationToken cancellation)
+        IReadOnlyList<(string Name, SshTarget? Target)> machines, NodeAction action, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
         ArgumentNullException.ThrowIfNull(guard);
@@ -24,7 +24,10 @@ public sealed class MachineCosts
         var byHost = nodes.ToLookup(node => NodeFacts.From(node).Host);
         var found = machines.DistinctBy(machine => machine.Name).ToDictionary(machine => machine.Name, machine =>
             byName[machine.Name].Concat(machine.Target is null ? [] : byHost[machine.Target.ToString()])
-                .MaxBy(node => node.Status.State == "ready") ?? Outsider(machine.Name, machine.Target));
+                .MaxBy(node => node.Status.State == "ready") ?? Outsider(machine.Name));
+        // A run may have ended after the join, before the node got its labels.
+        foreach (var (name, target) in machines.Where(machine => machine.Target is not null))
+            (found[name].Spec.Labels ??= []).TryAdd(NodeFacts.HostLabel, target!.ToString());
         return new(await guard.AssessAsync(api, nodes, [.. found.Values.Select(node => (node, action))], cancellation), found, action);
     }
 
@@ -48,10 +51,5 @@ public sealed class MachineCosts
     }
 
     /// <summary>A machine that has left the cluster, or never joined, may still have volumes.</summary>
-    private static Types.Node Outsider(string name, SshTarget? target) => new()
-    {
-        ID = name,
-        Description = new() { Hostname = name },
-        Spec = new() { Labels = target is null ? [] : new() { [NodeFacts.HostLabel] = target.ToString() } },
-    };
+    private static Types.Node Outsider(string name) => new() { ID = name, Description = new() { Hostname = name } };
 }

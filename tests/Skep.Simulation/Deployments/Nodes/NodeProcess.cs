@@ -50,7 +50,7 @@ internal sealed class NodeProcess(SimulatedCluster cluster, InMemoryApi api, Pro
     {
         var group = new MachineGroup(HostRole.Worker, "h", "simulated", command.Workers, Machines.MachineTemplate.Empty);
         var machines = provider.Workers.Select(host => host.Name).ToList();
-        var costs = await MachineCosts.ReadAsync(docker, _guard, machines.Select(name => (name, (SshTarget?)SshTarget.Parse(name))), NodeAction.Destroy, default);
+        var costs = await MachineCosts.ReadAsync(docker, _guard, [.. machines.Select(name => (name, (SshTarget?)SshTarget.Parse(name)))], NodeAction.Destroy, default);
         var surplus = command.Removes is { } removed ? [removed] : group.SurplusOf(machines, costs.RankOf).ToHashSet();
         var missing = command.Removes is null ? provider.Unused.Take(command.Workers - machines.Count).ToList() : [];
         var scope = command.Removes is null ? null : surplus.Select(SshTarget.Parse).ToHashSet();
