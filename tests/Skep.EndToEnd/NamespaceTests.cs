@@ -69,7 +69,7 @@ public sealed class NamespaceTests(SecondCluster second) : SecondClusterTest(sec
         Assert.DoesNotContain("shop.example.test", (await SkepTool.Try("-H", Admin, "routes")).Out);
 
         (await Command.Run(SkepTool.Program, ["-H", Admin, "edge", "down", "--yes"], TimeSpan.FromMinutes(1), environment: inside)).OrFail();
-        await SkepTool.Run("-H", Admin, "namespace", "move", "h2", "common", "--yes");
+        await SkepTool.Run("-H", Admin, "namespace", "move", "h2", "common", "--yes", "--abandon-volume", "ns.team-a.shop_data");
         await RemoveAsync("team-a");
         // The move takes some seconds, in which the next test could not use h2.
         await Cluster.Docker($"{Create} --name back --constraint node.hostname==h2 box:1 sleep 1d");

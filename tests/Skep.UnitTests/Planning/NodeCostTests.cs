@@ -132,6 +132,8 @@ public sealed class NodeCostTests
     [Fact]
     public void An_anonymous_volume_cannot_wait_and_a_silent_host_is_not_taken_for_checked()
     {
+        Add("helper", Volume(""), "w1").Spec.Labels = new() { [DockerLabels.Stack] = VolumeLabels.Stack };
+        Assert.Equal("", AtRisk(NodeAction.Maintenance));
         Add("app", Volume(""), "w1");
         Assert.Equal("/data", AtRisk(NodeAction.Maintenance));
         Assert.Empty(Cost(NodeAction.Maintenance).WaitingServices);

@@ -11,7 +11,7 @@ public static class DataMounts
 
     private static readonly string[] s_sharedFileSystems = ["nfs", "cifs", "smb", "ceph", "glusterfs", "fuse", "tmpfs"];
 
-    /// <summary>Skep's agents and the built-in registry get their data from their peers.</summary>
+    /// <summary>Skep's agents and the built-in registry get their data from their peers, and its helpers keep none.</summary>
     /// <param name="service">Null if it is removed.</param>
     public static IEnumerable<Mount> Of(TaskSpec task, ServiceSpec? service)
     {
@@ -20,7 +20,7 @@ public static class DataMounts
             return [];
         return (task?.ContainerSpec?.Mounts ?? []).Where(mount => mount.Type switch
         {
-            "volume" => IsLocal(mount.VolumeOptions?.DriverConfig),
+            "volume" => IsLocal(mount.VolumeOptions?.DriverConfig) && !(isOwn && mount.Source.Length == 0),
             "bind" => !isOwn && !mount.ReadOnly && !IsSystemPath(mount.Source),
             _ => false,
         });

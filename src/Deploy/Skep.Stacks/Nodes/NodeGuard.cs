@@ -66,8 +66,7 @@ public sealed record NodeGuard
 
         var disks = new Dictionary<string, DiskContents>();
         var asked = leaving.Select(target => (target.Node, target.Action, Data: draft.DataOn(target.Node)))
-            .Where(target => ReadDisk is not null
-                && (target.Action == NodeAction.Destroy || target.Data.Any(data => data.Evidence == DataEvidence.Possible)));
+            .Where(target => ReadDisk is not null && (target.Action == NodeAction.Destroy || target.Data.Count > 0));
         foreach (var batch in asked.Chunk(HostsAtOnce))
         {
             var answers = await Task.WhenAll(batch.Select(target => ReadDisk!(target.Node,
