@@ -25,9 +25,9 @@ public sealed class MachineCosts
         var found = machines.DistinctBy(machine => machine.Name).ToDictionary(machine => machine.Name, machine =>
             byName[machine.Name].Concat(machine.Target is null ? [] : byHost[machine.Target.ToString()])
                 .MaxBy(node => node.Status.State == "ready") ?? Outsider(machine.Name));
-        // A run may have ended after the join, before the node got its labels.
+        // The provider's address counts. The label may be missing, and the role operator can change it.
         foreach (var (name, target) in machines.Where(machine => machine.Target is not null))
-            (found[name].Spec.Labels ??= []).TryAdd(NodeFacts.HostLabel, target!.ToString());
+            (found[name].Spec.Labels ??= [])[NodeFacts.HostLabel] = target!.ToString();
         return new(await guard.AssessAsync(api, nodes, [.. found.Values.Select(node => (node, action))], cancellation), found, action);
     }
 
