@@ -1,5 +1,6 @@
 using Skep.Docker.Types;
 using Skep.Hosts.Doctor;
+using Skep.Planning.Nodes;
 using Xunit;
 using SwarmTask = Skep.Docker.Types.Task;
 
@@ -89,7 +90,8 @@ public sealed class DoctorDrainTests
     private static IEnumerable<Finding> Examine(Service[]? services, SwarmTask[]? tasks) => ManagerChecks.Drained(new Examination
     {
         Now = DateTimeOffset.UnixEpoch,
-        Cluster = ClusterFacts.From(Nodes, services, tasks, null, null),
+        Cluster = ClusterFacts.From(Nodes, services, tasks, null, null,
+            new NodeAssessment(new(Nodes, services ?? [], tasks ?? [])).DataOn(Nodes[0]).ToLookup(_ => Nodes[0].ID)),
     });
 
     private static Service Service(string mount, string stack = "shop", string mode = "Replicated") => DockerObject.List<Service>($$"""

@@ -108,10 +108,10 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
                 unseen.Add($"the tasks, because there are too many ({count})");
             var version = await ReadAsync<Types.SystemVersion>("the managers' version", "/version");
             var tasks = count > MostTasks ? null : await ReadAsync<IEnumerable<Types.Task>>("the tasks", "/tasks");
-            return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm")) with
+            var data = tasks is null ? null : await DataOnManagersAsync(nodes, unseen, cancellation);
+            return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm"), data) with
             {
                 IsSkep = version?.Components?.Exists(component => component.Name == "Skep") == true,
-                Data = tasks is null ? null : await DataOnManagersAsync(nodes, unseen, cancellation),
                 Backups = ClusterFacts.BackupsIn(await ReadAsync<IEnumerable<Types.Secret>>("the backups", "/secrets")),
             }, null);
         }

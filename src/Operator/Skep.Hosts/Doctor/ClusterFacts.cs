@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Skep.Planning.Nodes;
+using Skep.Planning.Specs;
 using Skep.View;
 
 namespace Skep.Hosts.Doctor;
@@ -44,24 +45,18 @@ public sealed record ClusterFacts
     public static IReadOnlyDictionary<string, BackupState>? BackupsIn(IEnumerable<Types.Secret>? secrets) => secrets is null ? null : BackupState.ByVolume(secrets.Select(secret => secret.Spec.Labels));
 
     /// <summary>Takes what the Docker API answers to the paths of the same names; null where it does not.</summary>
-    public static ClusterFacts From(IEnumerable<Types.Node> nodes, IEnumerable<Types.Service>? services, IEnumerable<Types.Task>? tasks, IEnumerable<Types.NetworkResource>? networks, Types.Swarm? swarm) =>
+    public static ClusterFacts From(IEnumerable<Types.Node> nodes, IEnumerable<Types.Service>? services, IEnumerable<Types.Task>? tasks, IEnumerable<Types.NetworkResource>? networks, Types.Swarm? swarm,
+        ILookup<string, LocalData>? data = null) =>
         new()
         {
             Nodes = NodeFacts.From([.. nodes], services ?? []),
             Services = [.. (services ?? []).Select(service => ServiceFacts.From(service).WithRegistryReplicas(service, nodes))],
             Tasks = [.. RegistryReplicas.WithoutSpare(tasks ?? [], services ?? [], nodes).Select(TaskFacts.From)],
-            Data = services is null || tasks is null ? null : DataOnManagers(new([.. nodes], [.. services], [.. tasks])),
+            Data = services is null || tasks is null ? null : data,
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
             RootEnd = swarm?.TLSInfo.TrustRoot is { Length: > 0 } root ? CertificateLife.FromPem(root).End : DateTimeOffset.MaxValue,
         };
-
-    private static ILookup<string, LocalData> DataOnManagers(DataFacts facts)
-    {
-        var assessment = new NodeAssessment(facts);
-        return facts.Nodes.Where(node => node.Spec.Role == "manager")
-            .SelectMany(node => assessment.DataOn(node), (node, data) => (node.ID, Data: data)).ToLookup(one => one.ID, one => one.Data);
-    }
 }
 
 /// <param name="HasData">Whether its containers keep data in volumes.</param>
@@ -124,8 +119,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
             Image = template.ContainerSpec?.Image ?? "",
             MeshPorts = [.. (service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host")],
             Attachments = template.Networks ?? [],
-            WritesToNode = mounts.Exists(mount => mount is { Type: "volume" or "bind", ReadOnly: false, Source.Length: > 0 }
-                && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)),
+            WritesToNode = template.WrittenSources().Any(),
             Replicas = service.Spec.Mode.Replicated?.Replicas,
             HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
             IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
