@@ -26,9 +26,6 @@ public sealed record MachineGroup(HostRole Role, string Name, string Driver, int
 
     public bool Grows => Most > Count;
 
-    /// <summary>The names of a new group's machines.</summary>
-    public IEnumerable<string> Names => MissingBeside([]);
-
     /// <summary>Whether a machine of this name is of the group, or was when the group was larger.</summary>
     public bool Has(string machine) => NumberOf(machine) > 0;
 

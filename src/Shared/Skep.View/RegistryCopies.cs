@@ -20,13 +20,6 @@ public sealed record RegistryCopies(IReadOnlyList<RegistryCopy> Copies, IReadOnl
     /// <summary>Why a running replica could not be asked; null if all have answered.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The images that these nodes are known to hold, and no other node is.</summary>
-    public IReadOnlyList<StoredImage> OnlyOn(IReadOnlyCollection<string> nodeIds)
-    {
-        var images = Copies.ToLookup(copy => nodeIds.Contains(copy.NodeId), copy => copy.Images ?? []);
-        return [.. images[true].SelectMany(held => held).Except(images[false].SelectMany(held => held))];
-    }
-
     /// <summary>Whether a service's image is to come from the registry, which answers and does not have it.</summary>
     public bool Lacks(string image)
     {

@@ -77,7 +77,7 @@ public sealed class ClusterFileTests
         Assert.Equal([("prod-manager", HostRole.Manager, 3), ("prod-worker", HostRole.Worker, 500), ("db", HostRole.Worker, 2)], spec.Groups.Select(group => (group.Name, group.Role, group.Count)));
         Assert.Equal((TlsPlaces.All, "skep-prod-1", 505), (spec.Tls, spec.MachineTag, spec.Size));
         Assert.Equal(("sgp1", "east"), (spec.Groups[1].Settings.Settings["region"], spec.Groups[1].Labels["site"]));
-        Assert.Equal(["db1", "db2"], spec.Groups[2].Names);
+        Assert.Equal(["db1", "db2"], spec.Groups[2].MissingBeside([]));
         Assert.Equal((true, false), (spec.Groups[2].Has("db3"), spec.Groups[2].Has("dbs1")));
         Assert.Equal(["db3"], spec.Groups[2].SurplusOf(["db1", "db2", "db3"], _ => 0));
     }

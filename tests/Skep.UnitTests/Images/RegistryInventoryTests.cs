@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Images;
+using Skep.View;
 using Xunit;
 using static Skep.UnitTests.Images.RegistryCluster;
 
@@ -25,15 +26,15 @@ public sealed class RegistryInventoryTests
             [("a", true, 2), ("b", true, 1), ("c", true, null), ("d", false, null)],
             copies.Copies.Select(copy => (copy.Hostname, copy.IsRunning, copy.Images?.Count)));
         Assert.Equal("the replica on c does not answer", copies.Error);
-        Assert.Equal(["db:latest"], copies.OnlyOn(["a"]).Select(image => image.Title));
-        Assert.Empty(copies.OnlyOn(["b"]));
-        Assert.Equal(2, copies.OnlyOn(["a", "b"]).Count);
+        Assert.Equal(["db:latest"], OnlyOn(copies, "a").Select(image => image.Title));
+        Assert.Empty(OnlyOn(copies, "b"));
+        Assert.Equal(2, OnlyOn(copies, "a", "b").Count);
     }
 
     [Fact]
     public void The_answer_of_an_old_registry_belongs_to_a_node_only_if_it_has_one_replica()
     {
-        Assert.Single(RegistryInventory.OfOneAnswer([Node("a"), Node("b")], [Replica("a")], [Web]).OnlyOn(["a"]));
+        Assert.Single(OnlyOn(RegistryInventory.OfOneAnswer([Node("a"), Node("b")], [Replica("a")], [Web]), "a"));
         var two = RegistryInventory.OfOneAnswer([Node("a"), Node("b")], [Replica("a"), Replica("b")], [Web]);
         Assert.All(two.Copies, copy => Assert.Null(copy.Images));
         Assert.Contains("skep image up", two.Error);
@@ -81,5 +82,12 @@ public sealed class RegistryInventoryTests
         Assert.Equivalent(first.TaskTemplate.ContainerSpec, later.TaskTemplate.ContainerSpec, strict: true);
         Assert.Equal(["SKEP_REGISTRY_START={{index .Service.Labels \"skep.registry.start\"}}"], later.TaskTemplate.ContainerSpec!.Env);
         Assert.Equal(("empty", StoreServer.FromCopy), (first.Labels!["skep.registry.start"], later.Labels!["skep.registry.start"]));
+    }
+
+    /// <summary>The images that these nodes are known to hold, and no other node is.</summary>
+    private static List<StoredImage> OnlyOn(RegistryCopies copies, params string[] nodes)
+    {
+        var images = copies.Copies.ToLookup(copy => nodes.Contains(copy.NodeId), copy => copy.Images ?? []);
+        return [.. images[true].SelectMany(held => held).Except(images[false].SelectMany(held => held))];
     }
 }

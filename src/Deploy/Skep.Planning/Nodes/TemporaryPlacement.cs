@@ -36,12 +36,12 @@ public sealed record TemporaryPlacement(string Constraint)
 
     public bool IsIn(ServiceSpec spec) => ListedIn(spec).Contains(Constraint);
 
-    /// <summary>Whether the service was stopped from using a node, or made to wait for it.</summary>
+    /// <summary>The placements by which a service waits for a node.</summary>
     public static IEnumerable<TemporaryPlacement> Of(Service service, Node node)
     {
         ArgumentNullException.ThrowIfNull(service);
         ArgumentNullException.ThrowIfNull(node);
-        List<TemporaryPlacement> known = [Avoid(node.ID), WaitOn(node.ID)];
+        List<TemporaryPlacement> known = [WaitOn(node.ID)];
         if (node.Spec.Labels?.ContainsKey(NodeLabel(service.ID)) == true)
             known.Add(WaitOnNodes(service.ID, [node.ID], tasksOnNode: 1));
         return known.Where(placement => placement.IsIn(service.Spec));
