@@ -9,29 +9,16 @@ internal static class HostLoop
     /// <summary>A host whose disk hangs must not keep the others waiting.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(60);
 
-    /// <summary>How long managers may take to work again, and tasks to leave a node.</summary>
+    /// <summary>How long managers may take to work again.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300);
 
     /// <summary>Looks again and again until something is so.</summary>
     /// <param name="otherwise">What is wrong if it never is.</param>
     /// <exception cref="CommandException">It took too long.</exception>
     public static async Task UntilAsync(string otherwise, Func<Task<bool>> isSo, CancellationToken cancellation)
     {
-        for (var began = DateTime.UtcNow; DateTime.UtcNow - began < Patience; await Task.Delay(Poll, cancellation))
-        {
-            try
-            {
-                if (await isSo())
-                    return;
-            }
-            catch (CommandException)
-            {
-                // A manager that restarts does not answer for a moment, nor do managers that elect a leader.
-            }
-        }
-        throw new CommandException(otherwise);
+        if (!await new Stacks.Nodes.Poller(TimeProvider.System, Patience).UntilAsync(isSo, cancellation))
+            throw new CommandException(otherwise);
     }
 
     /// <summary>Asks each host something that is answered within seconds.</summary>

@@ -36,6 +36,9 @@ public static class VolumeLabels
     /// <summary>The stack of helpers beside volumes.</summary>
     public const string Stack = "skep-volumes";
 
+    /// <summary>The volume with the repositories, on a node that is a storage of backups.</summary>
+    public const string StorageVolume = "skep-backups";
+
     /// <summary>Begins the names of the jobs that ask the nodes for a volume. Their tasks are rejected on purpose.</summary>
     public const string ProbePrefix = $"{Stack}_probe-";
 

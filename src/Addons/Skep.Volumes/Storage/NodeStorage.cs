@@ -10,7 +10,7 @@ public static class NodeStorage
     public const string Folder = "/backups";
 
     /// <summary>The volume of that node with the repositories.</summary>
-    public const string Volume = "skep-backups";
+    public const string Volume = Docker.VolumeLabels.StorageVolume;
 
     private const long Memory = 256 << 20;
 

@@ -6,7 +6,6 @@ namespace Skep.Planning.Nodes;
 public sealed class NodeAssessment
 {
     private const string OwnVolumes = "skep-";
-    private const string BackupsVolume = "skep-backups";
 
     private readonly Dictionary<string, Service> _services;
     private readonly ILookup<string, SwarmTask> _tasksByNode;
@@ -120,7 +119,7 @@ public sealed class NodeAssessment
 
     private IEnumerable<LocalData> UnusedVolumes(Node node, DiskContents? disk) =>
         from volume in disk?.Volumes.AsEnumerable() ?? []
-        where volume == BackupsVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
+        where volume == VolumeLabels.StorageVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
         select DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.LeftBehind);
 
     private IEnumerable<LocalData> LastImages(Node node, IReadOnlySet<string>? leaving)

@@ -79,13 +79,18 @@ internal sealed class ClusterReader(DeployContext context, string project)
         _api.ListAsync<Types.Task>("/tasks", cancellation, OfProject);
 
     /// <summary>Lists the objects that match any of the values. For names and IDs, those match by prefix.</summary>
-    public async Task<IReadOnlyList<T>> ListAsync<T>(
+    public Task<IReadOnlyList<T>> ListAsync<T>(
         string path, string filter, IEnumerable<string> values, CancellationToken cancellation)
+        where T : Types.StoredObject => ListAnyAsync<T>(_api, path, filter, values, cancellation);
+
+    /// <summary>The same, outside a deployment.</summary>
+    internal static async Task<IReadOnlyList<T>> ListAnyAsync<T>(
+        DockerApi api, string path, string filter, IEnumerable<string> values, CancellationToken cancellation)
         where T : Types.StoredObject
     {
         var found = new List<T>();
         foreach (var chunk in values.Distinct().Chunk(MaxFilters))
-            found.AddRange(await _api.ListAsync<T>(path, cancellation, [.. chunk.Select(value => (filter, value))]));
+            found.AddRange(await api.ListAsync<T>(path, cancellation, [.. chunk.Select(value => (filter, value))]));
         return [.. found.DistinctBy(one => one.ID)];
     }
 

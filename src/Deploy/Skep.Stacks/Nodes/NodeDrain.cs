@@ -15,9 +15,12 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     /// <summary>How long the user waits for the node to be given back after a failure.</summary>
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly Poller _poller = new(clock);
+    /// <summary>How long tasks may take to start or stop.</summary>
+    private static readonly TimeSpan TaskTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly ServicePlacements _placements = new(api, new(clock), report);
+    private readonly Poller _poller = new(clock, TaskTimeout);
+
+    private readonly ServicePlacements _placements = new(api, new(clock, TaskTimeout), report);
 
     /// <summary>
     /// Shared by drains that run at the same time. A service that is changed during a rolling update stops its old

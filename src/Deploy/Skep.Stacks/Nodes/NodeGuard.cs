@@ -1,6 +1,7 @@
 using Skep.Docker;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 using Skep.View;
 
@@ -15,9 +16,6 @@ public sealed class DataAtRiskException(string message) : CommandException(messa
 /// <summary>Reads what a <see cref="NodeAssessment"/> needs, and refuses what would cost data.</summary>
 public sealed record NodeGuard
 {
-    /// <summary>Keeps a request's URL short enough for proxies.</summary>
-    private const int MaxFilters = 100;
-
     private const int HostsAtOnce = 32;
 
     /// <summary>The data that the user has agreed to lose.</summary>
@@ -80,13 +78,8 @@ public sealed record NodeGuard
     private static async Task<DataFacts> ReadAsync(
         DockerApi api, IReadOnlyList<Types.Node> nodes, IReadOnlyList<Types.Node> targets, CancellationToken cancellation)
     {
-        async Task<List<Types.Task>> TasksAsync(string filter, IEnumerable<string> values)
-        {
-            var tasks = new List<Types.Task>();
-            foreach (var chunk in values.Chunk(MaxFilters))
-                tasks.AddRange(await api.ListAsync<Types.Task>("/tasks", cancellation, [.. chunk.Select(value => (filter, value))]));
-            return tasks;
-        }
+        Task<IReadOnlyList<Types.Task>> TasksAsync(string filter, IEnumerable<string> values) =>
+            ClusterReader.ListAnyAsync<Types.Task>(api, "/tasks", filter, values, cancellation);
 
         var onTargets = await TasksAsync("node", targets.Select(node => node.ID));
         var services = await api.ListAsync<Types.Service>("/services", cancellation);

@@ -1,9 +1,8 @@
 namespace Skep.Stacks.Nodes;
 
-/// <summary>Waits for tasks to start or stop, also while the managers restart or elect a leader.</summary>
-internal sealed class Poller(TimeProvider clock)
+/// <summary>Waits for a condition in the cluster, also while the managers restart or elect a leader.</summary>
+public sealed class Poller(TimeProvider clock, TimeSpan timeout)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(300);
 
     public TimeProvider Clock => clock;
@@ -11,7 +10,8 @@ internal sealed class Poller(TimeProvider clock)
     /// <returns>False after a timeout.</returns>
     public async Task<bool> UntilAsync(Func<Task<bool>> condition, CancellationToken cancellation)
     {
-        for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < Timeout; await Task.Delay(Interval, clock, cancellation))
+        ArgumentNullException.ThrowIfNull(condition);
+        for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < timeout; await Task.Delay(Interval, clock, cancellation))
         {
             try
             {
