@@ -104,6 +104,8 @@ public sealed class ClusterExchange(
             using var api = DockerApi.Connect(ssh, manager, HostFacts.SkepSocket);
             var skepd = new ExchangedManager(api, "/skep/return", askUnlockKey);
             var plan = await skepd.LookAsync(cancellation);
+            foreach (var host in hosts.Where(host => _facts[host].LacksIptables))
+                tell($"warning: {host} has no iptables. Install it or restart Docker there first, or its engine may not become a manager");
             if (!CanExchange(plan, isAdoption: false, isTrial))
                 return;
             await DemoteAsync(managers, others, cancellation);

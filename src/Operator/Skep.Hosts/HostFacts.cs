@@ -31,6 +31,7 @@ public sealed record HostFacts
         echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
         echo "addresses=$(ip -o -4 addr show scope global 2>/dev/null | awk '$2 !~ /^(docker|veth|br-)/ { sub("/.*", "", $4); print $4 }' | tr '\n' ' ')"
         echo "routes=$(ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | tr '\n' ' ')"
+        PATH=$PATH:/usr/sbin:/sbin command -v iptables >/dev/null || echo "iptables=none"
         echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
         """;
 
@@ -88,6 +89,8 @@ public sealed record HostFacts
     /// <summary>The most neighbours that the kernel remembers; null where the host cannot say.</summary>
     public int? NeighbourLimit { get; init; }
 
+    public bool LacksIptables { get; init; }
+
     /// <summary>Reads what <see cref="Script"/> printed.</summary>
     public static HostFacts Parse(string output)
     {
@@ -111,6 +114,7 @@ public sealed record HostFacts
             SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
             Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
             Routes = Value("routes")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
+            LacksIptables = Value("iptables") == "none",
             NeighbourLimit = int.TryParse(Value("neighbours"), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null,
         };
     }

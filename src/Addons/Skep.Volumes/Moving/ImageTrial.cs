@@ -1,7 +1,12 @@
 namespace Skep.Volumes.Moving;
 
 /// <summary>A node does not take a service. Another one may.</summary>
-public sealed class NodeRefusalException(string message) : CommandException(message);
+/// <param name="remedy">For when there is no other node.</param>
+public sealed class NodeRefusalException(string reason, string? remedy = null)
+    : CommandException(remedy is null ? reason : $"{reason}. {remedy}")
+{
+    public override string Reason => reason;
+}
 
 /// <summary>
 /// Finds out whether a node would take a service, and has the node get its image, while the service still runs elsewhere. For this a task of the same image goes there, with the same needs; it

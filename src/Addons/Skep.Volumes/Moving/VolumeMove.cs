@@ -37,7 +37,8 @@ public sealed class VolumeMove(DockerApi api, string? host, VolumeProgram progra
         var mounts = plan.Volumes.Select(Helper.MountOf).ToList();
         await using var copy = await services.StartAsync(new("to", plan.To, ["volume", "receive"], mounts), new("from", plan.From, ["volume", "send"], mounts), cancellation);
         if (await copy.AskAsync(LedCopy.Others, cancellation) is { Length: > 0 } others && !Replaces)
-            throw new CommandException($"{plan.To.Description.Hostname} has other data in a volume {string.Join(" and ", others)}. Choose another node, or check that copy and overwrite it with --replace");
+            throw new NodeRefusalException($"{plan.To.Description.Hostname} has other data in a volume {string.Join(" and ", others)}",
+                "Choose another node, or check that copy and overwrite it with --replace");
         await new ImageTrial(api, credentials).RunAsync(plan, show, cancellation);
         await CopyAsync(copy, cancellation);
         PassResult? result = null;

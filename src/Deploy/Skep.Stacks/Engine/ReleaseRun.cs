@@ -3,6 +3,7 @@ using Skep.Planning;
 using Skep.Planning.Nodes;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
+using Skep.Stacks.Nodes;
 using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Engine;
@@ -175,16 +176,15 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             before.Nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.Constraints()));
         if (needed.Any(manager => manager.Id == id))
             return;
-        var costs = await new Nodes.NodeGuard().CostsAsync(
+        var guard = new NodeGuard();
+        var costs = await guard.CostsAsync(
             context.Api, new Dictionary<string, NodeAction> { [id] = NodeAction.Drain }, CancellationToken.None);
-        if (costs.Any(cost => cost.Data.Any(data => data is { Evidence: DataEvidence.Current, Service.Length: > 0 })))
+        if (costs.Any(cost => cost.Data.Any(data => data is { Evidence: DataEvidence.Current, Service.Length: > 0 }))
+            || NodeCost.Refusal(costs, guard.Abandoned) is not null)
             return;
         await leases.KeepAsync(CancellationToken.None);
-        await context.Api.UpdateAsync<Types.NodeSpec>($"/nodes/{id}", spec =>
-        {
-            if (spec.Availability == "active")
-                (spec.Availability, (spec.Labels ??= [])[DockerLabels.Drained]) = ("drain", "active");
-        }, CancellationToken.None);
+        if ((await context.Api.FindAsync<Types.Node>($"/nodes/{id}", CancellationToken.None))?.Spec.Availability == "active")
+            await new NodeDrain(context.Api, guard, context.Clock, context.Progress.Waiting).DrainAsync(id, isSpare: true, CancellationToken.None);
     }
 
     private async Task<ClusterFacts> ReadAsync(Deployment deployment) =>

@@ -24,6 +24,8 @@ internal static class MoveCommand
                 return;
             }
             Show(work, plan);
+            if (work.IsDryRun)
+                await work.ProgramAsync(cancellation);
             if (!work.Proceed([plan]))
                 return;
             await MoveAsync(work, plan, arguments.GetValue(replace), cancellation);

@@ -42,6 +42,8 @@ internal static class NodeCommand
                 MoveCommand.Show(work, plan);
             if (all.HasBackups)
                 work.Say($"note: {name} keeps backups of other nodes, which stay there. None is made or restored while it is drained");
+            if (work.IsDryRun && all.Plans.Count > 0)
+                await work.ProgramAsync(cancellation);
             work.Say($"drain  {name}");
             if (!work.Proceed(all.Plans))
                 return;
@@ -99,7 +101,7 @@ internal static class NodeCommand
             }
             catch (NodeRefusalException e) when (others.TryDequeue(out var next))
             {
-                work.Say($"{e.Message}. {next.Description.Hostname} is tried instead");
+                work.Say($"{e.Reason}. {next.Description.Hostname} is tried instead");
                 plan = await MovePlan.ReadAsync(work.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation);
             }
         }

@@ -114,7 +114,8 @@ internal sealed class VolumeWork
         return await ProgramAsync(cancellation) with { TrustedCertificates = CertificateBundle.Merge(remembered, TrustedAuthorities.Read()) };
     }
 
-    private async Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
+    /// <summary>The helpers' program. Finding it may start the built-in registry, which a dry run only announces.</summary>
+    public async Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
     {
         if (_program is not null)
             return _program;
