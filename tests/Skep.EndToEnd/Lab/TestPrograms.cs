@@ -10,8 +10,17 @@ public static class TestPrograms
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromMinutes(8);
 
     /// <summary>A value for PATH in which skep finds docker compose.</summary>
-    public static async Task<string> PathWithComposeAsync() =>
-        $"{await FetchAsync("lab/newer-engine", "compose")}:{Environment.GetEnvironmentVariable("PATH")}";
+    /// <inheritdoc cref="ComposeAsync"/>
+    public static async Task<string> PathWithComposeAsync(string? version = null) =>
+        $"{Path.GetDirectoryName(await ComposeAsync(version))}:{Environment.GetEnvironmentVariable("PATH")}";
+
+    /// <summary>The path of docker-compose.</summary>
+    /// <param name="version">"5" or "2.26" from conda-forge; null for Debian's 2.40.</param>
+    public static async Task<string> ComposeAsync(string? version = null) =>
+        $"{await FetchAsync("lab/newer-engine", version is null ? ["compose"] : ["compose", version])}/docker-compose";
+
+    /// <summary>The path of the buildx plugin.</summary>
+    public static async Task<string> BuildxAsync() => $"{await FetchAsync("lab/newer-engine", "buildx")}/docker-buildx";
 
     /// <summary>The path of a program from conda-forge, for those that Debian 12 lacks.</summary>
     public static async Task<string> FromCondaAsync(string package, string program)
