@@ -81,7 +81,10 @@ public sealed class ImageArchive : IDisposable
     {
         var images = WholeImages(new Manifest(Read("index.json"))).DistinctBy(image => image.Manifest.Digest).ToList();
         if (images.Count == 0)
-            throw new InvalidDataException("the image archive is incomplete");
+            throw new InvalidDataException(
+                "docker save has left out layers of the image. Engines with the containerd image store do that for pulled "
+                + "images whose layers they had already (moby issue 49473). Upgrade the engine, push from one with the "
+                + "classic image store, or let the nodes pull the image from its own registry");
         Parts = [.. images.SelectMany(image => image.Manifest.Needs).Distinct().Select(digest => new ImagePart(digest, _entries[NameOf(digest)].From, _entries[NameOf(digest)].Size))];
         if (images.Count == 1)
         {

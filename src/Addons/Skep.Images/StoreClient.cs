@@ -38,6 +38,18 @@ public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<
     public Task<PushResult> PushAsync(ImageArchive archive, string name, string tag, bool isDeployed, IProgress<long>? progress, CancellationToken cancellation) =>
         PushAsync(archive, archive.Root, archive.Images, name, tag, isDeployed, progress, cancellation);
 
+    /// <summary>Gives a deployed image another tag.</summary>
+    public async Task TagAsync(ImageRecord image, string tag, CancellationToken cancellation)
+    {
+        using var read = new HttpRequestMessage(HttpMethod.Get, $"/v2/{image.Name}/manifests/{image.Tag}");
+        using var manifest = await AskAsync(read, cancellation);
+        using var write = new HttpRequestMessage(HttpMethod.Put, $"/v2/{image.Name}/manifests/{tag}?deployed")
+        {
+            Content = new ByteArrayContent(await manifest.Content.ReadAsByteArrayAsync(cancellation)),
+        };
+        using var answer = await AskAsync(write, cancellation);
+    }
+
     /// <summary>The architectures that the index under a tag has; none if there is no such index.</summary>
     public async Task<IReadOnlyList<string>> ArchitecturesAsync(string name, string tag, CancellationToken cancellation) =>
         [.. (await IndexAsync(name, tag, cancellation)).Select(ArchitectureOf)];

@@ -10,6 +10,13 @@ public sealed record DeployPlan
     /// <summary>What the release records: the project, with image digests and without volume pins.</summary>
     public required Deployment Release { get; init; }
 
+    /// <summary>The same, and after a deployment of some services, with the others too.</summary>
+    public Deployment Record
+    {
+        get => field ?? Release;
+        init;
+    }
+
     /// <summary>The release that a rollback restores; null for a deployment.</summary>
     public Release? Restores { get; init; }
 

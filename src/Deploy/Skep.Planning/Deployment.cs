@@ -28,6 +28,9 @@ public sealed record Deployment
     /// <summary>The names of services in inactive profiles. They are neither updated nor removed.</summary>
     public IReadOnlyList<string> Inactive { get; init; } = [];
 
+    /// <summary>Whether it has only some of the project's services. See <see cref="Releases.PartialRelease"/>.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>Whether it is one of Skep's own stacks. Their other services, such as volume helpers, are left alone.</summary>
     public bool IsAddon { get; init; }
 

@@ -14,6 +14,8 @@ public static class Planner
         ArgumentNullException.ThrowIfNull(deployment);
         ArgumentNullException.ThrowIfNull(cluster);
         ArgumentNullException.ThrowIfNull(options);
+        if (deployment.IsPartial)
+            deployment = PartialRelease.LeaveOthers(deployment, cluster);
         var findings = new List<Finding>(deployment.Findings);
         var hasEdgeNetwork = cluster.Networks.Any(network => network.Name == EdgeNames.Network);
         // Edges that somebody has stopped leave their network, and stay stopped.
@@ -32,9 +34,12 @@ public static class Planner
         steps = StepOrder.Arrange(steps, removed, cluster);
         var release = RecordedProject.Of(deployment, steps, cluster);
         var adopted = Adoption.ReleasesOf(deployment.Name, cluster);
+        var last = adopted is [.., var running] ? running : cluster.Releases.Current;
+        var record = release.IsPartial ? PartialRelease.Complete(release, last?.Content, cluster) : release;
         var plan = new DeployPlan
         {
             Release = release,
+            Record = record,
             Restores = options.Restores,
             Networks = MissingNetworks(deployment, cluster),
             Configs = Missing(deployment.Configs, cluster.Configs, steps, ServiceSpecs.ConfigNames),
@@ -48,7 +53,7 @@ public static class Planner
             Managers = NeededManagers(steps, startsEdges, cluster),
             Adopted = adopted,
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
-                || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, release),
+                || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, record),
         };
         return plan with { Findings = [.. findings, .. placement.Findings, .. PlanChecks.Of(plan, cluster, options)] };
     }

@@ -208,7 +208,7 @@ internal static class PlanChecks
 
     private static IEnumerable<Finding> Size(DeployPlan plan)
     {
-        if (plan.IsNewRelease && ReleaseContent.Write(plan.Release).Length > ReleaseContent.MaxBytes)
+        if (plan.IsNewRelease && ReleaseContent.Write(plan.Record).Length > ReleaseContent.MaxBytes)
             yield return new("services",
                 $"the compressed specs exceed {ReleaseContent.MaxBytes / 1024} KB, the limit of a release. Split the project",
                 IsRefusal: true);

@@ -67,10 +67,10 @@ public static class ReleaseContent
         ["format"] = Format,
         ["addon"] = deployment.IsAddon,
         ["hasRoutes"] = deployment.HasAddresses,
-        ["inactive"] = Array(deployment.Inactive, name => name),
-        ["networks"] = Array(deployment.Networks, Serialize),
-        ["configs"] = Array(deployment.Configs, config => config.Name),
-        ["secrets"] = Array(deployment.Secrets, secret => secret.Name),
+        ["inactive"] = Array(deployment.Inactive.Order(StringComparer.Ordinal), name => name),
+        ["networks"] = Array(deployment.Networks.OrderBy(network => network.Name, StringComparer.Ordinal), Serialize),
+        ["configs"] = Array(deployment.Configs.Select(config => config.Name).Order(StringComparer.Ordinal), name => name),
+        ["secrets"] = Array(deployment.Secrets.Select(secret => secret.Name).Order(StringComparer.Ordinal), name => name),
         ["services"] = Array(deployment.Services, service => new JsonObject
         {
             ["key"] = service.Key,

@@ -157,10 +157,9 @@ internal sealed class VolumePlacement
 
     private static bool HasPlatform(ServiceSpec spec, Node node)
     {
-        static string Normal(string architecture) =>
-            architecture switch { "x86_64" => "amd64", "aarch64" => "arm64", _ => architecture };
+        var architecture = BuildPlatform.Normalize(node.Description.Platform.Architecture);
         return spec.TaskTemplate.Placement?.Platforms is not { Count: > 0 } platforms || platforms.Exists(platform =>
-            platform.Architecture.Length == 0 || Normal(platform.Architecture) == Normal(node.Description.Platform.Architecture));
+            platform.Architecture.Length == 0 || BuildPlatform.Normalize(platform.Architecture) == architecture);
     }
 
     private VolumeStep StepOf(VolumeLocation location, NodeTraits node, List<WantedService> group, string place)

@@ -99,6 +99,29 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         await _api.EnsureDeletedAsync($"/services/{id}", cancellation);
     }
 
+    /// <summary>Removes the networks of a failed first deployment. One that is still in use stays.</summary>
+    public async Task RemoveNetworksAsync(IReadOnlyList<Types.NetworkCreateRequest> created)
+    {
+        var networks = await _reader.NetworksAsync(CancellationToken.None);
+        foreach (var network in networks.Where(network => network.Scope == "swarm" && created.Any(own => own.Name == network.Name)))
+        {
+            for (var attempt = 1; attempt <= MaxAttempts; attempt++)
+            {
+                await leases.KeepAsync(CancellationToken.None);
+                try
+                {
+                    await _api.EnsureDeletedAsync($"/networks/{network.Id}", CancellationToken.None);
+                    break;
+                }
+                catch (CommandException)
+                {
+                    // Managers refuse until they have told the tasks of the removed services to stop.
+                    await leases.PauseAsync(CancellationToken.None);
+                }
+            }
+        }
+    }
+
     /// <summary>Whether two specs of a service differ in more than the replicas that the cluster decides.</summary>
     public static bool IsChanged(Types.ServiceSpec before, Types.ServiceSpec now, ClusterFacts cluster) =>
         SpecDiff.Of(before, now, cluster).Any(change =>

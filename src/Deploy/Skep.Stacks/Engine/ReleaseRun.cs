@@ -86,7 +86,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         var keep = options.KeepReleases ?? _releases.Latest?.Keep ?? ReleaseHistory.DefaultKeep;
         if (!plan.IsNewRelease && !plan.HasChanges && keep == _releases.Latest?.Keep)
             return null;
-        var isSame = ReleaseContent.AreEqual(_releases.Current?.Content, plan.Release)
+        var isSame = ReleaseContent.AreEqual(_releases.Current?.Content, plan.Record)
             || (plan.Adopted.Count > 0 && !plan.HasChanges);
         var release = new Release(plan.Project, _releases.NextNumber)
         {
@@ -99,7 +99,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             Commit = plan.Restores?.Commit ?? options.Commit,
             Keep = keep,
             RunningJobs = plan.Restores?.RunningJobs ?? [],
-            Content = plan.Release,
+            Content = plan.Record,
         };
         await CreateAsync(release, cancellation);
         return release;
@@ -164,6 +164,8 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             var undo = Planner.PlanUndo(plan, before, _writer.Written, cluster);
             await new Rollout(context, undo, cluster, _writer, leases, options.Timeout).UndoAsync(waits);
         }
+        if (before.Services.Count == 0)
+            await _writer.RemoveNetworksAsync(plan.Networks);
         foreach (var manager in plan.Managers)
             await DrainAgainAsync(manager.Id);
     }

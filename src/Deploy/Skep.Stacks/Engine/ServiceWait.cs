@@ -123,6 +123,13 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
         var remedies = reasons.Where(View.RegistryTroubles.IsPull).Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
         var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
+        // Engines report every failed pull like this. The registry has told the manager more.
+        if (error?.Contains("No such image", StringComparison.Ordinal) == true
+            && cluster.Images.GetValueOrDefault(ServiceSpecs.WithoutDigest(step.Spec.Image())) is { Digest: null } answer)
+        {
+            why = $"{why.TrimEnd('.')}. Looking it up in its registry failed: {answer.Error}. If it is private, "
+                + $"run 'docker login {View.ImageName.RegistryOf(step.Spec.Image())}' and deploy again";
+        }
         return new(step, $"{what}: {why}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
     }
 

@@ -12,8 +12,6 @@ internal static class ComposeExtensions
     /// <summary>Each x-NAME is another way to write the labels skep.NAME and skep.NAME.KEY.</summary>
     private static readonly string[] s_labels = ["backup", "schedule", "scale", "rebalance"];
 
-    public static bool AreIn(string text) => s_labels.Select(name => $"x-{name}").Append(Ports).Any(key => text.Contains(key, StringComparison.Ordinal));
-
     /// <param name="yaml">The project as docker compose prints it.</param>
     /// <exception cref="FormatException">One has the wrong form.</exception>
     public static void Add(Project project, string yaml)

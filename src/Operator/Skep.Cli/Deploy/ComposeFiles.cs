@@ -3,7 +3,7 @@ using Skep.Compose;
 namespace Skep.Cli.Deploy;
 
 /// <summary>The files beside a Compose file, as this machine has them.</summary>
-internal sealed class ComposeFiles(string folder) : IProjectFiles
+internal sealed class ComposeFiles(string folder, IReadOnlyDictionary<string, string> variables) : IProjectFiles
 {
     /// <summary>Docker takes no larger configs.</summary>
     private const int LargestFile = 1000 * 1024;
@@ -19,7 +19,7 @@ internal sealed class ComposeFiles(string folder) : IProjectFiles
     public bool IsTextBeside(string path) =>
         File.Exists(path) && !s_system.Any(system => path.StartsWith(system, StringComparison.Ordinal)) && new FileInfo(path).Length is > 0 and <= LargestFile && !File.ReadAllBytes(path).Contains((byte)0);
 
-    public string? Variable(string name) => Environment.GetEnvironmentVariable(name);
+    public string? Variable(string name) => variables.GetValueOrDefault(name);
 
     public ProjectPath? Look(string path)
     {

@@ -1,54 +1,61 @@
-using System.ComponentModel;
-using Skep.Volumes.Saving;
-using System.Diagnostics;
-using System.Text.RegularExpressions;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Compose;
 using Skep.Compose.Model;
+using Skep.Volumes.Saving;
 
 namespace Skep.Cli.Deploy;
 
 /// <summary>Reads a project with docker compose, so that it means what it means there.</summary>
-internal static partial class ComposeReader
+internal static class ComposeReader
 {
-    private const string None =
-        "skep deploy needs Docker Compose on this machine. Install docker-compose-plugin (docker-compose in Debian "
-        + "and Ubuntu)";
-
-    /// <param name="options">Those of docker compose that choose files, profiles and variables.</param>
-    /// <exception cref="CommandException">There is no project, or docker compose refuses it. Its own words say why, and the line where they do not.</exception>
+    /// <summary>Reads a project, and prints Compose's warnings.</summary>
+    /// <inheritdoc cref="LoadAsync(IReadOnlyList{string}, CancellationToken)"/>
     public static async Task<Project> ReadAsync(IReadOnlyList<string> options, CancellationToken cancellation)
     {
-        var sources = new ProjectSources([.. options.Zip(options.Skip(1)).Where(pair => pair.First == "-f").Select(pair => pair.Second)]);
-        var texts = sources.Read();
-        if (texts.Select(text => SourceFaults.Silent(text.Name, text.Text)).FirstOrDefault(fault => fault is not null) is { } silent)
-            throw new CommandException(silent);
-        List<string> command = [.. options];
-        using var variables = VariableFiles.Of(command, sources.Folder);
-        command.Add("config");
-        string[] asJson = [.. command, "--format", "json"];
-        var (code, output, errors) = await RunAsync("docker", ["compose", .. asJson], cancellation);
-        // Without its plugin, docker says all kinds of things.
-        var hasPlugin = code == 0 || (await RunAsync("docker", ["compose", "version"], cancellation)).Code == 0;
-        if (!hasPlugin)
-            (code, output, errors) = await RunAsync("docker-compose", asJson, cancellation);
-        if (code == -1)
-            throw new CommandException(None);
-        if (code != 0)
-            throw new CommandException($"docker compose refuses this project: {(texts.Select(text => SourceFaults.Loud(text.Name, text.Text)).FirstOrDefault(fault => fault is not null) is { } loud ? $"{loud}. It says: " : "")}{Warnings().Replace(errors, "").Trim()}");
-        // Everybody has the line about the version, and it changes nothing.
-        foreach (var warning in Warning().Matches(errors).Select(warning => warning.Groups["text"].Value.Replace("\\\"", "\"", StringComparison.Ordinal)).Distinct().Where(warning => !warning.Contains("`version` is obsolete", StringComparison.Ordinal)))
-            await Console.Error.WriteLineAsync($"docker compose: {warning}");
+        var compose = await LoadAsync(options, cancellation);
+        PrintWarnings(compose);
+        return compose.Project;
+    }
+
+    public static void PrintWarnings(ComposeProject compose)
+    {
+        foreach (var warning in compose.Warnings)
+            Console.Error.WriteLine($"docker compose: {warning}");
+    }
+
+    /// <param name="options">Those of docker compose that choose files, profiles and variables.</param>
+    /// <exception cref="CommandException">There is no project, or Compose refuses it.</exception>
+    public static async Task<ComposeProject> LoadAsync(IReadOnlyList<string> options, CancellationToken cancellation)
+    {
+        var sources = await ProjectSources.FindAsync(options, cancellation);
+        if (FirstFault(sources, SourceFaults.Silent) is { } fault)
+            throw new CommandException(fault);
+        var (output, warnings) = await ConfigAsync(options, sources, ["--format", "json"], cancellation);
+        // As JSON, Compose leaves out the x- keys of services.
+        var (yaml, _) = await ConfigAsync(options, sources, [], cancellation);
         try
         {
-            // It doubles each dollar, so that its output can be read again as a Compose file.
-            var project = Project.Parse(output.Replace("$$", "$", StringComparison.Ordinal));
-            if (sources.ReadAll().Any(text => ComposeExtensions.AreIn(text.Text)))
-                ComposeExtensions.Add(project, (hasPlugin ? await RunAsync("docker", ["compose", .. command], cancellation) : await RunAsync("docker-compose", command, cancellation)).Output.Replace("$$", "$", StringComparison.Ordinal));
-            // A slip of the pen is better told now than by a backup that is missing.
+            var json = JsonNode.Parse(output) ?? throw new JsonException("it is empty");
+            var probe = await ProbeAsync(json, options, sources, cancellation);
+            ComposeOutput.Normalize(json, probe.OmitsCreateHostPath);
+            if (WorkingDirectory.Resolve(sources.Folder) is var real && real != sources.Folder)
+                ComposeOutput.MoveBinds(json, real, sources.Folder);
+            var project = Project.Parse(json.ToJsonString());
+            if (yaml.Contains(" x-", StringComparison.Ordinal))
+                ComposeExtensions.Add(project, yaml);
+            // A typo is better reported now than by a missing backup.
             foreach (var (name, service) in project.Services)
-                Array.ForEach([service.Labels, service.Deploy?.Labels, service.SkepLabels], labels => BackupPolicy.Of($"services.{name}", labels));
-            return project;
+            {
+                foreach (var labels in new[] { service.Labels, service.Deploy?.Labels, service.SkepLabels })
+                    BackupPolicy.Of($"services.{name}", labels);
+            }
+            return new(project, sources, options, probe.Variables, warnings);
+        }
+        catch (JsonException e)
+        {
+            throw new CommandException($"cannot read the output of docker compose config: {e.Message}");
         }
         catch (FormatException e)
         {
@@ -56,49 +63,70 @@ internal static partial class ComposeReader
         }
     }
 
+    /// <summary>Reads a project with the profiles of these services too, as docker compose up SERVICE does.</summary>
+    /// <exception cref="CommandException">Also if one of them does not exist.</exception>
+    public static async Task<ComposeProject> LoadAsync(
+        IReadOnlyList<string> options, IReadOnlyList<string> services, CancellationToken cancellation)
+    {
+        var compose = await LoadAsync(options, cancellation);
+        if (services.All(compose.Project.Services.ContainsKey))
+            return compose;
+        List<string> all = [.. compose.Project.Services.Keys, .. await InactiveServicesAsync(compose, cancellation)];
+        if (services.FirstOrDefault(service => !all.Contains(service)) is { } unknown)
+        {
+            throw new CommandException($"the project {compose.Project.Name} has no service {unknown}. "
+                + $"It has: {string.Join(", ", all.Order(StringComparer.Ordinal))}");
+        }
+        // --profile replaces COMPOSE_PROFILES, so the profiles of the active services are named too.
+        var (output, _) = await ConfigAsync(
+            options, compose.Sources, ["--format", "json", .. compose.Project.Services.Keys.Union(services)], cancellation);
+        var profiles = JsonNode.Parse(output)!["services"]!.AsObject()
+            .SelectMany(service => service.Value?["profiles"]?.AsArray() ?? [])
+            .Select(profile => $"--profile={profile}");
+        return await LoadAsync([.. options, .. profiles.Distinct()], cancellation);
+    }
+
     /// <summary>The keys of the services whose profiles are not active.</summary>
     public static async Task<IReadOnlyList<string>> InactiveServicesAsync(
-        Project project, IReadOnlyList<string> options, ProjectSources sources, CancellationToken cancellation)
+        ComposeProject compose, CancellationToken cancellation)
     {
-        if (!sources.ReadAll().Exists(source => source.Text.Contains("profiles", StringComparison.Ordinal)))
+        async Task<string[]> ListAsync(IReadOnlyList<string> options, string what) =>
+            (await ConfigAsync(options, compose.Sources, [what], cancellation)).Output
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+        if (await ListAsync(compose.Options, "--profiles") is not [_, ..] profiles)
             return [];
-        List<string> command = [.. options];
-        using var variables = VariableFiles.Of(command, sources.Folder);
-        var hasPlugin = (await RunAsync("docker", ["compose", "version"], cancellation)).Code == 0;
-        async Task<string[]> ListAsync(string[] arguments)
-        {
-            var (code, output, errors) = await (hasPlugin ? RunAsync(
-                "docker", ["compose", .. arguments], cancellation) : RunAsync("docker-compose", arguments, cancellation));
-            return code == 0
-                ? output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                : throw new CommandException(
-                    $"docker compose cannot list the services of all profiles: {Warnings().Replace(errors, "").Trim()}");
-        }
-        var profiles = await ListAsync([.. command, "config", "--profiles"]);
-        var all = await ListAsync([.. command, .. profiles.Select(profile => $"--profile={profile}"), "config", "--services"]);
-        return [.. all.Except(project.Services.Keys).Order(StringComparer.Ordinal)];
+        var all = await ListAsync([.. compose.Options, .. profiles.Select(profile => $"--profile={profile}")], "--services");
+        return [.. all.Except(compose.Project.Services.Keys).Order(StringComparer.Ordinal)];
     }
 
-    /// <returns>The exit code; -1 if there is no such program.</returns>
-    private static async Task<(int Code, string Output, string Errors)> RunAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellation)
+    private static async Task<(string Output, IReadOnlyList<string> Warnings)> ConfigAsync(
+        IReadOnlyList<string> options, ProjectSources sources, string[] arguments, CancellationToken cancellation)
     {
-        try
-        {
-            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-            var errors = process.StandardError.ReadToEndAsync(cancellation);
-            var output = await process.StandardOutput.ReadToEndAsync(cancellation);
-            await process.WaitForExitAsync(cancellation);
-            return (process.ExitCode, output, await errors);
-        }
-        catch (Win32Exception)
-        {
-            return (-1, "", "");
-        }
+        var compose = await ComposeProgram.FindAsync(cancellation);
+        List<string> command = [.. options];
+        using var copies = VariableFiles.Of(command, sources.Folder);
+        var (code, output, errors) = await compose.RunAsync([.. command, "config", .. arguments], sources.Input, cancellation);
+        if (code == 0)
+            return (ComposeOutput.Unescape(output), ComposeOutput.Warnings(errors));
+        var cause = FirstFault(sources, SourceFaults.Loud) is { } fault ? $"{fault}. It says: " : "";
+        throw new CommandException(
+            $"docker compose refuses this project: {cause}{ComposeOutput.Error(errors)}{compose.UpgradeAdvice}");
     }
 
-    [GeneratedRegex(@"^time=\S+ level=warning .*$\n?", RegexOptions.Multiline)]
-    private static partial Regex Warnings();
+    private static async Task<ComposeProbe> ProbeAsync(
+        JsonNode project, IReadOnlyList<string> options, ProjectSources sources, CancellationToken cancellation)
+    {
+        var names = new[] { project["configs"], project["secrets"] }
+            .SelectMany(files => files as JsonObject ?? [])
+            .Select(file => (string?)file.Value?["environment"])
+            .OfType<string>()
+            .ToList();
+        return names.Count > 0 || ComposeOutput.HasAmbiguousBind(project)
+            ? await ComposeProbe.RunAsync(names, options, sources.EnvFolders, cancellation)
+            : new(new Dictionary<string, string>(), OmitsCreateHostPath: false);
+    }
 
-    [GeneratedRegex("""level=warning msg="(?<text>(\\.|[^"\\])*)"(?=\s|$)""")]
-    private static partial Regex Warning();
+    private static string? FirstFault(ProjectSources sources, Func<string, string, string?> find) =>
+        sources.Read().Select(source => find(source.Name, source.Text)).FirstOrDefault(fault => fault is not null);
 }

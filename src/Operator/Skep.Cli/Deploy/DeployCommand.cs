@@ -17,6 +17,12 @@ internal sealed class DeployCommand
 {
     private const int MaxKeptReleases = 100;
 
+    private readonly Argument<string[]> _services = new("SERVICE")
+    {
+        Description = "Deploy only these services and what they depend on, and leave the others as they are",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
     private readonly Option<string[]> _files =
         new("--file", "-f") { Description = "Compose file. Repeat it to merge several (default: as for docker compose)" };
     private readonly Option<string[]> _variables =
@@ -26,6 +32,11 @@ internal sealed class DeployCommand
         "--project-name", "-p")
     { Description = "Project name (default: the Compose file's name key, or its directory)" };
     private readonly Option<bool> _build = new("--build") { Description = "Also build images whose names refer to a registry" };
+    private readonly Option<bool> _rebuild = new("--rebuild")
+    {
+        Description = "Build even if the sources are unchanged, with the newest base images and without the build cache",
+    };
+
     private readonly Option<int?> _keep = new("--keep-releases")
     {
         Description =
@@ -42,6 +53,7 @@ internal sealed class DeployCommand
 
         Examples:
           skep deploy              deploy the project in this directory
+          skep deploy web          deploy only web and what it depends on
           skep deploy --dry-run    show what would change
           skep deploy -f compose.yaml -f prod.yaml --yes
           skep deploy --follow https://example.com/shop.git#main
@@ -49,7 +61,9 @@ internal sealed class DeployCommand
 
     private DeployCommand()
     {
-        foreach (var option in (IEnumerable<Option>)[_files, _variables, _profiles, _name, _build, .. _release.All, _keep, .. _follow.All])
+        _command.Add(_services);
+        Option[] options = [_files, _variables, _profiles, _name, _build, _rebuild, .. _release.All, _keep, .. _follow.All];
+        foreach (var option in options)
             _command.Add(option);
         _edges = new(_command);
     }
@@ -57,8 +71,8 @@ internal sealed class DeployCommand
     public static Command Create(Option<string?> host)
     {
         var deploy = new DeployCommand();
-        return deploy._command.Does(
-            (arguments, cancellation) => deploy.RunAsync(arguments, arguments.GetValue(host), cancellation));
+        return deploy._command.Does(FailureJson.Around(
+            deploy._release.Json, (arguments, cancellation) => deploy.RunAsync(arguments, arguments.GetValue(host), cancellation)));
     }
 
     /// <summary>Deploys the commit that is checked out in the current directory.</summary>
@@ -81,16 +95,32 @@ internal sealed class DeployCommand
         return (await ComposeReader.ReadAsync(deploy.ComposeOptions(deploy._command.Parse(words)), cancellation)).Name;
     }
 
+    /// <summary>The project in the current directory, and what a deployment of it builds.</summary>
+    /// <inheritdoc cref="DeployCommitAsync"/>
+    public static async Task<(ComposeProject Compose, ProjectBuilds Builds)> ReadStoredAsync(
+        IReadOnlyList<string> words, CancellationToken cancellation)
+    {
+        var deploy = new DeployCommand();
+        return await deploy.ReadAsync(deploy._command.Parse(words), cancellation);
+    }
+
     private async Task RunAsync(ParseResult arguments, string? host, CancellationToken cancellation)
     {
         var (isDryRun, isJson) = (_release.Confirmation.IsDryRun(arguments), arguments.GetValue(_release.Json));
         if (arguments.GetValue(_keep) is < 1 or > MaxKeptReleases)
             throw new CommandException($"{_keep.Name} must be from 1 to {MaxKeptReleases}");
+        // The parser takes an unknown option for a service.
+        if (arguments.GetValue(_services)?.FirstOrDefault(service => service.StartsWith('-')) is { } unknown)
+            throw new CommandException($"unknown option {unknown}. See: skep deploy --help");
         if (_follow.All.Any(option => arguments.GetValue(option) is not null))
         {
-            if (arguments.GetValue(_release.Abandon) is [_, ..])
+            var oneOff = arguments.GetValue(_release.Abandon) is [_, ..] ? _release.Abandon.Name
+                : arguments.GetValue(_rebuild) ? _rebuild.Name
+                : arguments.GetValue(_services) is [var service, ..] ? $"a service name ({service})"
+                : null;
+            if (oneOff is not null)
                 throw new CommandException(
-                    $"{_release.Abandon.Name} cannot be used with GitOps, where it would apply to every commit. Deploy that commit once by hand");
+                    $"{oneOff} cannot be used with GitOps, where it would apply to every commit. Deploy that commit once by hand");
             string[] stored =
             [
                 .. ComposeOptions(arguments), .. _edges.Words(
@@ -112,23 +142,31 @@ internal sealed class DeployCommand
     private async Task<DeployPlan> DeployAsync(
         ParseResult arguments, string? host, string? commit, TextWriter output, CancellationToken cancellation)
     {
-        var (clock, compose) = (Stopwatch.StartNew(), ComposeOptions(arguments));
-        var project = await ComposeReader.ReadAsync(compose, cancellation);
+        var clock = Stopwatch.StartNew();
+        var (compose, builds) = await ReadAsync(arguments, cancellation);
+        var (project, sources) = (compose.Project, compose.Sources);
+        ComposeReader.PrintWarnings(compose);
         if (project.Services.Count == 0)
             throw new CommandException("the project has no services, or all have a profile. Add one, or select one with --profile");
-        var sources = new ProjectSources(arguments.GetValue(_files) ?? []);
         using var api = DockerApi.Connect(host);
         var store = new StoreService(api, host, output.WriteLine);
-        using var images = new BuiltImages(project, arguments.GetValue(_build), store);
+        using var images = new BuiltImages(compose, builds, store, output);
+        Deployment Translate()
+        {
+            var whole = Translation.Of(images.Project, new ComposeFiles(sources.Folder, compose.Variables));
+            whole = whole with { Findings = [.. whole.Findings, .. builds.Notes] };
+            return arguments.GetValue(_services) is [_, ..] selected ? PartialRelease.Select(whole, selected) : whole;
+        }
+
         // Building may take minutes.
-        var deployment = Translation.Of(images.Project, new ComposeFiles(sources.Folder));
+        var deployment = Translate();
         if (deployment.Findings.Any(finding => finding.IsRefusal))
             throw Refusal(deployment.Name, deployment.Findings, sources);
         // If the context's manager is down, this switches the context to another one, which the build needs too.
         await api.IsSkepAsync(cancellation);
-        if (await images.BuildAsync(compose, sources.Folder, cancellation))
-            deployment = Translation.Of(images.Project, new ComposeFiles(sources.Folder));
-        var inactive = await ComposeReader.InactiveServicesAsync(project, compose, sources, cancellation);
+        if (await images.BuildAsync(deployment.Services, api, arguments.GetValue(_rebuild), cancellation))
+            deployment = Translate();
+        var inactive = await ComposeReader.InactiveServicesAsync(compose, cancellation);
         deployment = deployment with { Inactive = [.. inactive.Select(key => ClusterName.Of(project.Name, key))] };
 
         var printer = new PlanPrinter(output) { MoreLines = plan => [.. _edges.Lines(arguments, plan), .. images.Lines()] };
@@ -141,7 +179,7 @@ internal sealed class DeployCommand
             {
                 _release.Confirmation.Proceed(arguments, asks: !plan.IsEmpty || images.AreMissing);
                 await _edges.RunAsync(api, store, arguments, plan, output, cancellation);
-                await images.PushAsync(output, cancellation);
+                await images.PushAsync(cancellation);
             },
         };
         try
@@ -149,7 +187,7 @@ internal sealed class DeployCommand
             var plan = await ReleaseOptions.EngineOf(api, store, printer).DeployAsync(deployment, options, cancellation);
             if (!plan.IsEmpty && !options.IsDryRun)
             {
-                await images.SweepAsync(output, cancellation);
+                await images.SweepAsync(cancellation);
                 printer.Report(FormattableString.Invariant(
                     $"Deployed {plan.Project} as release {plan.Number} in {clock.Elapsed.TotalSeconds:0} s"));
             }
@@ -159,6 +197,12 @@ internal sealed class DeployCommand
         {
             throw Refusal(project.Name, e.Plan.Findings, sources);
         }
+    }
+
+    private async Task<(ComposeProject Compose, ProjectBuilds Builds)> ReadAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        var compose = await ComposeReader.LoadAsync(ComposeOptions(arguments), arguments.GetValue(_services) ?? [], cancellation);
+        return (compose, new(compose.Project, arguments.GetValue(_build)));
     }
 
     /// <summary>The options of docker compose that choose files, profiles and variables.</summary>

@@ -9,35 +9,71 @@ internal sealed class ProjectSources
     /// <summary>Of all YAML files in the project's folder, no more are looked through.</summary>
     private const int MostFiles = 500;
 
+    private const string StandardInput = "-";
+    private const string FileVariable = "COMPOSE_FILE";
+    private const string SeparatorVariable = "COMPOSE_PATH_SEPARATOR";
+
     private static readonly string[] s_usual = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
     private static readonly string[] s_additions = ["compose.override.yaml", "compose.override.yml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
-    private readonly IReadOnlyList<string> _files;
+    /// <summary>Standard input can be read only once, and Compose runs several times.</summary>
+    private static readonly Lazy<string> s_input = new(Console.In.ReadToEnd);
 
     /// <param name="files">Those that were asked for; none: as docker compose finds them, here or in a folder above.</param>
-    public ProjectSources(IReadOnlyList<string> files)
+    /// <param name="areOptions">Whether -f names them.</param>
+    private ProjectSources(IReadOnlyList<string> files, bool areOptions)
     {
-        if (files.Count == 0 && Environment.GetEnvironmentVariable("COMPOSE_FILE") is { Length: > 0 } named)
-            files = named.Split(Environment.GetEnvironmentVariable("COMPOSE_PATH_SEPARATOR") is { Length: > 0 } separator ? separator : ":");
-        for (var at = new DirectoryInfo(Environment.CurrentDirectory); files.Count == 0 && at is not null; at = at.Parent)
-            files = [.. new[] { s_usual, s_additions }.Select(names => names.Select(name => Path.Combine(at.FullName, name)).FirstOrDefault(File.Exists)).OfType<string>()];
-        _files = [.. files.Select(Path.GetFullPath)];
-        Folder = _files.Count > 0 ? Path.GetDirectoryName(_files[0])! : Environment.CurrentDirectory;
+        var current = WorkingDirectory.Current;
+        for (var folder = current; files.Count == 0 && folder is not null; folder = Path.GetDirectoryName(folder))
+            files = UsualFilesIn(folder);
+        Input = files.Contains(StandardInput) ? s_input.Value : null;
+        Files = [.. files.Where(file => file != StandardInput).Select(file => Path.GetFullPath(file, current))];
+        Folder = Files.Count > 0 ? Path.GetDirectoryName(Files[0])! : current;
+        EnvFolders = areOptions ? [Folder] : [current, Folder];
     }
 
-    /// <summary>The project's folder, to which its paths are relative.</summary>
+    /// <summary>The project's folder, to which its paths are relative. It is spelled as in the paths that Compose prints.</summary>
     public string Folder { get; }
+
+    /// <summary>The paths of the files that docker compose reads first.</summary>
+    public IReadOnlyList<string> Files { get; }
+
+    /// <summary>The text of -f -; null without that option.</summary>
+    public string? Input { get; }
+
+    /// <summary>The folders whose .env Compose reads. The first one takes precedence.</summary>
+    public IReadOnlyList<string> EnvFolders { get; }
+
+    /// <param name="options">Those of docker compose.</param>
+    public static async Task<ProjectSources> FindAsync(IReadOnlyList<string> options, CancellationToken cancellation)
+    {
+        if (ValuesOf("-f", options).ToList() is [_, ..] given)
+            return new(given, areOptions: true);
+        Func<string, string?> variable = Environment.GetEnvironmentVariable;
+        if (File.Exists(".env") || options.Contains(VariableFiles.Option) || variable("COMPOSE_ENV_FILES") is [_, ..])
+        {
+            var probe = await ComposeProbe.RunAsync(
+                [FileVariable, SeparatorVariable], options, [WorkingDirectory.Current], cancellation);
+            variable = probe.Variables.GetValueOrDefault;
+        }
+        var separator = variable(SeparatorVariable) is [_, ..] chosen ? chosen : ":";
+        return new(variable(FileVariable) is [_, ..] named ? named.Split(separator) : [], areOptions: false);
+    }
+
+    /// <summary>The values of a repeatable option.</summary>
+    public static IEnumerable<string> ValuesOf(string option, IReadOnlyList<string> options) =>
+        options.Zip(options.Skip(1)).Where(pair => pair.First == option).Select(pair => pair.Second);
 
     /// <summary>The files that docker compose reads first.</summary>
     /// <returns>Their names and texts.</returns>
     /// <exception cref="CommandException">One is no text. The message names the line.</exception>
-    public List<(string Name, string Text)> Read() => [.. _files.Where(File.Exists).Select(file => (NameOf(file), ReadText(file)))];
+    public List<(string Name, string Text)> Read() => [.. Files.Where(File.Exists).Select(file => (NameOf(file), ReadText(file)))];
 
     /// <summary>Those too that they include or extend. Their paths may have variables in them, so their names are looked for.</summary>
     public List<(string Name, string Text)> ReadAll()
     {
         var read = Read();
-        var others = Directory.EnumerateFiles(Folder, "*.y*ml", new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = true }).Take(MostFiles).Except(_files).ToList();
+        var others = Directory.EnumerateFiles(Folder, "*.y*ml", new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = true }).Take(MostFiles).Except(Files).ToList();
         for (var next = 0; next < read.Count; next++)
         {
             foreach (var file in others.Where(file => read[next].Text.Contains(Path.GetFileName(file), StringComparison.Ordinal)).ToList())
@@ -47,7 +83,7 @@ internal sealed class ProjectSources
             }
         }
         // The last one counts most where a place is looked for.
-        var first = read.Count(file => _files.Contains(Path.GetFullPath(file.Name, Folder)));
+        var first = read.Count(file => Files.Contains(Path.GetFullPath(file.Name, Folder)));
         return [.. read.Skip(first), .. read.Take(first)];
     }
 
@@ -62,6 +98,12 @@ internal sealed class ProjectSources
         var broken = text.IndexOfAny(['\ufffd', '\0']);
         return broken < 0 ? text : throw new CommandException(
             $"{Path.GetFileName(file)}:{text.AsSpan(0, broken).Count('\n') + 1}: invalid UTF-8. Save the file as UTF-8");
+    }
+
+    private static List<string> UsualFilesIn(string folder)
+    {
+        string? First(string[] names) => names.Select(name => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+        return First(s_usual) is { } file ? [.. new[] { file, First(s_additions) }.OfType<string>()] : [];
     }
 
     private string NameOf(string file) => Path.GetRelativePath(Folder, file) is var name && name.StartsWith("..", StringComparison.Ordinal) ? file : name;

@@ -28,7 +28,7 @@ internal static class RollbackCommand
             """) { name, to };
         foreach (var option in release.All)
             command.Add(option);
-        return command.Does(async (arguments, cancellation) =>
+        return command.Does(FailureJson.Around(release.Json, async (arguments, cancellation) =>
         {
             var (project, output) = (arguments.GetValue(name)!, CommonOptions.TextOutput(arguments.GetValue(release.Json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -43,7 +43,7 @@ internal static class RollbackCommand
                 printer.Report($"Rolled {project} back to release {plan.Restores!.Number}, as release {plan.Number}");
             if (arguments.GetValue(release.Json))
                 Console.WriteLine(PlanJson.Of(plan, listsUnchanged: false).ToJsonString());
-        });
+        }));
     }
 
     private static IEnumerable<string> LinesAfter(DeployPlan plan, Wire.FollowedRepository? followed)

@@ -6,7 +6,7 @@ namespace Skep.Cli.Deploy;
 /// <summary>The files with variables for a project, as docker compose can read them: UTF-16 and old ends of lines become usual text, in copies that go again.</summary>
 internal sealed class VariableFiles : IDisposable
 {
-    private const string Option = "--env-file";
+    public const string Option = "--env-file";
 
     private readonly List<string> _copies = [];
 

@@ -1,5 +1,4 @@
-using System.Diagnostics;
-using System.Text;
+using System.Collections;
 using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Planning;
@@ -9,110 +8,135 @@ namespace Skep.Cli.Follow;
 /// <summary>The commit lacks the Compose file, so the managers could not deploy it either.</summary>
 internal sealed class NoComposeFileException(string message) : CommandException(message);
 
-/// <summary>One commit of a repository, in a folder that only this user reads and that goes again. Keys reach git and sops as variables, and no Compose file sees them.</summary>
-internal sealed class Checkout(FollowSettings settings) : IDisposable
+/// <summary>
+/// One commit of a repository, in a temporary folder that only this user reads. Keys reach git and sops as variables,
+/// and no Compose file sees them.
+/// </summary>
+internal sealed class Checkout : IDisposable
 {
-    /// <summary>No secret or config can be larger.</summary>
-    private const int LargestEncrypted = 2 << 20;
+    private const int MaxLfsPointerBytes = 1024;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(10);
+    /// <summary>The first words of the variables that a preview keeps: programs need them to run and to connect.</summary>
+    private static readonly string[] s_toolVariables =
+        ["PATH", "HOME", "USER", "LANG", "TMPDIR", "DOCKER", "SSH", "SSL", "XDG", "DBUS", "DOTNET", "HTTP", "HTTPS", "NO"];
 
     private readonly DirectoryInfo _parent = Directory.CreateTempSubdirectory("skep-follow-");
+    private readonly FollowSettings _settings;
+    private readonly string _folder;
+    private readonly MissingFiles _missing;
+    private string _commit = "";
 
-    private string Folder => _parent.CreateSubdirectory(settings.Folder).FullName;
-
-    public async Task<string> HeadAsync(CancellationToken cancellation)
+    public Checkout(FollowSettings settings)
     {
-        var name = settings.Branch.Length == 0 ? "HEAD" : $"refs/heads/{settings.Branch}";
-        return (await GitAsync(["ls-remote", "--", settings.Url, name], cancellation)).Split('\n').Select(line => line.Split('\t')).FirstOrDefault(line => line[^1] == name)?[0]
-            ?? throw new CommandException($"the repository has no {(settings.Branch.Length == 0 ? "default branch. Specify one, such as #main" : $"branch {settings.Branch}")}");
+        _settings = settings;
+        _folder = _parent.CreateSubdirectory(settings.Folder).FullName;
+        _missing = new(_folder);
+        Git = new(settings, _folder);
     }
 
-    public async Task FetchAsync(string commit, CancellationToken cancellation)
+    public GitRemote Git { get; }
+
+    /// <summary>Whether this is not the leader. Compose then sees none of the shell's variables, as on the leader.</summary>
+    public bool IsPreview { get; init; }
+
+    public Task FetchAsync(string commit, CancellationToken cancellation) => Git.CheckOutAsync(_commit = commit, cancellation);
+
+    /// <summary>Decrypts and reads the project. Call it once, before <see cref="DeployAsync"/>.</summary>
+    /// <exception cref="CommandException">Also if the project needs something that the checkout lacks.</exception>
+    public async Task<ComposeProject> ReadAsync(CancellationToken cancellation)
     {
-        await GitAsync(["init", "-q"], cancellation);
-        await GitAsync(["fetch", "-q", "--depth=1", "--", settings.Url, commit], cancellation);
-        await GitAsync(["checkout", "-q", "FETCH_HEAD"], cancellation);
+        await PrepareFilesAsync(cancellation);
+        return await InFolderAsync(async () =>
+        {
+            await CheckSourcesAsync(cancellation);
+            try
+            {
+                var (compose, builds) = await DeployCommand.ReadStoredAsync(_settings.Arguments, cancellation);
+                _missing.CheckUsed(compose, builds);
+                CheckVariables(compose);
+                return compose;
+            }
+            catch (CommandException e)
+            {
+                _missing.Explain(e);
+                throw;
+            }
+        });
     }
 
     /// <param name="mode">--yes or --dry-run.</param>
-    public Task<DeployPlan> DeployAsync(
-        string commit, string mode, string? host, TextWriter output, CancellationToken cancellation) =>
-        InFolderAsync(commit, () => DeployCommand.DeployCommitAsync(
-            [.. settings.Arguments, mode], commit, host, output, cancellation), cancellation);
+    public Task<DeployPlan> DeployAsync(string mode, string? host, TextWriter output, CancellationToken cancellation) =>
+        InFolderAsync(() => DeployCommand.DeployCommitAsync([.. _settings.Arguments, mode], _commit, host, output, cancellation));
 
-    public Task<string> ProjectNameAsync(string commit, CancellationToken cancellation) =>
-        InFolderAsync(commit, () => DeployCommand.ProjectNameAsync(settings.Arguments, cancellation), cancellation);
+    public void Dispose() => _parent.Delete(recursive: true);
 
-    /// <summary>Decrypts the project, and runs an action with the folder as the process's working directory.</summary>
-    private async Task<T> InFolderAsync<T>(string commit, Func<Task<T>> action, CancellationToken cancellation)
+    /// <summary>Files that cannot be decrypted stay as they are: they may be for other clusters, with other keys.</summary>
+    private async Task PrepareFilesAsync(CancellationToken cancellation)
     {
-        List<string> files = [.. settings.Arguments.Zip(settings.Arguments.Skip(1)).Where(pair => pair.First == "-f").Select(pair => Path.Combine(Folder, pair.Second))];
-        // docker compose would go on to look in the folders above.
-        if (files.Count == 0)
-            files.AddRange(((string[])["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]).Select(name => Path.Combine(Folder, name)).Where(File.Exists));
-        if (files.Count == 0 || !files.TrueForAll(File.Exists))
-            throw new NoComposeFileException(
-                "the commit has no "
-                + $"{(files.Find(file => !File.Exists(file)) is { } missing ? Path.GetRelativePath(Folder, missing) : "compose.yaml in its root directory")}. "
-                + "Specify the Compose file with -f");
-        await DecryptAsync(new ProjectSources(files), cancellation);
-        var former = Environment.CurrentDirectory;
-        Environment.SetEnvironmentVariable("SKEP_COMMIT", commit);
-        Environment.SetEnvironmentVariable("PWD", Environment.CurrentDirectory = Folder);
+        foreach (var submodule in await Git.SubmodulesAsync(cancellation))
+            _missing.AddSubmodule(submodule);
+        var options = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+        foreach (var file in new DirectoryInfo(_folder).GetFiles("*", options).OrderBy(file => file.FullName, StringComparer.Ordinal))
+        {
+            var name = Path.GetRelativePath(_folder, file.FullName);
+            try
+            {
+                if (IsLfsPointer(file))
+                    _missing.AddLfsPointer(file.FullName);
+                else if (SopsFile.IsEncrypted(file))
+                    await SopsFile.DecryptAsync(_folder, name, _settings.SopsKey, GitRemote.Timeout, cancellation);
+            }
+            catch (CommandException e)
+            {
+                _missing.AddEncrypted(file.FullName, e.Message);
+            }
+        }
+    }
+
+    private static bool IsLfsPointer(FileInfo file) => file.Length < MaxLfsPointerBytes
+        && File.ReadAllBytes(file.FullName).AsSpan().StartsWith("version https://git-lfs.github.com/spec/"u8);
+
+    private async Task CheckSourcesAsync(CancellationToken cancellation)
+    {
+        var sources = await ProjectSources.FindAsync(_settings.Arguments, cancellation);
+        _missing.CheckNamed(sources, _settings.Arguments);
+        // Compose would go on to look in the folders above.
+        var isAbove = _folder.StartsWith($"{sources.Folder.TrimEnd('/')}/", StringComparison.Ordinal);
+        var absent = sources.Files.Count == 0 || isAbove
+            ? "compose.yaml in its root directory"
+            : sources.Files.Where(file => !File.Exists(file)).Select(file => Path.GetRelativePath(_folder, file)).FirstOrDefault();
+        if (absent is not null)
+            throw new NoComposeFileException($"the commit has no {absent}. Specify the Compose file with -f");
+    }
+
+    private void CheckVariables(ComposeProject compose)
+    {
+        if (_settings.IsFromRelease020 || ComposeOutput.UnsetVariables(compose.Warnings) is not [var first, ..] unset)
+            return;
+        throw new CommandException($"no value for {string.Join(", ", unset)}: GitOps does not see the variables of your shell. "
+            + $"Commit a .env file, which sops may encrypt, or allow an empty value with ${{{first}:-}}");
+    }
+
+    /// <summary>Runs an action with the folder as the process's working directory, and with the leader's variables.</summary>
+    private async Task<T> InFolderAsync<T>(Func<Task<T>> action)
+    {
+        var (formerFolder, formerVariables) = (Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
+        foreach (var name in formerVariables.Keys.Cast<string>())
+        {
+            if (IsPreview && !s_toolVariables.Contains(name.Split('_')[0], StringComparer.OrdinalIgnoreCase))
+                Environment.SetEnvironmentVariable(name, null);
+        }
+        Environment.SetEnvironmentVariable("SKEP_COMMIT", _commit);
+        Environment.SetEnvironmentVariable("PWD", Environment.CurrentDirectory = _folder);
         try
         {
             return await action();
         }
         finally
         {
-            Environment.SetEnvironmentVariable("PWD", Environment.CurrentDirectory = former);
-        }
-    }
-
-    public void Dispose() => _parent.Delete(recursive: true);
-
-    /// <summary>Decrypts in place. Files that the project does not name may be for other clusters, with other keys.</summary>
-    private async Task DecryptAsync(ProjectSources sources, CancellationToken cancellation)
-    {
-        var named = string.Join('\n', sources.ReadAll().Select(source => source.Text).Append(".env"));
-        var files = new DirectoryInfo(Folder).GetFiles("*", new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint });
-        foreach (var file in files.Where(file => file.Length < LargestEncrypted).Select(file => file.FullName).Where(IsEncrypted))
-        {
-            var start = new ProcessStartInfo("sops", ["--decrypt", "--in-place", file]) { WorkingDirectory = Folder };
-            if (settings.SopsKey is { } key)
-                start.Environment["SOPS_AGE_KEY"] = key;
-            var name = Path.GetRelativePath(Folder, file);
-            try
-            {
-                await ShellCommand.RunAsync(start, $"{name} cannot be decrypted{(settings.SopsKey is null ? " without --sops-key" : "")}", Limit, cancellation);
-            }
-            catch (CommandException) when (!named.Contains(Path.GetRelativePath(sources.Folder, file), StringComparison.Ordinal) && !settings.Arguments.Any(argument => argument.EndsWith(name, StringComparison.Ordinal)))
-            {
-                File.Delete(file);
-            }
-        }
-    }
-
-    private static bool IsEncrypted(string file) => File.ReadLines(file).Any(line => line.TrimStart(' ', '\t', '"') is ['m', 'a', 'c', ..] or ['s', 'o', 'p', 's', ..] && line.Contains("ENC[AES256_GCM,", StringComparison.Ordinal));
-
-    private async Task<string> GitAsync(string[] arguments, CancellationToken cancellation)
-    {
-        var start = new ProcessStartInfo("git", arguments) { WorkingDirectory = Folder, Environment = { ["GIT_TERMINAL_PROMPT"] = "0", ["GIT_ALLOW_PROTOCOL"] = "https:http:ssh:git:file", ["GIT_DIR"] = ".git", ["LC_ALL"] = "C" } };
-        if (settings.Token is { } token)
-        {
-            var login = Convert.ToBase64String(Encoding.UTF8.GetBytes(token.Contains(':', StringComparison.Ordinal) ? token : $"oauth2:{token}"));
-            start.Environment["GIT_CONFIG_PARAMETERS"] = $"'http.extraHeader=Authorization: Basic {login}' 'http.followRedirects=false'";
-        }
-        try
-        {
-            return await ShellCommand.RunAsync(start, "git", Limit, cancellation);
-        }
-        catch (CommandException e) when (e.Message.Contains("could not read Username", StringComparison.Ordinal))
-        {
-            throw new CommandException(settings.Token is null
-                ? "the repository is private, or its URL is wrong. Pass an access token with --token-file"
-                    : "the repository rejected the token from --token-file");
+            Environment.CurrentDirectory = formerFolder;
+            foreach (DictionaryEntry variable in formerVariables)
+                Environment.SetEnvironmentVariable((string)variable.Key, (string?)variable.Value);
         }
     }
 }

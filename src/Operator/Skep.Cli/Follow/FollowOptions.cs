@@ -31,7 +31,13 @@ internal sealed class FollowOptions
     private readonly Option<string?> _sopsKey = new("--sops-key") { Description = "With --follow: age key that decrypts sops-encrypted files", HelpName = "file" };
     private readonly Option<string?> _forge = new Option<string?>("--forge") { Description = "With --follow: report commit statuses to this kind of Git host", HelpName = string.Join('|', ForgeStatus.Kinds) }.AcceptOnlyFromAmong(ForgeStatus.Kinds);
 
-    public IEnumerable<Option<string?>> All => [_follow, _unfollow, _pause, _resume, _every, _token, _sopsKey, _forge];
+    private readonly Option<string?> _forgeUrl = new("--forge-url")
+    {
+        Description = "With --forge: the URL of a GitLab that is served under a path, such as https://example.com/gitlab",
+        HelpName = "url",
+    };
+
+    public IEnumerable<Option<string?>> All => [_follow, _unfollow, _pause, _resume, _every, _token, _sopsKey, _forge, _forgeUrl];
 
     public static async Task<IReadOnlyList<Wire.FollowedRepository>> ListAsync(DockerApi api, CancellationToken cancellation) =>
         [.. (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", AddressLabel))).Select(secret => Of(new() { Name = secret.Spec.Name, Labels = { secret.Spec.Labels ?? [] } })).OfType<Wire.FollowedRepository>()];
@@ -172,12 +178,12 @@ internal sealed class FollowOptions
     private static async Task<string> CheckAsync(
         FollowSettings settings, DeployWishes wishes, TextWriter output, CancellationToken cancellation)
     {
-        using var checkout = new Checkout(settings);
-        var head = await checkout.HeadAsync(cancellation);
-        await checkout.FetchAsync(head, cancellation);
+        using var checkout = new Checkout(settings) { IsPreview = true };
+        await checkout.FetchAsync(await checkout.Git.HeadAsync(cancellation), cancellation);
+        var compose = await checkout.ReadAsync(cancellation);
         if (wishes is { IsAgreed: true, IsPlan: false })
-            return await checkout.ProjectNameAsync(head, cancellation);
-        var plan = await checkout.DeployAsync(head, "--dry-run", wishes.Host, output, cancellation);
+            return compose.Project.Name;
+        var plan = await checkout.DeployAsync("--dry-run", wishes.Host, output, cancellation);
         if (wishes is { IsPlan: true, IsJson: true })
             Console.WriteLine(PlanJson.Of(plan).ToJsonString());
         return plan.Project;
@@ -221,7 +227,16 @@ internal sealed class FollowOptions
             throw new CommandException("the --token-file must contain one line: TOKEN or USER:TOKEN");
         if (arguments.GetValue(_forge) is not null && (token is null || !isHttp))
             throw new CommandException("--forge needs an https repository URL and --token-file");
-        return new(Directory.Exists(parts[0]) ? Path.GetFullPath(parts[0]) : parts[0], parts.ElementAtOrDefault(1) ?? "", wishes.Arguments, token, key, arguments.GetValue(_forge));
+        var forgeUrl = arguments.GetValue(_forgeUrl)?.TrimEnd('/');
+        if (forgeUrl is not null && (arguments.GetValue(_forge) is null || !Uri.IsWellFormedUriString(forgeUrl, UriKind.Absolute)
+            || !parts[0].StartsWith($"{forgeUrl}/", StringComparison.Ordinal)))
+            throw new CommandException("--forge-url needs --forge, and must be the beginning of the repository's URL");
+        var address = Directory.Exists(parts[0]) ? Path.GetFullPath(parts[0]) : parts[0];
+        return new(address, parts.ElementAtOrDefault(1) ?? "", wishes.Arguments, token, key, arguments.GetValue(_forge))
+        {
+            ForgeUrl = forgeUrl,
+            Version = 1,
+        };
 
         string? Read(Option<string?> option) => arguments.GetValue(option) is { } file ? TextFile.Read(file).Trim() : null;
     }

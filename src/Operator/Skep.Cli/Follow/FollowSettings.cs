@@ -10,6 +10,16 @@ namespace Skep.Cli.Follow;
 /// <param name="Forge">The kind of the forge that is told how commits stand; null for none.</param>
 internal sealed record FollowSettings(string Url, string Branch, IReadOnlyList<string> Arguments, string? Token, string? SopsKey, string? Forge)
 {
+    /// <summary>The forge's own URL, if it is served under a path.</summary>
+    public string? ForgeUrl { get; init; }
+
+    /// <summary>0 in the settings that release 0.2.0 has stored.</summary>
+    public int Version { get; init; }
+
+    /// <summary>Such a project keeps its commit status named skep, and an unset variable is only a warning.</summary>
+    [JsonIgnore]
+    public bool IsFromRelease020 => Version == 0;
+
     /// <summary>The folder that git clone would make. A project without a name is called so.</summary>
     [JsonIgnore]
     public string Folder => WithoutGit(Url).Split('/', ':')[^1] is not ("" or "." or "..") and var name ? name : "app";

@@ -28,19 +28,23 @@ internal static class LeaderCommand
             using var checkout = new Checkout(settings);
             if (arguments.GetValue(commit) is not { } wanted)
             {
-                Console.WriteLine(await checkout.HeadAsync(cancellation));
+                Console.WriteLine(await checkout.Git.HeadAsync(cancellation));
                 return;
             }
             await checkout.FetchAsync(wanted, cancellation);
             // A manager that is starting is not the fault of the commit.
             using var api = DockerApi.Connect(host: null);
             var all = await FollowOptions.ListAsync(api, cancellation);
-            await ForgeStatus.TellAsync(settings, wanted, Deploying, cancellation);
-            var (plan, why) = await DeployAsync(checkout, wanted, settings.Name, all, cancellation);
+            var branch = settings.Forge == "gitlab" ? await checkout.Git.BranchAsync(cancellation) : null;
+            var status = new ForgeStatus(settings, await ClusterNameAsync(api, cancellation), branch, wanted);
+            await status.TellAsync(Deploying, cancellation);
+            var (plan, why, notes) = await DeployAsync(checkout, settings.Name, all, cancellation);
             if (plan is not null)
                 await RecordAsync(api, settings.Name, plan, cancellation);
             var state = plan is null ? Failed : Deployed;
-            Console.WriteLine($"{state}\n{why}{(await ForgeStatus.TellAsync(settings, wanted, state, cancellation) is { } untold ? $"; {untold}" : "")}");
+            // The leader keeps only the beginning, so notes come last.
+            string?[] parts = [why, await status.TellAsync(state, cancellation), .. notes];
+            Console.WriteLine($"{state}\n{string.Join("; ", parts.OfType<string>())}");
         });
     }
 
@@ -54,6 +58,12 @@ internal static class LeaderCommand
         {
             return null;
         }
+    }
+
+    private static async Task<string> ClusterNameAsync(DockerApi api, CancellationToken cancellation)
+    {
+        var swarm = await api.ReadAsync<Types.Swarm>("/swarm", cancellation);
+        return View.ClusterName.Of(swarm.Spec.Labels).Text is [_, ..] name ? name : string.Concat(swarm.ID.Take(12));
     }
 
     /// <summary>A commit may neither start a second stack beside its project, nor take over that of another repository.</summary>
@@ -90,26 +100,29 @@ internal static class LeaderCommand
     }
 
     /// <returns>No plan if it has failed.</returns>
-    private static async Task<(DeployPlan? Plan, string Why)> DeployAsync(
-        Checkout checkout, string commit, string name, IReadOnlyList<Wire.FollowedRepository> all, CancellationToken cancellation)
+    private static async Task<(DeployPlan? Plan, string Why, IEnumerable<string> Notes)> DeployAsync(
+        Checkout checkout, string name, IReadOnlyList<Wire.FollowedRepository> all, CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(TimeSpan.FromHours(TimeoutHours));
         try
         {
-            CheckProject(await checkout.ProjectNameAsync(commit, timeout.Token), name, all);
-            var plan = await checkout.DeployAsync(commit, "--yes", host: null, TextWriter.Null, timeout.Token);
+            var compose = await checkout.ReadAsync(timeout.Token);
+            CheckProject(compose.Project.Name, name, all);
+            var plan = await checkout.DeployAsync("--yes", host: null, TextWriter.Null, timeout.Token);
             var changes = plan.Services.Where(step => step.IsChange).Select(step => $"{step.Name} {PlanJson.ChangeOf(step)}d")
                 .Concat(plan.Removed.Select(service => $"{service.Spec.Name} removed"));
-            return (plan, string.Join(", ", changes.DefaultIfEmpty("nothing changed")));
+            var notes = compose.Warnings.Select(warning => $"warning: {warning}")
+                .Concat(plan.Findings.Select(finding => $"note: {finding.Place}: {finding.Text}"));
+            return (plan, string.Join(", ", changes.DefaultIfEmpty("nothing changed")), notes);
         }
         catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException && !cancellation.IsCancellationRequested)
         {
-            return (null, e.Message.ReplaceLineEndings(" "));
+            return (null, e.Message.ReplaceLineEndings(" "), []);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (null, $"timed out after {TimeoutHours} hours");
+            return (null, $"timed out after {TimeoutHours} hours", []);
         }
     }
 }

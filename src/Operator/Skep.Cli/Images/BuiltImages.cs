@@ -1,77 +1,102 @@
-using System.Text.Json;
+using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Compose.Model;
 using Skep.Images;
+using Skep.Images.Builds;
+using Skep.Planning;
+using Skep.Planning.Specs;
 
 namespace Skep.Cli.Images;
 
-/// <summary>The images that a project builds. They go to the cluster's image store, without a registry or an account.</summary>
+/// <summary>Brings the images that a project builds into the built-in registry, unless it has them already.</summary>
 internal sealed class BuiltImages : IDisposable
 {
-    private const int ShownOfId = 12;
-
+    private readonly ComposeProject _compose;
+    private readonly ProjectBuilds _builds;
     private readonly StoreService _service;
-    private readonly List<string> _built;
+    private readonly TextWriter _output;
     private readonly List<(string Name, string Tag, ImageArchive Archive)> _missing = [];
+
+    /// <summary>Images that the registry has without the hash of their inputs.</summary>
+    private readonly List<(ImageRecord Image, string Tag)> _untagged = [];
+    private readonly List<string> _lines = [];
     private StoreClient? _store;
 
-    /// <param name="all">Whether images are built too that a registry may have.</param>
-    public BuiltImages(Project project, bool all, StoreService service)
+    public BuiltImages(ComposeProject compose, ProjectBuilds builds, StoreService service, TextWriter output)
     {
-        _service = service;
-        _built = [.. project.Services.Where(pair => pair.Value.Build is { ValueKind: JsonValueKind.Object } && (all || IsLocal(pair.Value.Image))).Select(pair => pair.Key)];
-        Project = project with { Services = project.Services.ToDictionary(pair => pair.Key, pair => _built.Contains(pair.Key) ? pair.Value with { Image = pair.Value.Image ?? $"{project.Name}-{pair.Key}" } : pair.Value) };
+        (_compose, _builds, _service, _output) = (compose, builds, service, output);
+        Project = compose.Project;
+        Change(builds.Inputs.Keys, (key, wanted) => wanted with { Image = builds.ImageOf(key) });
     }
 
-    /// <summary>The project. Its services have the images as docker compose names them, and those of the store once they are built.</summary>
+    /// <summary>The project, with the images as Compose names them, and with those of the registry after the build.</summary>
     public Project Project { get; private set; }
 
-    /// <summary>Whether the store lacks an image.</summary>
+    /// <summary>Whether the registry lacks an image.</summary>
     public bool AreMissing => _missing.Count > 0;
 
-    /// <summary>Builds the images. Nothing is changed in the cluster yet.</summary>
-    /// <param name="options">Those of docker compose that choose files, profiles and variables.</param>
-    /// <param name="folder">That of the project.</param>
-    /// <returns>Whether there were any.</returns>
-    public async Task<bool> BuildAsync(IReadOnlyList<string> options, string folder, CancellationToken cancellation)
+    /// <summary>Builds the images whose inputs the registry does not know. Nothing is changed in the cluster yet.</summary>
+    /// <param name="services">Those that are deployed.</param>
+    /// <param name="rebuilds">Whether all are built, from the newest base images.</param>
+    /// <returns>Whether any of the services has a built image.</returns>
+    public async Task<bool> BuildAsync(
+        IReadOnlyList<WantedService> services, DockerApi api, bool rebuilds, CancellationToken cancellation)
     {
-        if (_built.Count == 0)
+        var users = services.Where(service => _builds.BuilderOf(service.Key) is not null)
+            .ToLookup(service => _builds.BuilderOf(service.Key)!);
+        if (users.Count == 0)
             return false;
-        await LocalDocker.BuildAsync(options, _built, cancellation);
         _store = await _service.FindAsync(cancellation);
-        var present = _store is null ? [] : await _store.ListAsync(cancellation);
-        var commit = await Commit.OfAsync(folder, cancellation);
-        var services = new Dictionary<string, Service>(Project.Services);
-        foreach (var key in _built)
+        var records = (_store is null ? [] : await _store.ListAsync(cancellation)).ToLookup(record => record.Name);
+        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var running = await api.ListAsync<Types.Service>(
+            "/services", cancellation, ("label", $"{Docker.DockerLabels.Stack}={Project.Name}"));
+        List<Types.ServiceSpec> Present(string key) =>
+            [.. running.Select(service => service.Spec).Where(spec => users[key].Any(user => user.Name == spec.Name))];
+        StoredBuilds Stored(string key) => new(records[NameOf(key)], Present(key).Select(spec => spec.Image()));
+
+        var builder = new ImageBuilder(_compose, _builds, _output);
+        List<ImageBuild> needed = [];
+        foreach (var group in users)
         {
-            var wanted = services[key];
-            var (id, platform) = await LocalDocker.InspectAsync(wanted.Image!, cancellation);
-            services[key] = wanted with
+            var architectures = BuildPlatform.Candidates([.. group.Select(user => user.Spec)], Present(group.Key), nodes);
+            var build = await builder.PrepareAsync(group.Key, PlatformOf(group.Key, architectures), cancellation);
+            if (rebuilds || Stored(build.Key).WithHash(build.Hash) is not { } record)
             {
-                Image = await PlaceAsync($"{Project.Name}/{key.ToLowerInvariant()}", wanted.Image!, id, commit, present, cancellation),
-                // Nodes with another processor cannot run it.
-                Platform = wanted.Platform ?? (IsForSeveral(wanted) ? null : platform),
-            };
+                needed.Add(build);
+                continue;
+            }
+            Use(build, group, Stored(build.Key).ReferenceOf(record));
+            _lines.Add($"keep    {record.Name}  (not built: its sources are unchanged. For newer base images: --rebuild)");
         }
-        Project = Project with { Services = services };
+        var commit = await Commit.OfAsync(_compose.Sources.Folder, cancellation);
+        await foreach (var (build, image) in builder.BuildAsync(needed, rebuilds, cancellation))
+        {
+            var tag = BuiltTag.Of(commit, build.Hash, image.Id);
+            Use(build, users[build.Key], await PlaceAsync(build, image.Id, tag, Stored(build.Key), cancellation));
+        }
         return true;
     }
 
     /// <summary>For the plan.</summary>
-    public IEnumerable<string> Lines() => _missing.Select(image =>
-        $"push    {image.Name}:{image.Tag}  ({PushProgress.Megabytes(image.Archive.Parts.Sum(part => part.Size))}; only missing layers are uploaded)");
+    public IEnumerable<string> Lines() => _lines.Concat(_missing.Select(image =>
+        $"push    {image.Name}:{image.Tag}  ({PushProgress.Megabytes(image.Archive.Parts.Sum(part => part.Size))}; "
+        + "only missing layers are uploaded)"));
 
-    /// <summary>Sends what the store lacks.</summary>
-    public async Task PushAsync(TextWriter output, CancellationToken cancellation)
+    /// <summary>Sends what the registry lacks.</summary>
+    public async Task PushAsync(CancellationToken cancellation)
     {
-        if (_missing.Count == 0)
+        if (_missing.Count + _untagged.Count == 0)
             return;
         _store?.Dispose();
         _store = await _service.NeedAsync(cancellation);
+        foreach (var (image, tag) in _untagged)
+            await _store.TagAsync(image, tag, cancellation);
+        _untagged.Clear();
         foreach (var (name, tag, archive) in _missing)
         {
-            var done = await _store.PushAsync(archive, name, tag, isDeployed: true, new PushProgress(name, output), cancellation);
-            output.WriteLine(
+            var done = await _store.PushAsync(archive, name, tag, isDeployed: true, new PushProgress(name, _output), cancellation);
+            _output.WriteLine(
                 $"pushed {name}:{tag}, uploaded {PushProgress.Megabytes(done.Sent)} of "
                 + $"{PushProgress.Megabytes(done.Size)}");
             archive.Dispose();
@@ -80,7 +105,7 @@ internal sealed class BuiltImages : IDisposable
     }
 
     /// <summary>Removes images of former deployments that no service needs any more.</summary>
-    public async Task SweepAsync(TextWriter output, CancellationToken cancellation)
+    public async Task SweepAsync(CancellationToken cancellation)
     {
         try
         {
@@ -89,7 +114,7 @@ internal sealed class BuiltImages : IDisposable
         }
         catch (CommandException e)
         {
-            output.WriteLine($"note: old images were not removed; the next deployment retries: {e.Message}");
+            _output.WriteLine($"note: old images were not removed; the next deployment retries: {e.Message}");
         }
     }
 
@@ -100,21 +125,53 @@ internal sealed class BuiltImages : IDisposable
         _store?.Dispose();
     }
 
-    /// <summary>Whether no registry can have it from this user: only Docker itself pushes names without a slash.</summary>
-    private static bool IsLocal(string? image) => image is null || !image.Contains('/', StringComparison.Ordinal);
+    private string NameOf(string key) => $"{Project.Name}/{key.ToLowerInvariant()}";
 
-    private static bool IsForSeveral(Service service) => service.Build!.Value.TryGetProperty("platforms", out var platforms) && platforms is { ValueKind: JsonValueKind.Array } && platforms.GetArrayLength() > 1;
+    /// <summary>The platform that suits the nodes. It says so if some of them are left out, or all.</summary>
+    private string PlatformOf(string key, IReadOnlyList<string> architectures)
+    {
+        List<string> ofNodes = [.. architectures.DefaultIfEmpty("amd64").Select(architecture => $"linux/{architecture}")];
+        var given = _builds.PlatformsOf(key);
+        if (given.Count == 0 && ofNodes.Count > 1)
+        {
+            _lines.Add($"note: services.{key}.build: its image is for {ofNodes[0]}, so nodes with "
+                + $"{string.Join(", ", ofNodes.Skip(1))} do not run it. To change that, set 'platform' or 'build.platforms'");
+        }
+        else if (given.Count > 0 && !given.Any(platform => platform.Split('/').Intersect(architectures).Any()))
+        {
+            _output.WriteLine($"warning: {key} is built for {string.Join(", ", given)}, but its nodes are {string.Join(", ", ofNodes)}");
+        }
+        return ofNodes[0];
+    }
 
     /// <returns>The name by which nodes pull the image.</returns>
-    private async Task<string> PlaceAsync(string name, string local, string id, string? commit, IReadOnlyList<ImageRecord> present, CancellationToken cancellation)
+    private async Task<string> PlaceAsync(ImageBuild build, string id, string tag, StoredBuilds stored, CancellationToken cancellation)
     {
-        id = id.Split(':')[^1][..ShownOfId];
-        // The same content keeps the tag of the commit that brought it, so nothing changes in the cluster.
-        if (present.FirstOrDefault(record => record.Name == name && record.Tag.Split('-')[^1] == id) is { } found)
-            return $"{StoreService.Registry}/{name}:{found.Tag}@{found.Digest}";
-        var archive = await LocalDocker.SaveAsync(local, cancellation);
-        var tag = commit is null ? id : $"{commit}-{id}";
-        _missing.Add((name, tag, archive));
-        return $"{StoreService.Registry}/{name}:{tag}@{archive.Root.Digest}";
+        // The builder's cache has given an image that the registry has, so nothing changes in the cluster.
+        if (stored.WithId(id) is { } found)
+        {
+            if (build.Hash is not null)
+                _untagged.Add((found, tag));
+            return stored.ReferenceOf(found);
+        }
+        var archive = await LocalDocker.SaveAsync(_builds.ImageOf(build.Key), cancellation);
+        _missing.Add((NameOf(build.Key), tag, archive));
+        return $"{StoreService.Registry}/{NameOf(build.Key)}:{tag}@{archive.Root.Digest}";
+    }
+
+    /// <summary>Gives services the image, and keeps them off nodes of other architectures.</summary>
+    private void Use(ImageBuild build, IEnumerable<WantedService> users, string reference) =>
+        Change(users.Select(user => user.Key), (_, wanted) => wanted with
+        {
+            Image = reference,
+            Platform = wanted.Platform ?? (build.Platforms is [var only] ? only : null),
+        });
+
+    private void Change(IEnumerable<string> keys, Func<string, Service, Service> change)
+    {
+        var services = new Dictionary<string, Service>(Project.Services);
+        foreach (var key in keys)
+            services[key] = change(key, services[key]);
+        Project = Project with { Services = services };
     }
 }

@@ -1,36 +1,73 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Images;
+using Skep.Planning;
 
 namespace Skep.Cli.Images;
 
-/// <summary>Images of the user's own engine, by his docker command.</summary>
+/// <summary>The engine that builds.</summary>
+/// <param name="Name">Its hostname.</param>
+/// <param name="Platform">Such as linux/amd64.</param>
+internal sealed record LocalEngine(string Name, string Platform);
+
+/// <summary>An image of that engine.</summary>
+/// <param name="Content">Its layers and main settings, without times.</param>
+/// <param name="HasTriggers">Whether it has ONBUILD instructions.</param>
+internal sealed record LocalImage(string Id, string Platform, string Content, bool IsFromRegistry, bool HasTriggers);
+
+/// <summary>The engine that the user's docker command talks to.</summary>
 internal static class LocalDocker
 {
-    /// <summary>Builds services of a Compose project. What docker compose says is on standard error.</summary>
-    /// <param name="options">Those that choose files, profiles and variables.</param>
-    public static async Task BuildAsync(IReadOnlyList<string> options, IEnumerable<string> services, CancellationToken cancellation)
+    private static readonly string[] s_settings = ["Env", "Entrypoint", "Cmd", "User", "WorkingDir"];
+
+    /// <exception cref="CommandException">It cannot be reached.</exception>
+    public static async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
     {
-        var hasPlugin = (await RunAsync("docker", ["compose", "version"], output: null, cancellation)).Code == 0;
-        var (program, first) = hasPlugin ? ("docker", new[] { "compose" }) : ("docker-compose", []);
-        // The builder's notes have the time in them: with them, no two images are the same.
-        using var process = Start(program, [.. first, .. options, "build", .. services], redirectsErrors: false, ("BUILDX_NO_DEFAULT_ATTESTATIONS", "1"));
-        await using var errors = Console.OpenStandardError();
-        await process.StandardOutput.BaseStream.CopyToAsync(errors, cancellation);
-        await process.WaitForExitAsync(cancellation);
-        if (process.ExitCode != 0)
-            throw new CommandException("docker compose build failed; see its output above");
+        var (output, errors) = await ReadAsync(["info", "--format", "{{.Name}} {{.OSType}} {{.Architecture}}"], cancellation);
+        return output?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var name, var os, var architecture]
+            ? new(name, $"{os}/{BuildPlatform.Normalize(architecture)}")
+            : throw new CommandException($"cannot build, because the docker command reaches no engine: {errors.TrimEnd('.')}. "
+                + "-H only says where to deploy. To build on a manager, choose the cluster with a Docker context or DOCKER_HOST");
     }
 
-    /// <summary>The id of an image, which changes with its content, and the platform that it is for, such as linux/amd64.</summary>
-    public static async Task<(string Id, string Platform)> InspectAsync(string image, CancellationToken cancellation)
+    /// <returns>Null if the engine has no such image, or cannot be reached.</returns>
+    public static async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
     {
-        using var output = new MemoryStream();
-        var (code, errors) = await RunAsync("docker", ["image", "inspect", "--format", "{{.Id}} {{.Os}}/{{.Architecture}}", image], output, cancellation);
-        return code == 0 && Encoding.UTF8.GetString(output.ToArray()).Trim().Split(' ') is [var id, var platform] ? (id, platform) : throw new CommandException(
-            $"the local engine has no image {image}: {errors}");
+        var (output, _) = await ReadAsync(["image", "inspect", "--", image], cancellation);
+        if (output is null || JsonNode.Parse(output) is not JsonArray { Count: > 0 } found || found[0] is not { } json)
+            return null;
+        var settings = s_settings.Select(name => json["Config"]?[name]?.ToJsonString() is { } value and not ("\"\"" or "[]") ? value : "");
+        return new(
+            $"{json["Id"]}",
+            $"{json["Os"]}/{json["Architecture"]}",
+            string.Join(' ', settings.Prepend(json["RootFS"]?["Layers"]?.ToJsonString())),
+            IsFromRegistry: json["RepoDigests"] is JsonArray { Count: > 0 },
+            HasTriggers: json["Config"]?["OnBuild"] is JsonArray { Count: > 0 });
+    }
+
+    public static async Task PullAsync(string image, string platform, CancellationToken cancellation)
+    {
+        if (await ReadAsync(["image", "pull", "--quiet", "--platform", platform, "--", image], cancellation) is (null, var errors))
+            throw new CommandException($"cannot pull the base image {image}: {errors}");
+    }
+
+    /// <summary>Runs a program with all its output on standard error.</summary>
+    /// <param name="input">Its standard input; null for that of skep.</param>
+    /// <returns>Whether it has succeeded.</returns>
+    public static async Task<bool> RunVisiblyAsync(ProcessStartInfo start, string? input, CancellationToken cancellation)
+    {
+        start.RedirectStandardInput = input is not null;
+        using var process = Start(start);
+        await using var errors = Console.OpenStandardError();
+        var copy = process.StandardOutput.BaseStream.CopyToAsync(errors, cancellation);
+        await ComposeProgram.WriteInputAsync(process, input, cancellation);
+        await copy;
+        await process.WaitForExitAsync(cancellation);
+        return process.ExitCode == 0;
     }
 
     /// <summary>Takes an image out of the engine, into a temporary file.</summary>
@@ -41,7 +78,7 @@ internal static class LocalDocker
         {
             await using (var output = File.Create(file))
             {
-                var (code, errors) = await RunAsync("docker", ["image", "save", image], output, cancellation);
+                var (code, errors) = await RunAsync(["image", "save", image], output, cancellation);
                 if (code != 0)
                     throw new CommandException($"cannot export {image} from the local engine: {errors}");
             }
@@ -54,13 +91,21 @@ internal static class LocalDocker
         }
     }
 
-    private static async Task<(int Code, string Errors)> RunAsync(string program, string[] arguments, Stream? output, CancellationToken cancellation)
+    /// <returns>No output if it has failed.</returns>
+    private static async Task<(string? Output, string Errors)> ReadAsync(string[] arguments, CancellationToken cancellation)
     {
-        using var process = Start(program, arguments, redirectsErrors: true);
+        using var output = new MemoryStream();
+        var (code, errors) = await RunAsync(arguments, output, cancellation);
+        return (code == 0 ? Encoding.UTF8.GetString(output.ToArray()).Trim() : null, errors);
+    }
+
+    private static async Task<(int Code, string Errors)> RunAsync(string[] arguments, Stream output, CancellationToken cancellation)
+    {
+        using var process = Start(new("docker", arguments) { RedirectStandardError = true });
         try
         {
             var errors = process.StandardError.ReadToEndAsync(cancellation);
-            await process.StandardOutput.BaseStream.CopyToAsync(output ?? Stream.Null, cancellation);
+            await process.StandardOutput.BaseStream.CopyToAsync(output, cancellation);
             await process.WaitForExitAsync(cancellation);
             return (process.ExitCode, (await errors).Trim());
         }
@@ -71,11 +116,9 @@ internal static class LocalDocker
         }
     }
 
-    private static Process Start(string program, string[] arguments, bool redirectsErrors, params ReadOnlySpan<(string Name, string Value)> variables)
+    private static Process Start(ProcessStartInfo start)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = redirectsErrors };
-        foreach (var (name, value) in variables)
-            start.Environment[name] = value;
+        start.RedirectStandardOutput = true;
         try
         {
             return Process.Start(start)!;
@@ -83,8 +126,8 @@ internal static class LocalDocker
         catch (Win32Exception)
         {
             throw new CommandException(
-                $"{program} is not installed on this machine, and is needed to build and push images. Install "
-                + "docker-cli and docker-compose-plugin (docker-compose in Debian and Ubuntu)");
+                $"{start.FileName} is not installed on this machine, and is needed to build and push images. "
+                + "See https://docs.docker.com/engine/install/");
         }
     }
 }

@@ -1,0 +1,14 @@
+using Skep.Compose.Model;
+
+namespace Skep.Cli.Deploy;
+
+/// <summary>A project as Compose has read it on this machine.</summary>
+/// <param name="Options">Those of docker compose that choose files, profiles and variables.</param>
+/// <param name="Variables">The values of the variables that configs and secrets name, as Compose sees them.</param>
+/// <param name="Warnings">Those of Compose.</param>
+internal sealed record ComposeProject(
+    Project Project,
+    ProjectSources Sources,
+    IReadOnlyList<string> Options,
+    IReadOnlyDictionary<string, string> Variables,
+    IReadOnlyList<string> Warnings);

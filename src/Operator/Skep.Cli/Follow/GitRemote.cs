@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using System.Text;
+using System.Text.RegularExpressions;
+using Skep.Client;
+
+namespace Skep.Cli.Follow;
+
+/// <summary>Runs git for a followed repository, in a folder. The token reaches it as a variable.</summary>
+internal sealed partial class GitRemote(FollowSettings settings, string folder)
+{
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
+
+    private const string BranchPrefix = "refs/heads/";
+    private const string SubmoduleMode = "160000 ";
+
+    /// <summary>The commit at the head of the branch.</summary>
+    public async Task<string> HeadAsync(CancellationToken cancellation)
+    {
+        var name = settings.Branch.Length == 0 ? "HEAD" : BranchPrefix + settings.Branch;
+        var lines = await ContactAsync(["ls-remote"], name, cancellation);
+        return lines.Split('\n').Select(line => line.Split('\t')).FirstOrDefault(line => line[^1] == name)?[0]
+            ?? throw new CommandException(settings.Branch.Length == 0
+                ? "the repository has no default branch. Specify one, such as #main"
+                : $"the repository has no branch {settings.Branch}");
+    }
+
+    /// <summary>The followed branch; null if that is the default one, and the server does not name it.</summary>
+    public async Task<string?> BranchAsync(CancellationToken cancellation) => settings.Branch.Length > 0
+        ? settings.Branch
+        : (await ContactAsync(["ls-remote", "--symref"], "HEAD", cancellation)).Split('\t', '\n')
+            .FirstOrDefault(field => field.StartsWith($"ref: {BranchPrefix}", StringComparison.Ordinal))?[$"ref: {BranchPrefix}".Length..];
+
+    public async Task CheckOutAsync(string commit, CancellationToken cancellation)
+    {
+        await RunAsync(["init", "-q"], cancellation);
+        await ContactAsync(["fetch", "-q", "--depth=1"], commit, cancellation);
+        await RunAsync(["checkout", "-q", "FETCH_HEAD"], cancellation);
+    }
+
+    /// <summary>The paths of the submodules in the checkout.</summary>
+    public async Task<IEnumerable<string>> SubmodulesAsync(CancellationToken cancellation) =>
+        !File.Exists(Path.Combine(folder, ".gitmodules"))
+            ? []
+            : (await RunAsync(["ls-files", "--stage", "-z"], cancellation)).Split('\0')
+                .Where(entry => entry.StartsWith(SubmoduleMode, StringComparison.Ordinal))
+                .Select(entry => Path.Combine(folder, entry.Split('\t', 2)[1]));
+
+    /// <summary>
+    /// With a token, git follows no redirect, which could take the token elsewhere. GitLab redirects a URL without .git.
+    /// </summary>
+    private async Task<string> ContactAsync(string[] command, string revision, CancellationToken cancellation)
+    {
+        foreach (var url in new[] { settings.Url, $"{FollowSettings.WithoutGit(settings.Url)}.git" }.Distinct())
+        {
+            try
+            {
+                return await RunAsync([.. command, "--", url, revision], cancellation);
+            }
+            catch (CommandException e) when (Redirect().IsMatch(e.Message))
+            {
+                // Try the next one.
+            }
+        }
+        throw new CommandException(
+            $"{settings.Url} redirects to another address, to which the token is not sent. Follow that address instead");
+    }
+
+    private async Task<string> RunAsync(string[] arguments, CancellationToken cancellation)
+    {
+        var start = new ProcessStartInfo("git", arguments)
+        {
+            WorkingDirectory = folder,
+            Environment =
+            {
+                ["GIT_TERMINAL_PROMPT"] = "0",
+                ["GIT_ALLOW_PROTOCOL"] = "https:http:ssh:git:file",
+                ["GIT_DIR"] = ".git",
+                ["LC_ALL"] = "C",
+            },
+        };
+        if (settings.Token is { } token)
+        {
+            var login = token.Contains(':', StringComparison.Ordinal) ? token : $"oauth2:{token}";
+            var header = $"Authorization: Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}";
+            start.Environment["GIT_CONFIG_PARAMETERS"] = $"'http.extraHeader={header}' 'http.followRedirects=false'";
+        }
+        try
+        {
+            return await ShellCommand.RunAsync(start, "git", Timeout, cancellation);
+        }
+        catch (CommandException e) when (e.Message.Contains("could not read Username", StringComparison.Ordinal))
+        {
+            throw new CommandException(settings.Token is null
+                ? "the repository is private, or its URL is wrong. Pass an access token with --token-file"
+                : "the repository rejected the token from --token-file");
+        }
+    }
+
+    [GeneratedRegex(@"returned error: 30\d")]
+    private static partial Regex Redirect();
+}
