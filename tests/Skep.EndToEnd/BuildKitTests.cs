@@ -6,13 +6,13 @@ namespace Skep.EndToEnd;
 /// <summary>Builds with buildx through the manager's socket. The engine fetches files and secrets over the client's session.</summary>
 public sealed class BuildKitTests(SecondCluster second) : SecondClusterTest(second), IDisposable
 {
-    private const string Dockerfile = """
+    internal const string Dockerfile = """
         FROM box:1
         COPY greeting /greeting
         RUN --mount=type=secret,id=word cat /run/secrets/word >>/greeting
         """;
 
-    private const string Project = """
+    internal const string Project = """
         services:
           app:
             image: built-by-compose:1

@@ -32,7 +32,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         await PushAsync("two", "cat /word; sleep 1d");
         await SeeAsync("docker service logs --raw shop_web", "two");
         Cluster.Measure("from a push until it runs", clock.Elapsed.TotalSeconds, "s");
-        await SeeAsync("skep status", "deployed (shop_web updated)");
+        await SeeAsync("skep status", "deployed (shop_web updated; note: services.");
 
         // Nothing takes the place of a source that works.
         Assert.Contains("no branch typo", await RefusalAsync("--follow ../shop.git#typo"));
@@ -126,6 +126,69 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         Assert.Contains("cannot be decrypted without --sops-key", await ShellAsync("! skep deploy --follow ../shop.git#main --yes 2>&1"));
         await ShellAsync("skep deploy --follow ../shop.git#main --sops-key ../key --yes");
         await SeeAsync("docker service logs --raw shop_web", "hidden 4711");
+
+        // The name of this file says nothing about its format, and only the commit's variables count.
+        await ShellAsync("""
+            sops="sops -e -i --age $(age-keygen -y ../key)"
+            echo TOKEN=t0815 >.env.production; $sops --input-type dotenv --output-type dotenv .env.production
+            age-keygen -o ../other; mkdir staging; echo 'a: b' >staging/users.yaml
+            sops -e -i --age $(age-keygen -y ../other) staging/users.yaml
+            """);
+        await WriteAsync("""
+            services:
+              web: { image: "box:1", command: [sh, -c, "cat /run/secrets/token; echo; sleep 1d"], stop_signal: KILL, secrets: [token] }
+            secrets: { token: { environment: TOKEN } }
+            """);
+        const string Follow = "--follow ../shop.git#main --sops-key ../key --env-file .env.production";
+        await ShellAsync($"{CommitAndPush}; TOKEN=mine skep deploy {Follow} --yes");
+        await SeeAsync("docker service logs --raw shop_web", "t0815");
+
+        await ShellAsync($"sed -i 's|secrets: .token.|volumes: [./staging:/conf:ro]|' compose.yaml; {CommitAndPush}");
+        Assert.Contains("failed (staging/users.yaml cannot be decrypted", await RefusalAsync(Follow));
+        await EndAsync();
+    }
+
+    [Fact]
+    [Trait("Category", "long")]
+    public async Task A_commit_fails_for_what_its_checkout_lacks()
+    {
+        const string Follow = "--follow ../shop.git#main";
+        await BeginAsync();
+        await ShellAsync("""
+            mkdir theme assets app
+            printf '[submodule "theme"]\npath = theme\nurl = ../theme.git\n' >.gitmodules
+            git update-index --add --cacheinfo 160000,1111111111111111111111111111111111111111,theme
+            printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%064d\nsize 5\n' 0 >assets/logo.png
+            printf 'FROM box:1\nCOPY . /app\n' >Dockerfile
+            """);
+        async Task PushWithAsync(string setting)
+        {
+            await WriteAsync($$"""services: { web: { image: "box:1", command: sleep 1d, stop_signal: KILL, {{setting}} } }""");
+            await ShellAsync(CommitAndPush);
+        }
+
+        (string Setting, string Reason)[] cases =
+        [
+            ("volumes: [./theme/css:/css]", "theme is a Git submodule"),
+            ("env_file: theme/env", "theme is a Git submodule"),
+            ("volumes: [./assets:/assets]", "assets/logo.png is stored in Git LFS"),
+            ("build: .", "theme is a Git submodule"),
+            ("volumes: [../shared:/shared]", "../shared, which is outside the repository"),
+            ("environment: [\"PW=${DB_PASSWORD}\"]", "no value for DB_PASSWORD"),
+        ];
+        foreach (var (setting, reason) in cases)
+        {
+            await PushWithAsync(setting);
+            Assert.Contains(reason, await ShellAsync($"! DB_PASSWORD=mine skep deploy {Follow} --plan 2>&1"));
+        }
+        Assert.Contains("failed (no value for DB_PASSWORD", await RefusalAsync(Follow));
+        Assert.DoesNotContain("shop", await ShellAsync("docker stack ls"));
+
+        // What the project does not use may be missing.
+        await PushWithAsync("environment: [\"PW=${DB_PASSWORD:-}\"]");
+        await ShellAsync("mv compose.yaml prod.yaml; echo COMPOSE_FILE=prod.yaml >.env; " + CommitAndPush);
+        await ShellAsync($"skep deploy {Follow} --yes");
+        await SeeAsync("skep history --kind repository", "note: services.web.image: cannot look up box:1");
         await EndAsync();
     }
 
@@ -160,6 +223,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
             Assert.Contains("--token-file", await ShellAsync($"{push}; ! skep deploy --follow http://{forge}/team/shop.git --yes 2>&1"));
             await ShellAsync($"skep deploy --follow http://{forge}/team/shop.git --token-file ../token --forge gitea --yes");
             Assert.Contains("\"state\":\"success\"", await ShellAsync(status));
+            Assert.Matches("\"context\":\"skep/[^/\"]+/shop\"", await ShellAsync(status));
             await PushAsync("two", Crash);
             await SeeAsync($"{push}; {status}", "\"state\":\"failure\"");
             await EndAsync();
@@ -203,6 +267,8 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         echo {{word}} >word; echo same >conf; {{before}}
         {{CommitAndPush}}
         """);
+
+    private Task WriteAsync(string project) => File.WriteAllTextAsync($"{_folder.FullName}/work/compose.yaml", project);
 
     private Task<string> RefusalAsync(string options) => ShellAsync($"! skep deploy {options} --yes 2>&1");
 

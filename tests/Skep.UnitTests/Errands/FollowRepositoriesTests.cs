@@ -78,6 +78,7 @@ public sealed class FollowRepositoriesTests
     [InlineData("github", "https://github.com/a/b.git", "https://api.github.com/repos/a/b/statuses/c1")]
     [InlineData("gitlab", "https://git.example.com/a/b/c", "https://git.example.com/api/v4/projects/a%2Fb%2Fc/statuses/c1")]
     [InlineData("gitea", "https://git.example.com:3000/a/b.git/", "https://git.example.com:3000/api/v1/repos/a/b/statuses/c1")]
+    [InlineData("gitea", "https://example.com/git/a/b.git", "https://example.com/git/api/v1/repos/a/b/statuses/c1")]
     public void Each_forge_has_its_address(string forge, string repository, string address) => Assert.Equal(address, ForgeStatus.AddressOf(forge, new(repository), "c1").AbsoluteUri);
 
     private sealed class Repositories : IRepositories

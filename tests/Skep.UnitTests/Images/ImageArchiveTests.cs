@@ -34,6 +34,14 @@ public sealed class ImageArchiveTests
         Assert.Equal(archive.Images.Select(image => image.Digest), archive.Root.Needs);
     }
 
+    [Fact]
+    public async Task An_archive_without_its_layers_is_refused_with_the_cause()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => OpenAsync(SampleArchive.Layout(("linux/amd64", null))));
+        Assert.Contains("containerd image store", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("from its own registry", failure.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("no archive")]

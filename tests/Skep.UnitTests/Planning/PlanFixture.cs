@@ -123,7 +123,7 @@ public abstract class PlanFixture
         Releases.AddRange(plan.Adopted);
         Releases.Add(new(
             "shop", Releases.Count + 1)
-        { Outcome = Release.Succeeded, Previous = Releases.Count, Content = plan.Release });
+        { Outcome = Release.Succeeded, Previous = Releases.Count, Content = plan.Record });
     }
 
     protected void Answer(string volume, string[] found, params string[] missing) =>

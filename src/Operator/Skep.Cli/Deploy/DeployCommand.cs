@@ -109,9 +109,6 @@ internal sealed class DeployCommand
         var (isDryRun, isJson) = (_release.Confirmation.IsDryRun(arguments), arguments.GetValue(_release.Json));
         if (arguments.GetValue(_keep) is < 1 or > MaxKeptReleases)
             throw new CommandException($"{_keep.Name} must be from 1 to {MaxKeptReleases}");
-        // The parser takes an unknown option for a service.
-        if (arguments.GetValue(_services)?.FirstOrDefault(service => service.StartsWith('-')) is { } unknown)
-            throw new CommandException($"unknown option {unknown}. See: skep deploy --help");
         if (_follow.All.Any(option => arguments.GetValue(option) is not null))
         {
             var oneOff = arguments.GetValue(_release.Abandon) is [_, ..] ? _release.Abandon.Name

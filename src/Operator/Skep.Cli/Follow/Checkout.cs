@@ -48,9 +48,9 @@ internal sealed class Checkout : IDisposable
         await PrepareFilesAsync(cancellation);
         return await InFolderAsync(async () =>
         {
-            await CheckSourcesAsync(cancellation);
             try
             {
+                await CheckSourcesAsync(cancellation);
                 var (compose, builds) = await DeployCommand.ReadStoredAsync(_settings.Arguments, cancellation);
                 _missing.CheckUsed(compose, builds);
                 CheckVariables(compose);

@@ -45,7 +45,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
             {
                 await RunAsync(batch, engine, isFresh, cancellation);
                 foreach (var build in samePlatforms.Where(build => batch.Exists(built => built.Key == build.Key)))
-                    yield return (build, await CheckAsync(build, engine, cancellation));
+                    yield return (await ConfirmHashAsync(build, cancellation), await CheckAsync(build, engine, cancellation));
             }
         }
     }
@@ -65,6 +65,13 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
             identities.Add(await IdentityAsync(image, cancellation));
         var isKnown = !identities.Contains(null) && inputs.Services.All(IsBase);
         return new(key, platforms, isKnown ? inputs.Hash(identities.OfType<string>()) : null, bases);
+    }
+
+    /// <summary>If a file was edited during the build, nobody knows which version the image has.</summary>
+    private async Task<ImageBuild> ConfirmHashAsync(ImageBuild build, CancellationToken cancellation)
+    {
+        var now = await new ImageBuilder(compose, builds.ReadAgain(), output).PrepareAsync(build.Key, build.Platforms[0], cancellation);
+        return now.Hash == build.Hash ? build : build with { Hash = null };
     }
 
     /// <summary>A base image from a registry counts by its name, and one that was built by hand by its content.</summary>

@@ -9,6 +9,7 @@ namespace Skep.Cli.Images;
 internal sealed class ProjectBuilds
 {
     private readonly Project _project;
+    private readonly bool _all;
 
     /// <summary>The keys of the built services, by the full names of their images.</summary>
     private readonly ILookup<string, string> _builders;
@@ -16,7 +17,7 @@ internal sealed class ProjectBuilds
     /// <param name="all">Whether images are built too that a registry may have.</param>
     public ProjectBuilds(Project project, bool all)
     {
-        _project = project;
+        (_project, _all) = (project, all);
         Inputs = project.Services
             .Where(service => HasBuild(service.Value) && (all || IsLocal(service.Value.Image)))
             .ToDictionary(service => service.Key, service => new BuildInputs(service.Value.Build!.Value));
@@ -32,6 +33,9 @@ internal sealed class ProjectBuilds
         .Select(service => new Finding($"services.{service.Key}.build",
             $"it is not built, so changes to its sources are not deployed: {service.Value.Image} is pulled from its "
             + "registry. Push the image there, or use --build", IsRefusal: false));
+
+    /// <summary>The same, with the Dockerfiles as they are now.</summary>
+    public ProjectBuilds ReadAgain() => new(_project, _all);
 
     /// <summary>A service's image as Compose names it.</summary>
     public string ImageOf(string key) => _project.Services[key].Image ?? $"{_project.Name}-{key}";
