@@ -6,8 +6,9 @@ namespace Skep.Images.Builds;
 public sealed class StoredBuilds(IEnumerable<ImageRecord> records, IEnumerable<string> running)
 {
     /// <summary>An image that was built from these inputs. After a forced rebuild there are several.</summary>
-    public ImageRecord? WithHash(string? hash) => records
-        .Where(record => hash is not null && BuiltTag.HasHash(record.Tag, hash))
+    /// <param name="notBefore">Images that were pushed earlier do not count.</param>
+    public ImageRecord? WithHash(string? hash, DateTimeOffset notBefore = default) => records
+        .Where(record => hash is not null && BuiltTag.HasHash(record.Tag, hash) && record.Changed >= notBefore)
         .OrderByDescending(record => running.Any(image => image.EndsWith($"@{record.Digest}", StringComparison.Ordinal)))
         .FirstOrDefault();
 

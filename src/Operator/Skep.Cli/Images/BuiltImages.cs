@@ -61,7 +61,7 @@ internal sealed class BuiltImages : IDisposable
         {
             var architectures = BuildPlatform.Candidates([.. group.Select(user => user.Spec)], Present(group.Key), nodes);
             var build = await builder.PrepareAsync(group.Key, PlatformOf(group.Key, architectures), cancellation);
-            if (rebuilds || Stored(build.Key).WithHash(build.Hash) is not { } record)
+            if (rebuilds || Stored(build.Key).WithHash(build.Hash, build.NotBefore) is not { } record)
             {
                 needed.Add(build);
                 continue;

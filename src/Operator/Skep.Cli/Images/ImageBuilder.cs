@@ -11,6 +11,9 @@ namespace Skep.Cli.Images;
 /// <param name="Bases">The images of the project that it is built from.</param>
 internal sealed record ImageBuild(string Key, IReadOnlyList<string> Platforms, string? Hash, IReadOnlyList<ImageBuild> Bases)
 {
+    /// <summary>When its newest base image that is in no registry was made. An older image of it is outdated.</summary>
+    public DateTimeOffset NotBefore { get; init; }
+
     public int Depth => Bases.Select(image => image.Depth + 1).DefaultIfEmpty().Max();
 
     public IEnumerable<ImageBuild> WithBases() => Bases.SelectMany(image => image.WithBases()).Append(this);
@@ -60,29 +63,27 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         List<ImageBuild> bases = [];
         foreach (var other in inputs.Services.Union(inputs.Images.Select(builds.BuilderOfImage)).Where(IsBase))
             bases.Add(await PrepareAsync(other!, platforms[0], chain, cancellation));
-        List<string?> identities = [.. platforms, .. bases.Select(image => image.Hash)];
-        foreach (var image in inputs.Images.Where(image => !IsBase(builds.BuilderOfImage(image))))
-            identities.Add(await IdentityAsync(image, cancellation));
-        var isKnown = !identities.Contains(null) && inputs.Services.All(IsBase);
-        return new(key, platforms, isKnown ? inputs.Hash(identities.OfType<string>()) : null, bases);
+        var external = inputs.Images.Where(image => !IsBase(builds.BuilderOfImage(image))).ToList();
+        foreach (var name in external.Except(_localImages.Keys).ToList())
+            _localImages[name] = await LocalDocker.FindAsync(name, cancellation);
+
+        var isKnown = inputs.Services.All(IsBase) && bases.TrueForAll(image => image.Hash is not null) && !external.Exists(HasTriggers);
+        var byHand = external.Select(name => _localImages[name]).Where(image => image is { IsFromRegistry: false });
+        return new(key, platforms, isKnown ? inputs.Hash([.. platforms, .. bases.Select(image => image.Hash!)]) : null, bases)
+        {
+            NotBefore = byHand.Select(image => image!.Created).Concat(bases.Select(image => image.NotBefore)).DefaultIfEmpty().Max(),
+        };
     }
+
+    /// <summary>ONBUILD instructions read files that no Dockerfile here names.</summary>
+    private bool HasTriggers(string image) =>
+        _localImages[image] is { HasTriggers: true } || image.Contains("onbuild", StringComparison.Ordinal);
 
     /// <summary>If a file was edited during the build, nobody knows which version the image has.</summary>
     private async Task<ImageBuild> ConfirmHashAsync(ImageBuild build, CancellationToken cancellation)
     {
         var now = await new ImageBuilder(compose, builds.ReadAgain(), output).PrepareAsync(build.Key, build.Platforms[0], cancellation);
         return now.Hash == build.Hash ? build : build with { Hash = null };
-    }
-
-    /// <summary>A base image from a registry counts by its name, and one that was built by hand by its content.</summary>
-    /// <returns>Null if it has ONBUILD triggers, which read files that no Dockerfile here names.</returns>
-    private async Task<string?> IdentityAsync(string name, CancellationToken cancellation)
-    {
-        if (!_localImages.TryGetValue(name, out var image))
-            _localImages[name] = image = await LocalDocker.FindAsync(name, cancellation);
-        if (image is { HasTriggers: true } || name.Contains("onbuild", StringComparison.Ordinal))
-            return null;
-        return image is { IsFromRegistry: false } ? image.Content : name;
     }
 
     /// <summary>Different images of one name would overwrite each other in one run.</summary>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
@@ -15,15 +16,12 @@ namespace Skep.Cli.Images;
 internal sealed record LocalEngine(string Name, string Platform);
 
 /// <summary>An image of that engine.</summary>
-/// <param name="Content">Its layers and main settings, without times.</param>
 /// <param name="HasTriggers">Whether it has ONBUILD instructions.</param>
-internal sealed record LocalImage(string Id, string Platform, string Content, bool IsFromRegistry, bool HasTriggers);
+internal sealed record LocalImage(string Id, string Platform, DateTimeOffset Created, bool IsFromRegistry, bool HasTriggers);
 
 /// <summary>The engine that the user's docker command talks to.</summary>
 internal static class LocalDocker
 {
-    private static readonly string[] s_settings = ["Env", "Entrypoint", "Cmd", "User", "WorkingDir"];
-
     /// <exception cref="CommandException">It cannot be reached.</exception>
     public static async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
     {
@@ -40,11 +38,10 @@ internal static class LocalDocker
         var (output, _) = await ReadAsync(["image", "inspect", "--", image], cancellation);
         if (output is null || JsonNode.Parse(output) is not JsonArray { Count: > 0 } found || found[0] is not { } json)
             return null;
-        var settings = s_settings.Select(name => json["Config"]?[name]?.ToJsonString() is { } value and not ("\"\"" or "[]") ? value : "");
         return new(
             $"{json["Id"]}",
             $"{json["Os"]}/{json["Architecture"]}",
-            string.Join(' ', settings.Prepend(json["RootFS"]?["Layers"]?.ToJsonString())),
+            DateTimeOffset.TryParse($"{json["Created"]}", CultureInfo.InvariantCulture, out var created) ? created : default,
             IsFromRegistry: json["RepoDigests"] is JsonArray { Count: > 0 },
             HasTriggers: json["Config"]?["OnBuild"] is JsonArray { Count: > 0 });
     }
