@@ -28,8 +28,8 @@ internal static class LocalDocker
         var (output, errors) = await ReadAsync(["info", "--format", "{{.Name}} {{.OSType}} {{.Architecture}}"], cancellation);
         return output?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var name, var os, var architecture]
             ? new(name, $"{os}/{BuildPlatform.Normalize(architecture)}")
-            : throw new CommandException($"cannot build, because the docker command reaches no engine: {errors.TrimEnd('.')}. "
-                + "-H only says where to deploy. To build on a manager, choose the cluster with a Docker context or DOCKER_HOST");
+            : throw new CommandException("cannot build: the docker command reaches no engine, and -H only says where to "
+                + $"deploy. To build on a manager, choose the cluster with a Docker context or DOCKER_HOST. It says: {errors}");
     }
 
     /// <returns>Null if the engine has no such image, or cannot be reached.</returns>
