@@ -66,7 +66,9 @@ internal sealed class BuildContext(string folder, DockerIgnore ignore, IReadOnly
         if (info is not FileInfo file)
             return $"folder {mode}";
         // Sockets and pipes have no length either, and must not be opened.
-        using var content = file.Length == 0 ? Stream.Null : new FileStream(file.FullName, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        using var content = file.Length == 0
+            ? Stream.Null
+            : new FileStream(file.FullName, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         return $"file {mode} {Convert.ToHexStringLower(SHA256.HashData(content))}";
     }
 }

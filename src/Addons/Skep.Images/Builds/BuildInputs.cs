@@ -52,7 +52,7 @@ public sealed class BuildInputs
     /// <summary>The services that its additional contexts name.</summary>
     public IReadOnlyList<string> Services => _services;
 
-    /// <param name="others">What else identifies the image: its platform, and the hashes of base images that the project builds.</param>
+    /// <param name="others">Its platform, and the hashes of the base images that the project builds.</param>
     /// <returns>Null for remote sources, unreadable files, pull: true and no_cache: true.</returns>
     public string? Hash(IEnumerable<string> others)
     {

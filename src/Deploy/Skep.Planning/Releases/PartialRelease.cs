@@ -54,13 +54,15 @@ public static class PartialRelease
             .ToList();
         List<WantedService> services = [.. part.Services, .. others];
         var used = ObjectsOf(others);
+        List<T> Merge<T>(IEnumerable<T> own, IEnumerable<T> former, Func<T, string> nameOf) =>
+            [.. own.UnionBy(former.Where(item => used.Contains(nameOf(item))), nameOf)];
         return part with
         {
             IsPartial = false,
             Services = InStartOrder(services, services.Select(service => service.Key)),
-            Networks = [.. part.Networks.UnionBy(last.Networks.Where(network => used.Contains(network.Name)), network => network.Name)],
-            Configs = [.. part.Configs.UnionBy(last.Configs.Where(config => used.Contains(config.Name)), config => config.Name)],
-            Secrets = [.. part.Secrets.UnionBy(last.Secrets.Where(secret => used.Contains(secret.Name)), secret => secret.Name)],
+            Networks = Merge(part.Networks, last.Networks, network => network.Name),
+            Configs = Merge(part.Configs, last.Configs, config => config.Name),
+            Secrets = Merge(part.Secrets, last.Secrets, secret => secret.Name),
             HasAddresses = part.HasAddresses
                 || (last.HasAddresses && others.Exists(service => Routes.RouteLabels.IsRouted(service.Spec.Labels))),
             Inactive = [.. part.Inactive.Except(others.Select(service => service.Name))],
@@ -71,7 +73,9 @@ public static class PartialRelease
     private static HashSet<string> ObjectsOf(IEnumerable<WantedService> services) =>
     [
         .. services.Select(service => service.Spec).SelectMany(spec =>
-            (spec.TaskTemplate.Networks ?? []).Select(network => network.Target).Concat(spec.ConfigNames()).Concat(spec.SecretNames())),
+            (spec.TaskTemplate.Networks ?? []).Select(network => network.Target)
+                .Concat(spec.ConfigNames())
+                .Concat(spec.SecretNames())),
     ];
 
     /// <summary>The named services and their dependencies, in the order that the translation of a whole project has.</summary>

@@ -87,7 +87,8 @@ internal sealed class ForgeStatus(FollowSettings settings, string cluster, strin
     {
         try
         {
-            return (JsonNode.Parse(answer) as JsonObject)?["pipeline_id"] is JsonValue value && value.TryGetValue(out long id) ? id : null;
+            var pipeline = (JsonNode.Parse(answer) as JsonObject)?["pipeline_id"];
+            return pipeline is JsonValue value && value.TryGetValue(out long id) ? id : null;
         }
         catch (JsonException)
         {

@@ -11,6 +11,7 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     private const string BranchPrefix = "refs/heads/";
+    private const string BranchLink = $"ref: {BranchPrefix}";
     private const string SubmoduleMode = "160000 ";
 
     /// <summary>The commit at the head of the branch.</summary>
@@ -28,7 +29,7 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
     public async Task<string?> BranchAsync(CancellationToken cancellation) => settings.Branch.Length > 0
         ? settings.Branch
         : (await ContactAsync(["ls-remote", "--symref"], "HEAD", cancellation)).Split('\t', '\n')
-            .FirstOrDefault(field => field.StartsWith($"ref: {BranchPrefix}", StringComparison.Ordinal))?[$"ref: {BranchPrefix}".Length..];
+            .FirstOrDefault(field => field.StartsWith(BranchLink, StringComparison.Ordinal))?[BranchLink.Length..];
 
     public async Task CheckOutAsync(string commit, CancellationToken cancellation)
     {

@@ -139,7 +139,8 @@ internal sealed class BuiltImages : IDisposable
         }
         else if (given.Count > 0 && !given.Any(platform => platform.Split('/').Intersect(architectures).Any()))
         {
-            _output.WriteLine($"warning: {key} is built for {string.Join(", ", given)}, but its nodes are {string.Join(", ", ofNodes)}");
+            _output.WriteLine(
+                $"warning: {key} is built for {string.Join(", ", given)}, but its nodes are {string.Join(", ", ofNodes)}");
         }
         return ofNodes[0];
     }

@@ -67,7 +67,8 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         foreach (var name in external.Except(_localImages.Keys).ToList())
             _localImages[name] = await LocalDocker.FindAsync(name, cancellation);
 
-        var isKnown = inputs.Services.All(IsBase) && bases.TrueForAll(image => image.Hash is not null) && !external.Exists(HasTriggers);
+        var isKnown = inputs.Services.All(IsBase) && bases.TrueForAll(image => image.Hash is not null)
+            && !external.Exists(HasTriggers);
         var byHand = external.Select(name => _localImages[name]).Where(image => image is { IsFromRegistry: false });
         return new(key, platforms, isKnown ? inputs.Hash([.. platforms, .. bases.Select(image => image.Hash!)]) : null, bases)
         {
@@ -82,7 +83,8 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     /// <summary>If a file was edited during the build, nobody knows which version the image has.</summary>
     private async Task<ImageBuild> ConfirmHashAsync(ImageBuild build, CancellationToken cancellation)
     {
-        var now = await new ImageBuilder(compose, builds.ReadAgain(), output).PrepareAsync(build.Key, build.Platforms[0], cancellation);
+        var again = new ImageBuilder(compose, builds.ReadAgain(), output);
+        var now = await again.PrepareAsync(build.Key, build.Platforms[0], cancellation);
         return now.Hash == build.Hash ? build : build with { Hash = null };
     }
 
