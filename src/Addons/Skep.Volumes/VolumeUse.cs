@@ -1,3 +1,5 @@
+using Skep.Planning.Projects;
+
 namespace Skep.Volumes;
 
 /// <summary>A volume of one node, as far as managers know it: they hear of volumes only from services.</summary>
@@ -15,11 +17,13 @@ public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.S
             .OrderBy(use => use.Volume, StringComparer.Ordinal).ThenBy(use => use.Node, StringComparer.Ordinal)];
     }
 
-    /// <summary>The volumes of a service that have a name. Those of skep's own helpers are somebody else's.</summary>
+    /// <summary>The volumes of a service that have a name. Those of skep's own helpers and of skep run are somebody else's.</summary>
     public static IEnumerable<Types.Mount> Volumes(Types.Service service)
     {
         ArgumentNullException.ThrowIfNull(service);
-        return service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack) == VolumeProgram.Stack ? [] : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount.Type == "volume" && mount.Source.Length > 0);
+        return service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack) == VolumeProgram.Stack || service.Spec.IsOneOff()
+            ? []
+            : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount.Type == "volume" && mount.Source.Length > 0);
     }
 
     /// <summary>

@@ -10,6 +10,7 @@ using Skep.Cli.Images;
 using Skep.Cli.Machines;
 using Skep.Cli.Monitoring;
 using Skep.Cli.Namespaces;
+using Skep.Cli.Projects;
 using Skep.Cli.Top;
 using Skep.Cli.Volumes;
 using Skep.Lab;
@@ -42,8 +43,9 @@ internal static class SkepCommand
         (string Heading, IReadOnlyList<Command> Commands)[] groups =
         [
             ("Applications", [
-                DeployCommand.Create(host), RollbackCommand.Create(host), ReleasesCommand.Create(host), LogsCommand.Create(host),
-                ExecCommand.Create(host), Service(host)]),
+                DeployCommand.Create(host), PsCommand.Create(host), LogsCommand.Create(host), ExecCommand.Create(host),
+                RunCommand.Create(host), RestartCommand.Create(host), RollbackCommand.Create(host), ReleasesCommand.Create(host),
+                DownCommand.Create(host), Service(host)]),
             ("Inspect", [
                 StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),
                 DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),

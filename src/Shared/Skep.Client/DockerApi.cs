@@ -294,11 +294,13 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>Opens a connection in both directions, such as that to a container's standard streams.</summary>
     /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
-    public async Task<Stream> AttachAsync(string path, CancellationToken cancellation)
+    public async Task<Stream> AttachAsync(string path, CancellationToken cancellation, JsonNode? body = null)
     {
         try
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, path);
+            if (body is not null)
+                request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
             request.Headers.Connection.Add("Upgrade");
             request.Headers.Upgrade.Add(new("tcp"));
             var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);

@@ -11,6 +11,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string NodeLabel = $"{VolumeLabel}.node";
     private const string HostnameLabel = $"{VolumeLabel}.hostname";
     private const string HeldLabel = $"{VolumeLabel}.held";
+    private const string ImportingLabel = $"{VolumeLabel}.importing";
 
     /// <summary>Managers accept no empty config. The record itself is in the labels, because only those can change.</summary>
     public static ReadOnlySpan<byte> Content => "The labels say where a volume's data is. See: skep volume ls\n"u8;
@@ -21,6 +22,9 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// </summary>
     public bool IsHeld { get; init; }
 
+    /// <summary>Whether skep volume import has begun and not finished. Such a record is stored as held.</summary>
+    public bool IsImporting { get; init; }
+
     public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
 
     /// <returns>Null if the labels are those of another config.</returns>
@@ -29,7 +33,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         && labels.TryGetValue(VolumeLabel, out var volume)
         && labels.TryGetValue(NodeLabel, out var node)
             ? new(volume, labels.GetValueOrDefault(IdLabel, ""), node, labels.GetValueOrDefault(HostnameLabel, node))
-            { IsHeld = labels.ContainsKey(HeldLabel) }
+            { IsHeld = labels.ContainsKey(HeldLabel), IsImporting = labels.ContainsKey(ImportingLabel) }
             : null;
 
     /// <summary>Whether a mount can have a record: a named volume on the node's own disk, shared by all tasks.</summary>
@@ -51,8 +55,10 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             [NodeLabel] = NodeId,
             [HostnameLabel] = Hostname,
         };
-        if (IsHeld)
+        if (IsHeld || IsImporting)
             labels[HeldLabel] = "true";
+        if (IsImporting)
+            labels[ImportingLabel] = "true";
         return labels;
     }
 }

@@ -90,7 +90,7 @@ public sealed partial class HelpTests
     [InlineData("logs --tail x web", "invalid value 'x' for --tail", "skep logs")]
     [InlineData("cluster rebalance --auto maybe", "invalid value 'maybe' for --auto: use one of off, on", "skep cluster rebalance")]
     [InlineData("upgrade engines", "missing option --to", "skep upgrade engines")]
-    [InlineData("rollback", "missing argument PROJECT", "skep rollback")]
+    [InlineData("run", "missing argument SERVICE", "skep run")]
     [InlineData("deploy --timeout soon", "invalid duration 'soon' for --timeout: use a value such as 90s, 5m or 1h30m", "skep deploy")]
     public void A_usage_error_is_one_line_and_points_to_the_help(string words, string message, string call)
     {

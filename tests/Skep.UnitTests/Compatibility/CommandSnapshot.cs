@@ -27,7 +27,7 @@ internal static class CommandSnapshot
         {
             ["command"] => CommandDifference(command, shape),
             ["argument", var position] => Compare(shape, command.Arguments.Where((_, i) => $"{i + 1}" == position).Select(Shape)),
-            _ => what.Split(' ').Select(flag => Compare(shape, Resolve(root, words, flag).Select(Shape))).FirstOrDefault(found => found is not null),
+            _ => what.Split(' ').Select(flag => Compare(shape, Resolve(root, words, flag).Select(Shape), mayRelax: false)).FirstOrDefault(found => found is not null),
         };
     }
 
@@ -59,12 +59,16 @@ internal static class CommandSnapshot
     /// <summary>A group may gain an action. A command that ran must still run, and must not demand more input.</summary>
     private static string? CommandDifference(Command command, string shape) => shape == "group" ? null : Compare(shape, [Shape(command)]);
 
-    private static string? Compare(string expected, IEnumerable<string> found) => found.FirstOrDefault() switch
+    private static string? Compare(string expected, IEnumerable<string> found, bool mayRelax = true) => found.FirstOrDefault() switch
     {
         null => "it is gone",
-        var shape when expected.Split(' ').Except(shape.Split(' ')).Any() => $"it is now: {shape}",
+        var shape when expected.Split(' ').Any(part => !shape.Split(' ').Any(now => now == part || (mayRelax && IsRelaxed(part, now)))) => $"it is now: {shape}",
         _ => null,
     };
+
+    /// <summary>A required argument may become optional.</summary>
+    private static bool IsRelaxed(string released, string now) =>
+        (released, now) is ("requires=1", "requires=0") or ("1..1", "0..1");
 
     private static string Shape(Command command)
     {

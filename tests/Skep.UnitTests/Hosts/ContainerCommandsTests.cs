@@ -85,6 +85,25 @@ public sealed class ContainerCommandsTests
     }
 
     [Theory]
+    [InlineData("exec web sh", true, "--interactive --tty")]
+    [InlineData("exec web sh", false, "--interactive")]
+    [InlineData("exec -T web sh", true, "--interactive")]
+    [InlineData("exec --interactive=false web sh", false, "")]
+    public void A_short_name_has_the_defaults_of_Compose(string line, bool isTerminal, string flags) => Assert.Equal(
+        flags, string.Join(' ', ExecCommand.FlagsOf(ExecCommand.Parse(SkepCommand.Create(), line.Split(' ')), isShortName: true, isTerminal)));
+
+    [Theory]
+    [InlineData("run -p shop --rm -it web psql -h db -f x", "psql -h db -f x")]
+    [InlineData("run web exec run --help", "exec run --help")]
+    [InlineData("run web", "")]
+    public void What_follows_the_service_of_run_is_the_command(string line, string command)
+    {
+        var arguments = ExecCommand.Parse(SkepCommand.Create(), line.Split(' '));
+        Assert.Empty(arguments.Errors);
+        Assert.Equal(("web", command), (arguments.GetValue<string>("SERVICE"), string.Join(' ', arguments.GetValue<string[]>("COMMAND")!)));
+    }
+
+    [Theory]
     [InlineData("web.1:/etc/hosts", "web.1", "/etc/hosts")]
     [InlineData("./a:b", null, "./a:b")]
     [InlineData("/a:b", null, "/a:b")]

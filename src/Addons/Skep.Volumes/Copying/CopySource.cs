@@ -9,19 +9,22 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
     private readonly byte[] _part = new byte[Blocks.InPart * Blocks.Size];
     private readonly byte[] _own = new byte[Blocks.InPart * Blocks.HashSize];
 
+    /// <summary>If set, the root is the content of this one volume. It is a user's folder, and is never changed.</summary>
+    public string? Volume { get; init; }
+
     /// <summary>Does what the other side asks for until it ends.</summary>
     public void Run()
     {
         try
         {
             // Whatever it was before: what others are copied from is no copy.
-            CopyMark.Set(root, isCopy: false);
+            Mark(isCopy: false);
             while (true)
             {
                 if ((CopyRequest)input.ReadByte() == CopyRequest.Pass)
                     Pass(seed: input.ReadInt64(), isLast: input.ReadBoolean());
                 else
-                    CopyMark.Set(root, isCopy: input.ReadBoolean());
+                    Mark(isCopy: input.ReadBoolean());
             }
         }
         catch (EndOfStreamException)
@@ -37,10 +40,16 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
         }
     }
 
+    private void Mark(bool isCopy)
+    {
+        if (Volume is null)
+            CopyMark.Set(root, isCopy);
+    }
+
     private void Pass(long seed, bool isLast)
     {
         // Programs may change mapped files without changing their times, until the changes have been written to the disk.
-        var volumes = Disk.Names(root);
+        var volumes = Volume is null ? Disk.Names(root) : [Volume];
         foreach (var volume in isLast ? [] : volumes)
             Disk.Flush(Full(volume));
         var began = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks * 100;
@@ -126,5 +135,5 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
         output.Write(bytes);
     }
 
-    private string Full(string path) => $"{root}/{path}";
+    private string Full(string path) => Volume is null ? $"{root}/{path}" : root + path[Volume.Length..];
 }

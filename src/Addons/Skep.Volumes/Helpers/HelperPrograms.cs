@@ -92,6 +92,14 @@ public static class HelperPrograms
         return new Leader(secure);
     }
 
+    /// <summary>Opens the side with the data, outside a helper.</summary>
+    internal static async Task<Stream> UploadAsync(HelperKey key, Stream connection, CancellationToken cancellation)
+    {
+        var secure = await key.ConnectAsync(connection, cancellation);
+        await secure.WriteAsync(new[] { Source }, cancellation);
+        return secure;
+    }
+
     /// <summary>Connects to a program that has just started, for as long as it waits for the operator's skep.</summary>
     public static async Task<Stream> ReachAsync(string name, CancellationToken cancellation)
     {

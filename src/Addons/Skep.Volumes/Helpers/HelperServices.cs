@@ -39,6 +39,29 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     public async Task<Leader> StartAsync(Helper led, Helper? other, CancellationToken cancellation)
     {
         using var key = HelperKey.Make();
+        return await StartAsync(key, led, other, cancellation);
+    }
+
+    /// <summary>Starts a helper that receives data, with a second connection over which this process sends it.</summary>
+    /// <exception cref="CommandException">Others use helpers now, or this one does not start.</exception>
+    public async Task<(Leader Receiver, Stream Upload)> StartUploadAsync(Helper receiver, CancellationToken cancellation)
+    {
+        using var key = HelperKey.Make();
+        var leader = await StartAsync(key, receiver, other: null, cancellation);
+        try
+        {
+            var connection = await ConnectAsync(_objects.FullName(receiver.Name), cancellation);
+            return (leader, await HelperPrograms.UploadAsync(key, connection, cancellation));
+        }
+        catch
+        {
+            await leader.DisposeAsync();
+            throw;
+        }
+    }
+
+    private async Task<Leader> StartAsync(HelperKey key, Helper led, Helper? other, CancellationToken cancellation)
+    {
         if (!program.IsInside)
             await AwaitFormerAsync(cancellation);
         var secret = await _lock.TakeAsync(key, cancellation);
@@ -64,8 +87,7 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
     /// <param name="mayRepeat">An engine gives up on a network after 20 s, and the helper waits long enough for one more try.</param>
     private async Task<Leader> LeadAsync(HelperKey key, string name, bool mayRepeat, CancellationToken cancellation)
     {
-        // From outside, a container on the manager's node passes the bytes on, so this works wherever the Docker API is reached.
-        var way = program.IsInside ? await HelperPrograms.ReachAsync(name, cancellation) : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none", "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
+        var way = await ConnectAsync(name, cancellation);
         try
         {
             return await HelperPrograms.LeadAsync(key, way, cancellation);
@@ -75,6 +97,12 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
             return mayRepeat ? await LeadAsync(key, name, mayRepeat: false, cancellation) : throw reason;
         }
     }
+
+    /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>
+    private async Task<Stream> ConnectAsync(string name, CancellationToken cancellation) => program.IsInside
+        ? await HelperPrograms.ReachAsync(name, cancellation)
+        : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none",
+            "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
 
     /// <summary>Starts a helper, and waits until it runs.</summary>
     private async Task PutAsync(Helper helper, string key, string network, CancellationToken cancellation)

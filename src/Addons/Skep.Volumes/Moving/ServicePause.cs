@@ -1,3 +1,5 @@
+using Skep.Planning.Projects;
+using Skep.Planning.Specs;
 using Skep.Volumes.Helpers;
 
 namespace Skep.Volumes.Moving;
@@ -28,6 +30,7 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
 
     private async Task<TimeSpan> RunLockedAsync(MovePlan plan, Func<Task> work, Func<Task> undo, CancellationToken cancellation)
     {
+        await RefuseOneOffsAsync(plan, cancellation);
         // The data may have been copied for hours.
         var services = await Task.WhenAll(plan.Services.Select(async service => service.Again(await ReadAsync(service.Service, cancellation))));
         var pauses = services.Select(service => (service.Service, Note: new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before))).ToList();
@@ -74,6 +77,22 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
         return TimeProvider.System.GetElapsedTime(began, ready);
 
         static string Seconds(long from, long to) => TimeProvider.System.GetElapsedTime(from, to).TotalSeconds.ToString("0.0 s", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>A container of skep run cannot be stopped and started again.</summary>
+    private async Task RefuseOneOffsAsync(MovePlan plan, CancellationToken cancellation)
+    {
+        var volumes = plan.Volumes.Select(mount => mount.Source).ToHashSet();
+        foreach (var service in await api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel)))
+        {
+            if (service.Spec.TaskTemplate.Sources().FirstOrDefault(volumes.Contains) is { } volume
+                && await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)) is var tasks
+                && (tasks.Count == 0 || tasks.Any(task => !task.HasEnded())))
+            {
+                throw new CommandException(
+                    $"skep run uses {volume}. Try again when it has ended, or stop it: docker service rm {service.Spec.Name}");
+            }
+        }
     }
 
     /// <summary>Ties services that could run anywhere to the node with their data. Their tasks go on.</summary>
@@ -129,7 +148,9 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
     /// <summary>The volumes that are held, but not those that wait for a restore.</summary>
     private async Task<IReadOnlyList<string>> HeldAsync(CancellationToken cancellation)
     {
-        var held = (await MoveRecords.ReadAsync(api, cancellation)).Values.Where(record => record.IsHeld).ToList();
+        var held = (await MoveRecords.ReadAsync(api, cancellation)).Values
+            .Where(record => record is { IsHeld: true, IsImporting: false })
+            .ToList();
         var mixed = held.Count == 0 ? []
             : await api.ListAsync<Types.Service>("/services", cancellation, ("label", VolumeLabels.Restoring));
         return [.. held.Select(record => record.Volume).Except(mixed.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source))];

@@ -80,6 +80,14 @@ internal sealed record VolumeLocation(string Source)
             NeedsSearch = rejoined is not null || (!wasUsedThere && node?.Status.State == "ready"),
         };
         var (home, hostname) = (location.Home!.Value.Id, location.Home.Value.Hostname);
+        if (record.IsImporting)
+        {
+            return location with
+            {
+                Doubt = $"the import into {name} has not finished. Wait for it, or repeat it: skep volume import {name} FOLDER. "
+                    + $"To use the incomplete data: {PlanOptions.AbandonOption} {name}",
+            };
+        }
         if (active.Where(id => id != home).ToList() is [_, ..] strays)
         {
             return location with

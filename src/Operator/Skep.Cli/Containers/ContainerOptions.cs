@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Text;
+using Skep.Cli.Projects;
 using Skep.Client;
 
 namespace Skep.Cli.Containers;
 
 /// <summary>The options of skep exec, skep cp and skep port-forward. They say how the task's node is reached.</summary>
 /// <param name="host">The cluster's API.</param>
-internal sealed class ContainerOptions(Option<string?> host)
+internal sealed class ContainerOptions(Option<string?> host, bool hasVerbose = true)
 {
     private readonly Option<string?> _node = new("--ssh")
     {
@@ -15,6 +16,8 @@ internal sealed class ContainerOptions(Option<string?> host)
     };
     private readonly SshOptions _ssh = new();
     private readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "Print the selected task and its node" };
+
+    public ProjectOptions Project { get; } = new();
 
     public static Argument<string> Task() => new("SERVICE|TASK")
     {
@@ -25,23 +28,39 @@ internal sealed class ContainerOptions(Option<string?> host)
     {
         command.Add(_node);
         _ssh.AddTo(command);
-        command.Add(_verbose);
+        Project.AddTo(command);
+        if (hasVerbose)
+            command.Add(_verbose);
+    }
+
+    public Ssh Connect(ParseResult arguments) => _ssh.Connect(arguments);
+
+    /// <summary>The full name for a service of the project, or for one of its tasks. Other names stay as they are.</summary>
+    public async Task<string> ExpandAsync(ParseResult arguments, string name, CancellationToken cancellation)
+    {
+        using var ssh = _ssh.Connect(arguments);
+        using var api = DockerApi.Connect(arguments.GetValue(host), ssh);
+        return await new ServiceNames(api, Project, arguments).ExpandAsync(name, allowsProject: false, cancellation);
     }
 
     /// <param name="name">A service or a task.</param>
     /// <param name="isInteractive">True when somebody will type into the container, and so should know which of several tasks it is.</param>
+    /// <param name="needsHost">True if the engine's API is not enough.</param>
     /// <exception cref="CommandException">No such task runs, or its node cannot be reached.</exception>
-    public async Task<TaskContainer> FindAsync(ParseResult arguments, string name, bool isInteractive, CancellationToken cancellation)
+    public async Task<TaskContainer> FindAsync(
+        ParseResult arguments, string name, bool isInteractive, CancellationToken cancellation, bool needsHost = false)
     {
         var ssh = _ssh.Connect(arguments);
         try
         {
             using var api = DockerApi.Connect(arguments.GetValue(host), ssh);
             var choice = await TaskChoice.FindAsync(api, name, cancellation);
-            var container = await TaskContainer.FindAsync(ssh, api, choice, arguments.GetValue(host), arguments.GetValue(_node), cancellation);
+            var given = arguments.GetValue(_node);
+            var container = needsHost || given is not null ? null : await TaskContainer.OnManagerAsync(ssh, api, choice, arguments.GetValue(host), cancellation);
+            container ??= await TaskContainer.FindAsync(ssh, api, choice, arguments.GetValue(host), given, cancellation);
             var running = choice.Tasks.Count(other => other.IsRunning);
-            if (arguments.GetValue(_verbose) || (isInteractive && running > 1))
-                Tell($"skep: using {container.Title}{(running > 1 ? $", one of {running} running tasks" : "")}\n");
+            if ((hasVerbose && arguments.GetValue(_verbose)) || (isInteractive && running > 1))
+                Tell($"skep: using {container.Title}{(running > 1 ? $", one of {running} running tasks" : "")}");
             return container;
         }
         catch
@@ -64,9 +83,9 @@ internal sealed class ContainerOptions(Option<string?> host)
     }
 
     /// <summary>Writes to standard error without Console.Error, which would change the settings of the terminal while the container uses it.</summary>
-    private static void Tell(string line)
+    public static void Tell(string line)
     {
         using var errors = Console.OpenStandardError();
-        errors.Write(Encoding.UTF8.GetBytes(line));
+        errors.Write(Encoding.UTF8.GetBytes(line + "\n"));
     }
 }

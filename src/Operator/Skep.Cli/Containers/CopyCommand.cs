@@ -33,7 +33,8 @@ internal static class CopyCommand
             if (from.Task is null == to.Task is null)
                 throw new CommandException(
                     "exactly one of SOURCE and DESTINATION must be in a container, such as web:/etc/hosts");
-            using var found = await container.FindAsync(arguments, from.Task ?? to.Task!, isInteractive: false, cancellation);
+            var name = await container.ExpandAsync(arguments, from.Task ?? to.Task!, cancellation);
+            using var found = await container.FindAsync(arguments, name, isInteractive: false, cancellation);
             string Place((string? Task, string Path) side) => side.Task is null ? side.Path : $"{found.Id}:{side.Path}";
             return await NodeDocker.RunAsync(found, ["cp", .. arguments.GetValue(archive) ? ["--archive"] : Array.Empty<string>(), .. arguments.GetValue(follow) ? ["--follow-link"] : Array.Empty<string>(), "--", Place(from), Place(to)], cancellation);
         }));

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Skep.Cli.Projects;
 using Skep.Client;
 
 namespace Skep.Cli.Containers;
@@ -9,6 +10,21 @@ internal static class ExecCommand
 {
     private const string Name = "exec";
 
+    public static bool IsTerminal => !Console.IsInputRedirected && !Console.IsOutputRedirected;
+
+    public static Option<bool> NoTty() => new("--no-tty", "-T", "--no-TTY") { Description = "Do not allocate a pseudo-TTY" };
+
+    public static Option<string?> User() => new("--user", "-u") { Description = "Run as this user", HelpName = "user[:group]" };
+
+    public static Option<string?> Workdir() =>
+        new("--workdir", "-w") { Description = "Working directory inside the container", HelpName = "dir" };
+
+    public static Option<string[]> Variables() => new("--env", "-e")
+    {
+        Description = "Set an environment variable; without a value, copy it from your shell",
+        HelpName = "name=value",
+    };
+
     public static Command Create(Option<string?> host)
     {
         var tty = new Option<bool>("--tty", "-t") { Description = "Allocate a pseudo-TTY" };
@@ -16,46 +32,43 @@ internal static class ExecCommand
         var container = new ContainerOptions(host);
         var command = new Command(Name, """
             Run a command in a service's container, on any node. skep exits with the command's exit code. Options for
-            skep go before the service name.
+            skep go before the service name. With a name from the Compose file, -i and -t are the default, as in Compose.
 
             Examples:
-              skep exec -it web sh                   a shell in the newest task of web
-              skep exec web.2 ps                     in the task in slot 2
-              skep exec -i db psql app < new.sql     with a file from here
+              skep exec web sh                    a shell in the newest task of web
+              skep exec web.2 ps                  in the task in slot 2
+              skep exec db psql app < new.sql     with a file from here
+              skep exec -it shop_web sh           from any directory
             """)
         {
             new Option<bool>("--interactive", "-i") { Description = "Keep stdin open" },
             tty,
-            new Option<string?>("--user", "-u") { Description = "Run as this user", HelpName = "user[:group]" },
-            new Option<string?>("--workdir", "-w")
-            {
-                Description = "Working directory inside the container",
-                HelpName = "dir",
-            },
-            new Option<string[]>("--env", "-e")
-            {
-                Description = "Set an environment variable; without a value, copy it from your shell",
-                HelpName = "name=value",
-            },
+            NoTty(),
+            User(),
+            Workdir(),
+            Variables(),
             task,
             new Argument<string[]>("COMMAND") { Description = "The command and its arguments", Arity = ArgumentArity.OneOrMore },
         };
         container.AddTo(command);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
-            using var found = await container.FindAsync(arguments, arguments.GetValue(task)!, isInteractive: arguments.GetValue(tty), cancellation);
-            return await NodeDocker.RunAsync(found, ForDocker(arguments, found.Id), cancellation);
+            var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
+            var flags = FlagsOf(arguments, isShortName: name != arguments.GetValue(task), IsTerminal);
+            using var found = await container.FindAsync(arguments, name, isInteractive: flags.Contains("--tty"), cancellation);
+            return await NodeDocker.RunAsync(found, ForDocker(arguments, found.Id, flags), cancellation);
         }));
         return command;
     }
 
-    /// <summary>Reads a command line of skep. As with docker, all that follows the container of skep exec is the command, even what looks like an option of skep.</summary>
+    /// <summary>Reads a command line of skep. As with docker, all that follows the service of skep exec or run is the command, even what looks like an option of skep.</summary>
     public static ParseResult Parse(RootCommand root, string[] arguments)
     {
-        for (var count = Array.IndexOf(arguments, Name) + 2; count is > 1 && count <= arguments.Length; count++)
+        for (var count = Array.FindIndex(arguments, word => word is Name or RunCommand.Name) + 2; count is > 1 && count <= arguments.Length; count++)
         {
             var result = root.Parse(arguments[..count]).CommandResult;
-            if (result.Command.Name != Name || !result.Children.OfType<ArgumentResult>().Any(argument => argument.Tokens.Count > 0))
+            if (result is not { Command.Name: Name or RunCommand.Name, Parent: CommandResult { Command: RootCommand } }
+                || !result.Children.OfType<ArgumentResult>().Any(argument => argument.Tokens.Count > 0))
                 continue;
             // Other tools need a -- here, so people may type one.
             var command = arguments[count..];
@@ -64,11 +77,22 @@ internal static class ExecCommand
         return root.Parse(arguments);
     }
 
+    /// <summary>Short names have Compose's defaults. Full names keep docker's, on which scripts depend.</summary>
+    internal static List<string> FlagsOf(ParseResult arguments, bool isShortName, bool isTerminal)
+    {
+        bool IsOn(string flag, bool byDefault) =>
+            arguments.GetResult(flag) is OptionResult { Implicit: false } ? arguments.GetValue<bool>(flag) : byDefault;
+        List<string> flags = IsOn("--interactive", isShortName) ? ["--interactive"] : [];
+        if (IsOn("--tty", isShortName && isTerminal) && !arguments.GetValue<bool>("--no-tty"))
+            flags.Add("--tty");
+        return flags;
+    }
+
     /// <summary>The same for the docker command of the container's engine.</summary>
-    internal static IReadOnlyList<string> ForDocker(ParseResult arguments, string container)
+    internal static IReadOnlyList<string> ForDocker(ParseResult arguments, string container, IEnumerable<string>? flags = null)
     {
         var docker = new List<string> { Name };
-        docker.AddRange(new[] { "--interactive", "--tty" }.Where(arguments.GetValue<bool>));
+        docker.AddRange(flags ?? FlagsOf(arguments, isShortName: false, isTerminal: false));
         docker.AddRange(from option in new[] { "--user", "--workdir" } let value = arguments.GetValue<string?>(option) where value is not null select $"{option}={value}");
         docker.AddRange((arguments.GetValue<string[]>("--env") ?? []).Select(variable => $"--env={variable}"));
         return [.. docker, container, .. arguments.GetRequiredValue<string[]>("COMMAND")];

@@ -3,6 +3,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
+using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Docker;
 
@@ -18,10 +19,13 @@ internal static class LogsCommand
 
     public static Command Create(Option<string?> host)
     {
-        var task = new Argument<string>("SERVICE|TASK|PROJECT")
+        var task = new Argument<string?>("SERVICE|TASK|PROJECT")
         {
-            Description = "Service, task (web.2, or its ID; it may have ended), or project",
+            Description = "Service, task (web.2, or its ID; it may have ended), or project (default: the one in this directory)",
+            Arity = ArgumentArity.ZeroOrOne,
         };
+        var more = new Argument<string[]>("SERVICE") { Description = "More services", Arity = ArgumentArity.ZeroOrMore };
+        var project = new ProjectOptions(hasShortFile: false);
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow log output" };
         var tail = new Option<uint?>("--tail", "-n")
         {
@@ -34,22 +38,26 @@ internal static class LogsCommand
             HelpName = "time",
         };
         var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show timestamps" };
-        return new Command("logs", """
+        var command = new Command("logs", """
             Show the logs of a service, task or project. Lines are sorted by time, and prefixed with task and node
             unless you name one task. A replaced task also shows the start of its ID: web.2.k3x9f.
 
             Examples:
-              skep logs -f --tail 10 web
+              skep logs                      the project in this directory
+              skep logs -f --tail 10 web db
               skep logs --since 10m web.2
               skep logs shop                 all services of the project shop
-            """) { task, follow, tail, since, timestamps }.Does(async (arguments, cancellation) =>
+            """) { task, more, follow, tail, since, timestamps };
+        project.AddTo(command);
+        return command.Does(async (arguments, cancellation) =>
         {
             var query = $"stdout=1&stderr=1&follow={(arguments.GetValue(follow) ? 1 : 0)}"
                 + (arguments.GetValue(tail) is { } lines ? $"&tail={lines}" : "") + (arguments.GetValue(since) is { } from ? $"&since={UnixTime(from, DateTimeOffset.UtcNow)}" : "");
             try
             {
                 using var api = DockerApi.Connect(arguments.GetValue(host));
-                var found = await TaskChoice.FindAllAsync(api, arguments.GetValue(task)!, cancellation);
+                string[] names = arguments.GetValue(task) is { } first ? [first, .. arguments.GetValue(more) ?? []] : [];
+                var found = await FindAsync(api, new ServiceNames(api, project, arguments), names, cancellation);
                 await (found is [var one] ? RunAsync(api, one, query, arguments.GetValue(timestamps), arguments.GetValue(follow), cancellation)
                     : RunProjectAsync(api, found, query, arguments.GetValue(timestamps), arguments.GetValue(follow), cancellation));
             }
@@ -58,6 +66,18 @@ internal static class LogsCommand
                 // Ctrl-C is the normal end.
             }
         });
+    }
+
+    private static async Task<IReadOnlyList<TaskChoice>> FindAsync(DockerApi api, ServiceNames services, string[] names, CancellationToken cancellation)
+    {
+        if (names.Length == 0)
+            return await TaskChoice.OfProjectAsync(api, (await services.SelectAsync([], cancellation)).Services, cancellation);
+        var found = new List<TaskChoice>();
+        foreach (var name in names)
+            found.AddRange(await TaskChoice.FindAllAsync(api, await services.ExpandAsync(name, allowsProject: true, cancellation), cancellation));
+        if (names.Length > 1 && found.Find(choice => !choice.IsService) is { } task)
+            throw new CommandException($"the task {task.Name} cannot be combined with other names");
+        return [.. found.DistinctBy(choice => choice.ServiceId)];
     }
 
     private static async Task RunAsync(DockerApi api, TaskChoice choice, string query, bool showsTimes, bool goesOn, CancellationToken cancellation)

@@ -16,6 +16,9 @@ internal static class NodeDocker
     /// <returns>The exit code of the docker command.</returns>
     public static async Task<int> RunAsync(TaskContainer container, IEnumerable<string> arguments, CancellationToken cancellation)
     {
+        if (container.Manager is { } manager)
+            return await RunAsync(new ProcessStartInfo("docker", manager.Context is null ? ["-H", manager.Address, .. arguments] : arguments), cancellation);
+
         var folder = Directory.CreateTempSubdirectory("skep-");
         Exception? failure = null;
         using var relay = new Relay(container.OpenEngineAsync, e => failure = e);
@@ -25,7 +28,7 @@ internal static class NodeDocker
             var socket = Path.Combine(folder.FullName, "docker.sock");
             relay.Listen(new UnixDomainSocketEndPoint(socket));
             var passing = relay.RunAsync(end.Token);
-            var code = await RunAsync($"unix://{socket}", arguments, cancellation);
+            var code = await RunAsync(CommandFor($"unix://{socket}", arguments), cancellation);
             return code != 0 && failure?.InnerException is SshException lost ? throw lost : code;
         }
         finally
@@ -35,13 +38,18 @@ internal static class NodeDocker
         }
     }
 
-    private static async Task<int> RunAsync(string engine, IEnumerable<string> arguments, CancellationToken cancellation)
+    private static ProcessStartInfo CommandFor(string engine, IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo("docker", arguments);
         // These variables would lead docker to the cluster, and not to the node's engine.
         foreach (var name in start.Environment.Keys.Where(name => name is "DOCKER_CONTEXT" or "DOCKER_TLS" or "DOCKER_TLS_VERIFY" or "DOCKER_CERT_PATH").ToList())
             start.Environment.Remove(name);
         start.Environment["DOCKER_HOST"] = engine;
+        return start;
+    }
+
+    private static async Task<int> RunAsync(ProcessStartInfo start, CancellationToken cancellation)
+    {
         try
         {
             using var docker = Process.Start(start)!;

@@ -33,7 +33,8 @@ internal static class PortForwardCommand
         return command.Does(async (arguments, cancellation) =>
         {
             var pairs = arguments.GetValue(ports)!.Select(Parse).ToList();
-            using var found = await container.FindAsync(arguments, arguments.GetValue(task)!, isInteractive: false, cancellation);
+            var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
+            using var found = await container.FindAsync(arguments, name, isInteractive: false, cancellation, needsHost: true);
             await RunAsync(found, pairs, cancellation);
         });
     }

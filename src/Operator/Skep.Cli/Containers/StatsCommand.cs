@@ -23,7 +23,8 @@ internal static class StatsCommand
         return command.Does(async (arguments, cancellation) =>
         {
             var rows = new ConcurrentBag<ContainerStats>();
-            var tasks = await container.RunningAsync(arguments, arguments.GetValue(task)!, cancellation);
+            var service = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
+            var tasks = await container.RunningAsync(arguments, service, cancellation);
             await Parallel.ForEachAsync(tasks, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, async (name, stop) =>
             {
                 using var found = await container.FindAsync(arguments, name, isInteractive: false, stop);

@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Docker;
+using Skep.Planning.Projects;
 
 namespace Skep.Cli.Containers;
 
@@ -31,9 +32,14 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
     {
         if (!name.Contains('.', StringComparison.Ordinal) && await ServiceAsync(api, name, cancellation) is null
             && await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{DockerLabels.Stack}={name}")) is { Count: > 0 } services)
-            return await Task.WhenAll(services.Select(async service => From(service.Spec.Name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
+            return await OfProjectAsync(api, services, cancellation);
         return [await FindAsync(api, name, cancellation)];
     }
+
+    /// <summary>All services of a project that are in its Compose file.</summary>
+    public static async Task<IReadOnlyList<TaskChoice>> OfProjectAsync(DockerApi api, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
+        await Task.WhenAll(services.Where(service => !service.Spec.IsCompanion() && !service.Spec.IsOneOff()).Select(async service =>
+            From(service.Spec.Name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
 
     /// <summary>People type the name from their Compose file, and the service has the project's name in front of it.</summary>
     internal static CommandException NotFound(string name, IEnumerable<string> services)

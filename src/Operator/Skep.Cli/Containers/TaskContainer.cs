@@ -20,6 +20,38 @@ internal sealed class TaskContainer : IDisposable
     /// <summary>The text that users see, such as "web.2 on node3".</summary>
     public string Title { get; }
 
+    /// <summary>The cluster's API, if the container's engine answers through it; null if ssh or a socket leads there.</summary>
+    public DockerEndpoint? Manager { get; private init; }
+
+    private string? ManagerHost { get; init; }
+
+    /// <summary>Finds the container of a running task through the cluster's API, which needs no ssh.</summary>
+    /// <param name="ssh">The returned container disposes it.</param>
+    /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
+    /// <returns>Null unless the task is on the manager's node, and the user may use that engine.</returns>
+    public static async Task<TaskContainer?> OnManagerAsync(Ssh ssh, DockerApi api, TaskChoice choice, string? host, CancellationToken cancellation)
+    {
+        var endpoint = DockerEndpoint.Find(host);
+        // docker would connect without the user's ssh options.
+        if (endpoint.Address.StartsWith("ssh://", StringComparison.Ordinal))
+            return null;
+        var task = choice.Running(await ThisNodeAsync(ssh, cancellation));
+        try
+        {
+            var manager = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+            if (manager.Swarm.NodeID != task.NodeId)
+                return null;
+            // Roles that may inspect a container but not enter it are refused here.
+            await api.FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
+            var facts = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
+            return new(ssh, host: null, facts, $"{task.Name} on {manager.Name}") { Manager = endpoint, ManagerHost = host };
+        }
+        catch (CommandException e) when (e.HttpStatus != 0)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Finds the container of a running task, of this host if there is a choice.</summary>
     /// <param name="ssh">The returned container disposes it. If this method fails, the caller must.</param>
     /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
@@ -74,9 +106,12 @@ internal sealed class TaskContainer : IDisposable
     public async ValueTask<Stream> OpenEngineAsync(CancellationToken cancellation) =>
         _host is not null ? _ssh.OpenSocket(_host, HostFacts.EngineSocket) : await SocketStream.OpenAsync(new UnixDomainSocketEndPoint(HostFacts.EngineSocket), cancellation);
 
+    /// <summary>The API of the engine that runs the container.</summary>
+    public DockerApi Connect() => Manager is null ? Engine(_ssh, _host) : DockerApi.Connect(ManagerHost, _ssh);
+
     public async Task<Types.Stats> StatsAsync(CancellationToken cancellation)
     {
-        using var engine = Engine(_ssh, _host);
+        using var engine = Connect();
         return await engine.ReadAsync<Types.Stats>($"/containers/{Id}/stats?stream=false", cancellation);
     }
 

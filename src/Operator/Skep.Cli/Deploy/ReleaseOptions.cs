@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Skep.Client;
-using Skep.Docker;
 using Skep.Images;
 using Skep.Planning;
 using Skep.Stacks.Engine;
@@ -28,13 +27,7 @@ internal sealed class ReleaseOptions(params string[] dryRunAliases)
 
     /// <summary>The engine for a cluster. It takes the built-in registry's credentials from the cluster.</summary>
     public static DeployEngine EngineOf(DockerApi api, StoreService store, IDeployProgress progress) =>
-        new(new(api, TimeProvider.System, progress)
-        {
-            FindCredentials = (registry, cancellation) =>
-                registry == BuiltInRegistry.Address
-                    ? store.CredentialsAsync(cancellation)
-                    : RegistryCredentials.FindAsync(registry, cancellation),
-        });
+        new(Projects.ProjectContext.Of(api, store, progress));
 
     public DeployOptions Of(ParseResult arguments) => new()
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
@@ -18,20 +19,25 @@ internal static class ReleasesCommand
     {
         var name = new Argument<string?>("PROJECT")
         {
-            Description = "Project name (default: the latest release of every project)",
+            Description = "Project name (default: the project in this directory, or else --all)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var json = CommonOptions.Json();
-        return new Command("releases", """
+        var all = new Option<bool>("--all", "-a") { Description = "List the latest release of every project" };
+        var (json, options) = (CommonOptions.Json(), new ProjectOptions());
+        var command = new Command("releases", """
             List a project's releases: who deployed what and when, and whether it succeeded.
 
             Example:
               skep releases shop
-            """) { name, json }.Does(async (arguments, cancellation) =>
+            """) { name, all, json };
+        options.AddTo(command);
+        return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var engine = new DeployEngine(new(api, TimeProvider.System, new PlanPrinter(Console.Error)));
-            var project = arguments.GetValue(name);
+            if (arguments.GetValue(all) && (arguments.GetValue(name) is not null || options.AreGiven(arguments)))
+                throw new CommandException($"{all.Name} cannot be used with a project");
+            var project = arguments.GetValue(all) ? null : await options.FindAsync(arguments, name, cancellation);
             var projects = project is null ? await new ReleaseStore(api).ProjectsAsync(cancellation) : [project];
             var rows = new List<(Release Release, ReleaseHistory History)>();
             foreach (var one in projects)
@@ -40,7 +46,7 @@ internal static class ReleasesCommand
                 rows.AddRange(history.All.TakeLast(project is null ? 1 : int.MaxValue).Select(release => (release, history)));
             }
             if (project is not null && rows.Count == 0)
-                throw new CommandException($"project {project} has no releases. See: skep releases");
+                throw new CommandException($"project {project} has no releases. See: skep releases --all");
             if (arguments.GetValue(json))
                 Console.WriteLine(new JsonArray([.. rows.Select(row => ToJson(row.Release, row.History))]).ToJsonString());
             else

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Cli.Follow;
+using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Images;
 using Skep.Planning;
@@ -11,26 +12,32 @@ internal static class RollbackCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var name = new Argument<string>("PROJECT") { Description = "Project name, as shown by 'docker stack ls'" };
+        var name = new Argument<string?>("PROJECT")
+        {
+            Description = "Project name, as shown by 'docker stack ls' (default: the project in this directory)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var to = new Option<int?>("--to")
         {
             Description = "Release to restore, as shown by 'skep releases' (default: the previous one)",
             HelpName = "number",
         };
-        var release = new ReleaseOptions();
+        var (release, projects) = (new ReleaseOptions(), new ProjectOptions());
         var command = new Command("rollback", """
             Restore an earlier successful release of a project, and wait until it is ready. Migrations are not run again,
             and the data in volumes stays as it is.
 
             Examples:
-              skep rollback shop
+              skep rollback
               skep rollback shop --to 12
             """) { name, to };
         foreach (var option in release.All)
             command.Add(option);
+        projects.AddTo(command);
         return command.Does(FailureJson.Around(release.Json, async (arguments, cancellation) =>
         {
-            var (project, output) = (arguments.GetValue(name)!, CommonOptions.TextOutput(arguments.GetValue(release.Json)));
+            var project = await projects.FindAsync(arguments, name, cancellation) ?? throw ProjectOptions.NoProject();
+            var output = CommonOptions.TextOutput(arguments.GetValue(release.Json));
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var followed = (await FollowOptions.ListAsync(api, cancellation))
                 .FirstOrDefault(repository => repository.Project == project);

@@ -62,7 +62,7 @@ internal sealed class FollowOptions
         return observed;
     }
 
-    private static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
+    public static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
         api.UpdateAsync<Types.SecretSpec>($"/secrets/{Prefix}{name}", spec =>
         {
             if (isPaused)

@@ -18,7 +18,6 @@ internal static class UsageError
     {
         ["skep help"] = "skep --help",
         ["skep version"] = "skep --version",
-        ["skep ps"] = "docker stack ps",
         ["skep stack"] = "docker stack",
         ["skep secret"] = "docker secret",
         ["skep config"] = "docker config",

@@ -13,7 +13,7 @@ internal static class VolumeCommand
     public static Command Create(Option<string?> host)
     {
         var command = new Command("volume", """
-            List, back up, restore and move volumes.
+            List, back up, restore, move and import volumes.
 
             Examples:
               skep volume ls
@@ -22,7 +22,7 @@ internal static class VolumeCommand
               skep volume backup shop_data
               skep volume restore shop_data
             """);
-        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
+        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), ImportCommand.Create(host), ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
             BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateVerify(host), SystemImageCommand.Create("volume"), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
             command.Subcommands.Add(one);
         return command;

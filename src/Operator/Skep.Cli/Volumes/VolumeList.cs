@@ -16,6 +16,9 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
     /// <summary>Whether the volume's record names this node; null if it has no record.</summary>
     public bool? IsCurrent { get; init; }
 
+    /// <summary>Whether an import into it has not finished.</summary>
+    public bool IsIncomplete { get; init; }
+
     public JsonObject ToJson() => new()
     {
         ["volume"] = Volume,
@@ -23,6 +26,7 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
         ["size"] = Size,
         ["copy"] = IsCopy,
         ["current"] = IsCurrent,
+        ["incomplete"] = IsIncomplete,
         ["saved"] = Backup?.Saved?.ToString("O"),
         ["storage"] = Backup?.Repository,
         ["due"] = Backup?.Due?.ToString("O"),
@@ -76,6 +80,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
             users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
         {
             IsCurrent = records?.GetValueOrDefault(key.Volume) is { } record ? record.NodeId == key.Node : null,
+            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { IsImporting: true } import && import.NodeId == key.Node,
         });
         return new([.. rows.OrderBy(row => row.Volume, StringComparer.Ordinal).ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
     }
@@ -85,7 +90,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "CURRENT", "USED BY"], Rows.Select(row => new[]
         {
             row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : Ago(row.Backup?.Saved), row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
-            row.IsCurrent switch { true => "yes", false => "no", null => "" },
+            row.IsCurrent switch { true => row.IsIncomplete ? "incomplete import" : "yes", false => "no", null => "" },
             row.Services.Count > 0 ? string.Join(", ", row.Services) : row.Volume == NodeStorage.Volume ? "the backups of other volumes" : row.IsCopy ? "nobody: an old copy" : "nobody",
         }));
         foreach (var (text, command) in Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? []).Distinct())

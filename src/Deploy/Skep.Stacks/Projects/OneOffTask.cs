@@ -1,0 +1,121 @@
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Projects;
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Nodes;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Projects;
+
+/// <summary>The task of one skep run. Disposing it removes its service. See <see cref="OneOff"/>.</summary>
+/// <param name="timeout">How long to wait for a lease, and for the task to start.</param>
+public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsyncDisposable
+{
+    private const int IdLength = 6;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan SchedulingTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>An interrupted command is killed after 20 s.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(14);
+
+    /// <summary>A service whose task ended longer ago was left by a command that was killed.</summary>
+    private static readonly TimeSpan LeftoverAge = TimeSpan.FromMinutes(5);
+
+    private readonly DockerApi _api = context.Api;
+    private string? _name;
+    private string? _task;
+
+    /// <param name="service">The ID of the service to copy.</param>
+    /// <param name="change">Gives the container its command.</param>
+    /// <returns>The task, once it runs or has ended.</returns>
+    /// <exception cref="CommandException">No node takes it.</exception>
+    public async Task<Types.Task> StartAsync(string service, Action<Types.ContainerSpec> change, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        await RemoveLeftoversAsync(cancellation);
+        var present = await _api.ReadAsync<Types.Service>($"/services/{service}", cancellation);
+        await using (var leases = new Leases(context, "skep run"))
+        {
+            // The data may be on its way to another node.
+            if (await leases.LockVolumesAsync(present.Spec.TaskTemplate.LocalVolumes(), timeout, cancellation))
+                present = await _api.ReadAsync<Types.Service>($"/services/{service}", cancellation);
+            var spec = await SpecOfAsync(present, cancellation);
+            change(spec.TaskTemplate.ContainerSpec!);
+            var credentials = await new Registries(context).CredentialsAsync(spec.Image(), cancellation);
+            _name = spec.Name;
+            await _api.SendAsync(
+                "/services/create", spec, CancellationToken.None, credentials is null ? null : ("X-Registry-Auth", credentials.Header));
+        }
+
+        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
+        {
+            var task = (await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", _name))).MinBy(task => task.CreatedAt);
+            _task = task?.ID;
+            if (task is not null && (task.IsRunning() || task.HasEnded()))
+                return task;
+            var state = task is { Status.Err: [_, ..] error } ? error : $"its task is {task?.Status.State ?? "missing"}";
+            if (context.Clock.GetElapsedTime(began) > (task?.Status.State == "pending" ? SchedulingTimeout : timeout))
+                throw new CommandException($"cannot start a container of {present.Spec.Name}: {state}");
+        }
+    }
+
+    /// <exception cref="CommandException">Its service was removed, or its node was lost.</exception>
+    public async Task<Types.Task> UntilEndedAsync(CancellationToken cancellation)
+    {
+        for (; ; await Task.Delay(PollInterval, context.Clock, cancellation))
+        {
+            var task = await _api.FindAsync<Types.Task>($"/tasks/{_task}", cancellation);
+            if (task?.Status.State is "complete" or "failed" or "rejected")
+                return task;
+            if (task?.IsWanted() != true)
+                throw new CommandException("the container was stopped before the command had ended: it was removed, or its node was drained or lost");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_name is null)
+            return;
+        try
+        {
+            await _api.EnsureDeletedAsync($"/services/{_name}", CancellationToken.None);
+        }
+        catch (CommandException e)
+        {
+            context.Progress.Report($"warning: the container was not removed: {e.Message}. Run: docker service rm {_name}");
+            return;
+        }
+        await new Poller(context.Clock, StopTimeout).UntilAsync(
+            async () => _task is null || await _api.FindAsync<Types.Task>($"/tasks/{_task}", CancellationToken.None) is not { } task || task.HasEnded(),
+            CancellationToken.None);
+    }
+
+    private async Task<Types.ServiceSpec> SpecOfAsync(Types.Service service, CancellationToken cancellation)
+    {
+        var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation);
+        if (service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true
+            || service.Spec.TaskTemplate.LocalVolumes().Any(volume => records.GetValueOrDefault(volume)?.IsHeld == true))
+        {
+            throw new CommandException(
+                $"a command that moves, backs up, restores or imports the data of {service.Spec.Name} was interrupted. Repeat it first");
+        }
+        var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
+        var manager = (await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID;
+        var id = OneOff.NodeFor(service.Spec, tasks, records, manager);
+        var node = id is null ? null : await _api.FindAsync<Types.Node>($"/nodes/{id}", cancellation);
+        if (id is not null && ClusterFacts.WhyUnavailable(node) is { } state)
+            throw new CommandException($"the node of {service.Spec.Name}, {node?.Description.Hostname ?? id}, is {state}. See: docker node ls");
+        return OneOff.SpecOf(service.Spec, context.NewId()[..IdLength], id);
+    }
+
+    private async Task RemoveLeftoversAsync(CancellationToken cancellation)
+    {
+        var services = await _api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel));
+        var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("label", OneOff.ServiceLabel));
+        var ended = tasks.Where(task => task.HasEnded() && context.Clock.GetUtcNow() - task.Status.Timestamp?.ToDateTimeOffset() > LeftoverAge);
+        foreach (var service in services.IntersectBy(ended.Select(task => task.ServiceID), service => service.ID))
+            await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+    }
+}

@@ -1,0 +1,144 @@
+using Skep.Planning;
+using Skep.Planning.Projects;
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Projects;
+
+/// <summary>What skep down removes.</summary>
+/// <param name="Volumes">Empty unless they are to be removed.</param>
+public sealed record RemovalPlan(ClusterFacts Cluster, IReadOnlyList<ProjectObject> Objects, IReadOnlyList<ProjectVolume> Volumes)
+{
+    public IEnumerable<ProjectVolume> RemovedVolumes => Volumes.Where(volume => volume.KeptBecause is null);
+
+    public bool IsEmpty => Cluster.Services.Count + Objects.Count == 0
+        && !RemovedVolumes.Any(volume => volume.Copies.Count > 0 || Cluster.VolumeRecords.ContainsKey(volume.Name));
+}
+
+/// <summary>Removes one project. Its releases stay, so a rollback can bring it back.</summary>
+/// <param name="timeout">How long to wait for a lease, and for tasks to stop.</param>
+public sealed class ProjectRemoval(DeployContext context, string project, INodeEngines engines, TimeSpan timeout)
+{
+    private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly DockerApi _api = context.Api;
+    private readonly ProjectReader _reader = new(context.Api, project);
+
+    public async Task<RemovalPlan> PlanAsync(bool removesVolumes, CancellationToken cancellation)
+    {
+        var plan = await ReadAsync(removesVolumes, new Dictionary<string, VolumeSearch>(), cancellation);
+        if (!plan.RemovedVolumes.Any())
+            return plan;
+        await using var leases = new Leases(context, "");
+        var searches = await new VolumeProbe(context, leases)
+            .SearchAsync([.. plan.RemovedVolumes.Select(volume => volume.Name)], plan.Cluster, cancellation);
+        return await ReadAsync(removesVolumes, searches, cancellation);
+    }
+
+    /// <returns>Why volumes could not be removed, by volume.</returns>
+    public async Task<IReadOnlyDictionary<string, string>> RunAsync(RemovalPlan approved, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(approved);
+        await using var leases = new Leases(context, "skep down");
+        await leases.LockProjectAsync(project, timeout, cancellation);
+        var volumes = approved.Cluster.Services.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes())
+            .Concat(approved.RemovedVolumes.Select(volume => volume.Name));
+        await leases.LockVolumesAsync(volumes, timeout, cancellation);
+
+        var plan = await ReadAsync(approved.Volumes.Count > 0, approved.Cluster.VolumeSearches, cancellation);
+        static IEnumerable<(string, string)> Copies(RemovalPlan plan) =>
+            plan.RemovedVolumes.SelectMany(volume => volume.Copies, (volume, copy) => (volume.Name, copy.NodeId));
+        if (Copies(plan).Except(Copies(approved)).Any() || plan.RemovedVolumes.ExceptBy(approved.RemovedVolumes.Select(volume => volume.Name), volume => volume.Name).Any())
+            throw new CommandException($"the volumes of {project} have changed meanwhile, so nothing was removed. Try again");
+
+        await RemoveServicesAsync(plan.Cluster, leases, cancellation);
+        foreach (var one in plan.Objects)
+            await RemoveAsync(one, leases, cancellation);
+        return await leases.KeepDuringAsync(
+            stop => new VolumeRemoval(context, project, engines).RunAsync(plan, stop), cancellation);
+    }
+
+    private async Task<RemovalPlan> ReadAsync(
+        bool removesVolumes, IReadOnlyDictionary<string, VolumeSearch> searches, CancellationToken cancellation)
+    {
+        var services = await _reader.ServicesAsync(cancellation);
+        var all = await _api.ListAsync<Types.Service>("/services", cancellation);
+        var store = new ReleaseStore(_api);
+        var cluster = new ClusterFacts
+        {
+            Services = [.. services.OrderBy(service => service.Spec.Name, StringComparer.Ordinal)],
+            Others = [.. all.ExceptBy(services.Select(service => service.ID), service => service.ID)],
+            Tasks = await _reader.TasksAsync(cancellation),
+            Nodes = await _api.ListAsync<Types.Node>("/nodes", cancellation),
+            Releases = await store.ReadAsync(project, cancellation),
+            VolumeRecords = await new VolumeRecordStore(_api).ReadAllAsync(cancellation),
+            VolumeSearches = searches,
+            Namespace = await _api.NamespaceAsync(cancellation),
+        };
+        if (removesVolumes && cluster.Namespace.Length > 0)
+            throw new CommandException("volumes cannot be removed from within a namespace. Leave out --volumes, and ask an admin");
+        var volumes = removesVolumes ? ProjectVolume.Of(project, cluster, await store.ReadAllAsync(cancellation)) : [];
+        return new(cluster, await _reader.ObjectsAsync(cancellation), volumes);
+    }
+
+    /// <summary>As in Compose, a service stops before those that it depends on.</summary>
+    private async Task RemoveServicesAsync(ClusterFacts cluster, Leases leases, CancellationToken cancellation)
+    {
+        WantedService? Released(Types.Service service) => cluster.Releases.Current?.FindService(service.Spec.Name);
+        for (var left = cluster.Services.ToList(); left.Count > 0;)
+        {
+            var needed = left.SelectMany(service => Released(service)?.After.Keys ?? []).ToHashSet();
+            var next = left.FindAll(service => !needed.Contains(Released(service)?.Key ?? "")) is [_, ..] free ? free : [.. left];
+            foreach (var service in next)
+            {
+                await leases.KeepAsync(cancellation);
+                await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+                left.Remove(service);
+            }
+            await UntilStoppedAsync(next, leases, cancellation);
+            foreach (var service in next.Where(service => !service.Spec.IsCompanion()))
+                context.Progress.Report($"removed {service.Spec.Name}");
+        }
+    }
+
+    private async Task UntilStoppedAsync(List<Types.Service> services, Leases leases, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        {
+            var tasks = await _reader.TasksAsync(cancellation);
+            var active = services.SelectMany(service => tasks[service.ID]).Where(task => !task.HasEnded()).ToList();
+            // A lost node reports nothing.
+            var nodes = (await _reader.NodesAsync(active, cancellation)).Where(node => node.Status.State == "ready").Select(node => node.ID).ToHashSet();
+            var stopping = services.Where(service => active.Exists(task => task.ServiceID == service.ID && nodes.Contains(task.NodeID)));
+            if (string.Join(", ", stopping.Select(service => service.Spec.Name)) is not { Length: > 0 } names)
+                return;
+            if (context.Clock.GetElapsedTime(began) > timeout)
+                throw new CommandException($"{names} has not stopped after {timeout.TotalSeconds:0} s. Run the command again to continue");
+            context.Progress.Waiting($"stopping {names}");
+        }
+    }
+
+    private async Task RemoveAsync(ProjectObject one, Leases leases, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        {
+            try
+            {
+                await leases.KeepAsync(cancellation);
+                await _api.EnsureDeletedAsync($"/{one.Kind}s/{one.Id}", cancellation);
+                return;
+            }
+            catch (CommandException e) when (e.Message.Contains("in use", StringComparison.Ordinal)
+                || e.Message.Contains("active endpoints", StringComparison.Ordinal))
+            {
+                // The managers forget a stopped task a moment later. A service of another project stays.
+                if (e.Message.Contains("service", StringComparison.Ordinal) || context.Clock.GetElapsedTime(began) > NetworkTimeout)
+                {
+                    context.Progress.Report($"note: the {one.Kind} {one.Name} was kept: {e.Message}");
+                    return;
+                }
+            }
+        }
+    }
+}

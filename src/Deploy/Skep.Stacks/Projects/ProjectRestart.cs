@@ -1,0 +1,43 @@
+using Skep.Planning;
+using Skep.Planning.Projects;
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Projects;
+
+/// <summary>Replaces the tasks of services, in their update order. It records no release, since no setting changes.</summary>
+public sealed class ProjectRestart(DeployContext context, string project)
+{
+    /// <inheritdoc cref="RestartPlan.Of"/>
+    /// <returns>The plan that was carried out, or in a dry run would be.</returns>
+    /// <exception cref="CommandException">A service cannot be restarted, or does not become ready.</exception>
+    public async Task<DeployPlan> RunAsync(IReadOnlyCollection<string> names, DeployOptions options, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        await using var leases = new Leases(context, "skep restart");
+        if (!options.IsDryRun)
+        {
+            await leases.LockProjectAsync(project, options.Timeout, cancellation);
+            var volumes = (await new ProjectReader(context.Api, project).ServicesAsync(cancellation))
+                .Where(service => names.Count == 0 || names.Contains(service.Spec.Name))
+                .SelectMany(service => service.Spec.TaskTemplate.LocalVolumes());
+            await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
+        }
+
+        var reader = new ClusterReader(context, project);
+        var nothing = new Deployment { Name = project, Networks = [], Configs = [], Secrets = [], Services = [], Findings = [] };
+        var cluster = await reader.WithAllNodesAsync(await reader.ReadAsync(nothing, cancellation), cancellation);
+        var plan = RestartPlan.Of(project, names, cluster);
+        if (plan.Refusals.FirstOrDefault() is { } refusal)
+            throw new CommandException($"cannot restart {refusal.Place}: {refusal.Text}");
+        if (plan.Services.Count == 0)
+            throw new CommandException($"{project} has no running services. See: skep ps -p {project}");
+        if (!options.IsDryRun)
+        {
+            var writer = new ProjectWriter(context, project, leases, new Registries(context));
+            await new Rollout(context, plan, cluster, writer, leases, options.Timeout).RunAsync(cancellation);
+        }
+        return plan;
+    }
+}

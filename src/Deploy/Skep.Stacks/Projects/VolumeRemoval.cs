@@ -1,0 +1,74 @@
+using System.Text.Json.Nodes;
+using Skep.Docker;
+using Skep.Planning;
+using Skep.Planning.Projects;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Nodes;
+using Skep.Stacks.Records;
+using Skep.Stacks.Takeover;
+
+namespace Skep.Stacks.Projects;
+
+/// <summary>Removes the volumes of a project whose services are gone. The caller holds their leases.</summary>
+internal sealed class VolumeRemoval(DeployContext context, string project, INodeEngines engines)
+{
+    /// <summary>An engine removes a task's container some seconds after its end.</summary>
+    private static readonly TimeSpan ContainerTimeout = TimeSpan.FromSeconds(20);
+
+    /// <returns>Why volumes could not be removed, by volume. Their records stay.</returns>
+    public async Task<IReadOnlyDictionary<string, string>> RunAsync(RemovalPlan plan, CancellationToken cancellation)
+    {
+        var failures = new Dictionary<string, string>();
+        foreach (var volume in plan.RemovedVolumes)
+        {
+            var reasons = new List<string>();
+            foreach (var copy in volume.Copies)
+            {
+                try
+                {
+                    await RemoveAsync(volume.Name, copy, plan.Cluster, cancellation);
+                }
+                catch (CommandException e)
+                {
+                    reasons.Add($"on {copy.Hostname}: {e.Message}");
+                }
+            }
+            if (reasons.Count > 0)
+                failures[volume.Name] = string.Join("; ", reasons);
+            else if (plan.Cluster.VolumeRecords.ContainsKey(volume.Name))
+                await new VolumeRecordStore(context.Api).WriteAsync(volume.Name, record: null, cancellation);
+        }
+        return failures;
+    }
+
+    private async Task RemoveAsync(string volume, VolumeCopy copy, ClusterFacts cluster, CancellationToken cancellation)
+    {
+        var node = cluster.FindNode(copy.NodeId)
+            ?? throw new CommandException($"the node is no longer in the cluster. To drop the record: skep volume forget {volume}");
+        var engine = await engines.OpenAsync(node, cancellation);
+        var path = $"/volumes/{Uri.EscapeDataString(volume)}";
+        if (await engine.FindAsync<JsonNode>(path, cancellation) is not { } found)
+            return;
+        var labels = found["Labels"]?.AsObject().ToDictionary(label => label.Key, label => (string?)label.Value ?? "");
+        var isOwn = ProjectVolume.BelongsTo(project, labels) || labels?.ContainsKey(ProjectServices.UnprotectedLabel) == true;
+        if (!copy.IsCertain && !isOwn)
+            throw new CommandException($"that copy was not created by this project. If nothing needs it, run there: docker volume rm {volume}");
+
+        await new Poller(context.Clock, ContainerTimeout).UntilAsync(() => RemoveContainersAsync(engine, volume, cancellation), cancellation);
+        await engine.EnsureDeletedAsync(path, cancellation);
+        context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
+    }
+
+    /// <summary>Removes the project's stopped containers that hold the volume, such as those that Compose has left.</summary>
+    /// <returns>Whether none of them is left.</returns>
+    private async Task<bool> RemoveContainersAsync(DockerApi engine, string volume, CancellationToken cancellation)
+    {
+        var users = await engine.ListAsync<Types.ContainerSummary>("/containers/json?all=1", cancellation, ("volume", volume));
+        bool IsOwn(Types.ContainerSummary container) =>
+            (container.Labels?.GetValueOrDefault(DockerLabels.Stack) ?? container.Labels?.GetValueOrDefault(ComposeEngine.ProjectLabel)) == project;
+        foreach (var container in users.Where(IsOwn))
+            await engine.EnsureDeletedAsync($"/containers/{container.Id}", cancellation);
+        // The container of skep run has no label of the project.
+        return users.All(container => IsOwn(container) || container.Labels?.ContainsKey("com.docker.swarm.task.id") != true);
+    }
+}

@@ -1,0 +1,71 @@
+using System.CommandLine;
+using Skep.Cli.Deploy;
+using Skep.Client;
+
+namespace Skep.Cli.Projects;
+
+/// <summary>The options that choose a project, for commands that otherwise take the one in the current directory.</summary>
+/// <param name="hasShortFile">False where -f means something else.</param>
+internal sealed class ProjectOptions(bool hasShortFile = true)
+{
+    private readonly Option<string?> _name = new("--project-name", "-p")
+    {
+        Description = "Project name (default: that of the Compose file in this directory)",
+    };
+    private readonly Option<string[]> _files = new("--file", hasShortFile ? ["-f"] : [])
+    {
+        Description = "Compose file that names the project",
+    };
+    private readonly Option<string[]> _variables = new("--env-file")
+    {
+        Description = "File with environment variables for the Compose file (default: .env)",
+    };
+
+    public void AddTo(Command command)
+    {
+        command.Add(_name);
+        command.Add(_files);
+        command.Add(_variables);
+    }
+
+    public bool AreGiven(ParseResult arguments) => arguments.IsGiven(_name) || arguments.IsGiven(_files);
+
+    /// <returns>Null if nothing names a project, and there is no Compose file.</returns>
+    /// <exception cref="CommandException">Compose cannot read the file.</exception>
+    public async Task<string?> FindAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        if (arguments.GetValue(_name) is { } given)
+            return given.Length > 0 ? given : throw new CommandException($"{_name.Name} must not be empty");
+        if (Environment.GetEnvironmentVariable("COMPOSE_PROJECT_NAME") is { Length: > 0 } named)
+            return named;
+        if (!arguments.IsGiven(_files) && (await ProjectSources.FindAsync([], cancellation)).Read().Count == 0)
+            return null;
+
+        IEnumerable<string> Words(Option<string[]> option) =>
+            (arguments.GetValue(option) ?? []).Select(value => $"{option.Name}={value}");
+        try
+        {
+            return await DeployCommand.ProjectNameAsync([.. Words(_files), .. Words(_variables)], cancellation);
+        }
+        catch (CommandException e)
+        {
+            throw new CommandException($"cannot tell the project's name, so pass it with -p: {e.Message}");
+        }
+    }
+
+    /// <exception cref="CommandException">There is no project.</exception>
+    public async Task<string> RequireAsync(ParseResult arguments, CancellationToken cancellation) =>
+        await FindAsync(arguments, cancellation) ?? throw NoProject();
+
+    /// <summary>For commands that also take the project as an argument.</summary>
+    /// <inheritdoc cref="FindAsync(ParseResult, CancellationToken)"/>
+    public async Task<string?> FindAsync(ParseResult arguments, Argument<string?> name, CancellationToken cancellation)
+    {
+        if (arguments.GetValue(name) is not { } given)
+            return await FindAsync(arguments, cancellation);
+        return AreGiven(arguments) ? throw new CommandException($"{name.Name} cannot be used with -p or -f") : given;
+    }
+
+    public static CommandException NoProject() =>
+        new("no Compose file in this directory or above. Name the project with -p, or its file with --file");
+}
