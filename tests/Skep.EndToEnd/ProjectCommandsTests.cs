@@ -117,6 +117,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
                 volumes: ["own:/own", "busy:/busy", "outside:/outside", "shared:/shared"]
                 deploy: {{On("h1")}}
               job: { image: 'box:1', command: 'true', restart: 'no', volumes: ["own:/own"] }
+              server: { image: 'box:1', command: sleep 1d, stop_signal: KILL, restart: 'no', volumes: ["own:/own"] }
             volumes: { own: {}, busy: {}, shared: {}, outside: { external: true } }
             """);
         await _shell.RunAsync("skep deploy --yes");
@@ -130,7 +131,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
             Assert.Contains("DELETE  volume day_own  on h1  (no backup)", plan.Lines);
             Assert.Contains("keep    volume outside  (it is external)", plan.Lines);
             Assert.Contains("keep    volume day_shared  (the service day2_web uses it)", plan.Lines);
-            Assert.Equal(3, (await Cluster.Docker("service ls -q")).Lines.Length);
+            Assert.Equal(4, (await Cluster.Docker("service ls -q")).Lines.Length);
 
             await _shell.RefusesAsync("skep down --volumes --yes", "cannot remove day_busy");
             Assert.Equal(["day2_web"], (await Cluster.Docker("service ls --format {{.Name}}")).Lines);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Xunit;
 
 namespace Skep.EndToEnd.Lab;
@@ -11,7 +12,12 @@ public sealed class ProjectShell(Cluster cluster, string project) : IDisposable
 
     public string Folder => _root.CreateSubdirectory(project).FullName;
 
-    public void Dispose() => _root.Delete(recursive: true);
+    /// <summary>.NET cannot delete a file whose name is not UTF-8.</summary>
+    public void Dispose()
+    {
+        using var removal = Process.Start("rm", ["-rf", _root.FullName]);
+        removal.WaitForExit();
+    }
 
     public void Write(string file, string text) => File.WriteAllText(Path.Combine(Folder, file), text);
 

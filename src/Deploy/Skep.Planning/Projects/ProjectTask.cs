@@ -17,7 +17,9 @@ public sealed record ProjectTask(Service Service, SwarmTask? Task, string State)
 
     public IEnumerable<PortConfig> Ports => Task?.IsRunning() != true
         ? []
-        : (Service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host").Concat(Task.Status.PortStatus.Ports ?? []);
+        : (Service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host")
+            .Concat(Task.Status.PortStatus.Ports ?? [])
+            .DistinctBy(port => (port.PublishedPort, port.Protocol));
 
     /// <param name="all">Whether tasks that have been replaced are listed too.</param>
     public static IReadOnlyList<ProjectTask> Of(IEnumerable<Service> services, ILookup<string, SwarmTask> tasks, bool all) =>

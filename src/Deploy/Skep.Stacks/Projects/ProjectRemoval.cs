@@ -12,7 +12,13 @@ public sealed record RemovalPlan(ClusterFacts Cluster, IReadOnlyList<ProjectObje
 {
     public IEnumerable<ProjectVolume> RemovedVolumes => Volumes.Where(volume => volume.KeptBecause is null);
 
-    public bool IsEmpty => Cluster.Services.Count + Objects.Count == 0
+    /// <summary>The IDs of removed services whose tasks still run, as after an interrupted removal.</summary>
+    public IEnumerable<string> Stopping => Cluster.Tasks
+        .Where(tasks => tasks.Any(task => !task.HasEnded() && Cluster.FindNode(task.NodeID)?.Status.State == "ready"))
+        .Select(tasks => tasks.Key)
+        .Except(Cluster.Services.Concat(Cluster.Others).Select(service => service.ID));
+
+    public bool IsEmpty => Cluster.Services.Count + Objects.Count == 0 && !Stopping.Any()
         && !RemovedVolumes.Any(volume => volume.Copies.Count > 0 || Cluster.VolumeRecords.ContainsKey(volume.Name));
 }
 
@@ -53,6 +59,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             throw new CommandException($"the volumes of {project} have changed meanwhile, so nothing was removed. Try again");
 
         await RemoveServicesAsync(plan.Cluster, leases, cancellation);
+        await UntilStoppedAsync([.. plan.Stopping], "the containers of removed services", leases, cancellation);
         foreach (var one in plan.Objects)
             await RemoveAsync(one, leases, cancellation);
         return await leases.KeepDuringAsync(
@@ -74,6 +81,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             Releases = await store.ReadAsync(project, cancellation),
             VolumeRecords = await new VolumeRecordStore(_api).ReadAllAsync(cancellation),
             VolumeSearches = searches,
+            HasSkepManagers = await _api.IsSkepAsync(cancellation),
             Namespace = await _api.NamespaceAsync(cancellation),
         };
         if (removesVolumes && cluster.Namespace.Length > 0)
@@ -93,29 +101,43 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             foreach (var service in next)
             {
                 await leases.KeepAsync(cancellation);
+                if (!cluster.HasSkepManagers && service.Spec.Mode.ReplicatedJob is not null && cluster.Tasks[service.ID].Any(task => !task.HasEnded()))
+                    await StopJobAsync(service, leases, cancellation);
                 await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
                 left.Remove(service);
             }
-            await UntilStoppedAsync(next, leases, cancellation);
+            var names = string.Join(", ", next.Select(service => service.Spec.Name));
+            await UntilStoppedAsync([.. next.Select(service => service.ID)], names, leases, cancellation);
             foreach (var service in next.Where(service => !service.Spec.IsCompanion()))
                 context.Progress.Report($"removed {service.Spec.Name}");
         }
     }
 
-    private async Task UntilStoppedAsync(List<Types.Service> services, Leases leases, CancellationToken cancellation)
+    /// <summary>Stock managers let the tasks of a removed job run on (seen with 20.10.24), but end those of an earlier run.</summary>
+    private async Task StopJobAsync(Types.Service job, Leases leases, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        await _api.UpdateAsync<Types.ServiceSpec>($"/services/{job.ID}", spec => spec.Mode.ReplicatedJob!.TotalCompletions = 0, cancellation);
+        await UntilStoppedAsync([job.ID], job.Spec.Name, leases, cancellation);
+    }
+
+    /// <param name="services">Their IDs.</param>
+    private async Task UntilStoppedAsync(List<string> services, string title, Leases leases, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); services.Count > 0; await leases.PauseAsync(cancellation))
         {
             var tasks = await _reader.TasksAsync(cancellation);
-            var active = services.SelectMany(service => tasks[service.ID]).Where(task => !task.HasEnded()).ToList();
+            var active = services.SelectMany(id => tasks[id]).Where(task => !task.HasEnded()).ToList();
             // A lost node reports nothing.
-            var nodes = (await _reader.NodesAsync(active, cancellation)).Where(node => node.Status.State == "ready").Select(node => node.ID).ToHashSet();
-            var stopping = services.Where(service => active.Exists(task => task.ServiceID == service.ID && nodes.Contains(task.NodeID)));
-            if (string.Join(", ", stopping.Select(service => service.Spec.Name)) is not { Length: > 0 } names)
+            if ((await _reader.NodesAsync(active, cancellation)).FirstOrDefault(node => node.Status.State == "ready") is not { } node)
                 return;
             if (context.Clock.GetElapsedTime(began) > timeout)
-                throw new CommandException($"{names} has not stopped after {timeout.TotalSeconds:0} s. Run the command again to continue");
-            context.Progress.Waiting($"stopping {names}");
+            {
+                var container = active.First(task => task.NodeID == node.ID).Status.ContainerStatus?.ContainerID;
+                throw new CommandException(
+                    $"{title} did not stop within {timeout.TotalSeconds:0} s. Run the command again to continue"
+                    + (container is [_, ..] ? $", or first run on {node.Description.Hostname}: docker stop {container}" : ""));
+            }
+            context.Progress.Waiting($"stopping {title}");
         }
     }
 
