@@ -150,6 +150,37 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
         }
     }
 
+    [Fact]
+    public async Task A_team_and_an_admin_each_reach_only_their_own_project()
+    {
+        OnlySkepd("stock managers have no namespaces");
+        _shell.Write("compose.yaml", """
+            services:
+              web:
+                image: box:1
+                command: sleep 1d
+                stop_signal: KILL
+                environment: [WHO=$WHO]
+                deploy: { endpoint_mode: dnsrr, update_config: { monitor: 1s } }
+            """);
+        var team = $"export WHO=team DOCKER_HOST={SkepdPeer.SocketOn(Cluster.Hosts, "h1", "team-a")}";
+        await _shell.RunAsync($"skep namespace create team-a; WHO=admin skep deploy --yes; {team}; skep deploy --yes");
+        try
+        {
+            Assert.Equal("team", await _shell.RunAsync($"{team}; skep restart >&2; skep run --no-stdin web sh -c 'echo $WHO'"));
+            await _shell.RunAsync("skep down --yes --volumes");
+            Assert.Equal(["day_web@team-a"], (await Cluster.Docker("service ls --format {{.Name}}")).Lines);
+            Assert.Contains("running", await _shell.RunAsync($"{team}; skep ps"), StringComparison.Ordinal);
+            await _shell.RefusesAsync($"{team}; skep down --yes --volumes", "from within a namespace");
+            await _shell.RunAsync($"{team}; skep down --yes");
+            Assert.Empty((await Cluster.Docker("service ls -q")).Lines);
+        }
+        finally
+        {
+            await _shell.TryAsync("skep namespace rm team-a --yes");
+        }
+    }
+
     private static string On(string host) =>
         $"{{ endpoint_mode: dnsrr, update_config: {{ monitor: 1s }}, placement: {{ constraints: [node.hostname=={host}] }} }}";
 

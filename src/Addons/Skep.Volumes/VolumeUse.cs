@@ -17,13 +17,16 @@ public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.S
             .OrderBy(use => use.Volume, StringComparer.Ordinal).ThenBy(use => use.Node, StringComparer.Ordinal)];
     }
 
-    /// <summary>The volumes of a service that have a name. Those of skep's own helpers and of skep run are somebody else's.</summary>
+    /// <summary>
+    /// The volumes of a service that have a name. Those of skep's own helpers and of skep run are somebody else's.
+    /// </summary>
     public static IEnumerable<Types.Mount> Volumes(Types.Service service)
     {
         ArgumentNullException.ThrowIfNull(service);
         return service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack) == VolumeProgram.Stack || service.Spec.IsOneOff()
             ? []
-            : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount.Type == "volume" && mount.Source.Length > 0);
+            : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
+                .Where(mount => mount.Type == "volume" && mount.Source.Length > 0);
     }
 
     /// <summary>

@@ -44,8 +44,8 @@ internal static class SkepCommand
         [
             ("Applications", [
                 DeployCommand.Create(host), PsCommand.Create(host), LogsCommand.Create(host), ExecCommand.Create(host),
-                RunCommand.Create(host), RestartCommand.Create(host), RollbackCommand.Create(host), ReleasesCommand.Create(host),
-                DownCommand.Create(host), Service(host)]),
+                RunCommand.Create(host), RestartCommand.Create(host), RollbackCommand.Create(host),
+                ReleasesCommand.Create(host), DownCommand.Create(host), Service(host)]),
             ("Inspect", [
                 StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),
                 DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),

@@ -98,7 +98,9 @@ internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram 
         }
     }
 
-    /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>
+    /// <summary>
+    /// From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.
+    /// </summary>
     private async Task<Stream> ConnectAsync(string name, CancellationToken cancellation) => program.IsInside
         ? await HelperPrograms.ReachAsync(name, cancellation)
         : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none",

@@ -41,7 +41,8 @@ public sealed record ImportFolder(string Path, long Files, long Size, long LastC
         catch (IOException e)
         {
             throw new CommandException(
-                $"cannot read {e.Message.Replace("/./", "/", StringComparison.Ordinal)}. If a container has written it, use sudo");
+                $"cannot read {e.Message.Replace("/./", "/", StringComparison.Ordinal)}. "
+                    + "If a container has written it, use sudo");
         }
         return folder with { Files = files, Size = size, LastChange = lastChange };
     }

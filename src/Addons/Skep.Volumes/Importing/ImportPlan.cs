@@ -9,7 +9,8 @@ namespace Skep.Volumes.Importing;
 /// <param name="Mount">The volume, as its services would create it.</param>
 /// <param name="Record">The volume's record before the import.</param>
 /// <param name="Copies">The hostnames of the nodes that have data in the volume already.</param>
-public sealed partial record ImportPlan(Types.Mount Mount, Types.Node Node, VolumeRecord? Record, IReadOnlyList<string> Copies)
+public sealed partial record ImportPlan(
+    Types.Mount Mount, Types.Node Node, VolumeRecord? Record, IReadOnlyList<string> Copies)
 {
     public string Volume => Mount.Source;
 
@@ -22,7 +23,8 @@ public sealed partial record ImportPlan(Types.Mount Mount, Types.Node Node, Volu
     public static void CheckName(string volume)
     {
         if (!VolumeName().IsMatch(volume))
-            throw new CommandException($"invalid volume name '{volume}': use letters, digits, '_', '.' and '-', such as shop_data");
+            throw new CommandException(
+                $"invalid volume name '{volume}': use letters, digits, '_', '.' and '-', such as shop_data");
     }
 
     /// <param name="node">The name or ID that the user has given.</param>
@@ -35,7 +37,8 @@ public sealed partial record ImportPlan(Types.Mount Mount, Types.Node Node, Volu
         var mount = users.SelectMany(user => user.Spec.Mounts()).FirstOrDefault(mount => mount.Source == volume)
             ?? new() { Type = "volume", Source = volume };
         if (!VolumeRecord.AppliesTo(mount))
-            throw new CommandException($"{volume} has a driver or options, so its data is not on a node. Copy the folder to its storage");
+            throw new CommandException(
+                $"{volume} has a driver or options, so its data is not on a node. Copy the folder to its storage");
         CheckStopped(volume, cluster);
 
         var record = cluster.VolumeRecords.GetValueOrDefault(volume);
@@ -44,18 +47,24 @@ public sealed partial record ImportPlan(Types.Mount Mount, Types.Node Node, Volu
             .Union(record is null || search?.Missing.Contains(record.NodeId) == true ? [] : [record.NodeId])
             .ToList();
         var home = record?.NodeId ?? users.Select(user => user.Spec.PinnedNode()).FirstOrDefault(id => id is not null);
-        var target = node is not null ? MovePlan.Find(node, cluster.Nodes) : Choose(volume, home is null ? copies : [home], users, cluster);
+        var target = node is not null
+            ? MovePlan.Find(node, cluster.Nodes)
+            : Choose(volume, home is null ? copies : [home], users, cluster);
         if (target is not { Status.State: "ready", Spec.Availability: "active" })
-            throw new CommandException($"{target.Description.Hostname} takes no tasks, and the import needs one there. See: docker node ls");
+            throw new CommandException(
+                $"{target.Description.Hostname} takes no tasks, and the import needs one there. See: docker node ls");
         if (users.Find(user => !user.Spec.Fits(target)) is { } misfit)
-            throw new CommandException($"{misfit.Spec.Name} uses {volume}, and cannot run on {target.Description.Hostname}. Choose its node with --node");
+            throw new CommandException($"{misfit.Spec.Name} uses {volume}, "
+                + $"and cannot run on {target.Description.Hostname}. Choose its node with --node");
 
         // What an interrupted import has left is no data to protect.
         if (record is { IsImporting: true })
             copies = [];
-        var hostnames = copies.Select(id => cluster.FindNode(id)?.Description.Hostname ?? record?.Hostname ?? id).Order(StringComparer.Ordinal).ToList();
+        var hostnames = copies.Select(id => cluster.FindNode(id)?.Description.Hostname ?? record?.Hostname ?? id)
+            .Order(StringComparer.Ordinal).ToList();
         if (hostnames.Count > 0 && !replaces)
-            throw new CommandException($"{volume} exists on {string.Join(", ", hostnames)}. To replace its data, back it up and add --replace");
+            throw new CommandException(
+                $"{volume} exists on {string.Join(", ", hostnames)}. To replace its data, back it up and add --replace");
         return new(mount, target, record, hostnames) { IsUsed = users.Count > 0 };
     }
 
@@ -67,10 +76,13 @@ public sealed partial record ImportPlan(Types.Mount Mount, Types.Node Node, Volu
         {
             var (name, isActive) = (user.Spec.Name, cluster.Tasks[user.ID].Any(task => !task.HasEnded()));
             if (user.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true)
-                throw new CommandException($"{name} is stopped while {volume} is moved, backed up or restored. Try again later");
+                throw new CommandException(
+                    $"{name} is stopped while {volume} is moved, backed up or restored. Try again later");
             if (isActive || (!user.Spec.IsJob() && user.Spec.Replicas() != 0))
             {
-                var remedy = user.Spec.Mode.Replicated is null ? $"docker service rm {name}" : $"docker service scale {name}=0";
+                var remedy = user.Spec.Mode.Replicated is null
+                    ? $"docker service rm {name}"
+                    : $"docker service scale {name}=0";
                 throw new CommandException($"{name} uses {volume}. Stop it first, and wait until it has ended: {remedy}");
             }
         }
@@ -82,9 +94,11 @@ public sealed partial record ImportPlan(Types.Mount Mount, Types.Node Node, Volu
         if (homes.Count > 1)
             throw new CommandException($"several nodes have {volume}. Choose one with --node");
         if (homes is [var home])
-            return cluster.FindNode(home) ?? throw new CommandException($"the node of {volume} is no longer in the cluster. Choose one with --node");
+            return cluster.FindNode(home) ?? throw new CommandException(
+                $"the node of {volume} is no longer in the cluster. Choose one with --node");
         return cluster.Nodes
-            .Where(node => node is { Status.State: "ready", Spec.Availability: "active" } && DockerLabels.NamespaceOf(node) is null)
+            .Where(node => node is { Status.State: "ready", Spec.Availability: "active" }
+                && DockerLabels.NamespaceOf(node) is null)
             .Where(node => users.TrueForAll(user => user.Spec.Fits(node)))
             .OrderBy(node => cluster.VolumeRecords.Values.Count(record => record.NodeId == node.ID))
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)

@@ -39,7 +39,8 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         return NodeWatch.DuringAsync(_api, [plan.Node], async stop =>
         {
             await using var helpers = new HelperServices(_api, host, program);
-            var (leader, upload) = await helpers.StartUploadAsync(new("to", plan.Node, ["volume", "receive"], [Helper.MountOf(plan.Mount)]), stop);
+            var (leader, upload) = await helpers.StartUploadAsync(
+                new("to", plan.Node, ["volume", "receive"], [Helper.MountOf(plan.Mount)]), stop);
             await using var receiver = leader;
             await using var connection = upload;
             await using var leases = new Leases(context, "skep volume import");
@@ -54,11 +55,13 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         var cluster = await ReadAsync(cancellation);
         ImportPlan.CheckStopped(plan.Volume, cluster);
         if (cluster.VolumeRecords.GetValueOrDefault(plan.Volume) != plan.Record)
-            throw new CommandException($"another command has changed {plan.Volume} meanwhile, so nothing was imported. Try again");
+            throw new CommandException(
+                $"another command has changed {plan.Volume} meanwhile, so nothing was imported. Try again");
         // Some nodes cannot answer before a helper runs there.
         var isResumed = plan.Record is { IsImporting: true } && plan.Record.NodeId == plan.Node.ID;
         if (await receiver.AskAsync(LedCopy.Others, cancellation) is [_, ..] && !replaces && !isResumed)
-            throw new CommandException($"{plan.Volume} has data on {plan.Hostname}. To replace it, back it up and add --replace");
+            throw new CommandException(
+                $"{plan.Volume} has data on {plan.Hostname}. To replace it, back it up and add --replace");
 
         var store = new VolumeRecordStore(_api);
         var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname);
@@ -74,7 +77,8 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
         {
             var reason = e is OperationCanceledException ? "the import was interrupted" : e.Message.TrimEnd('.');
-            throw new CommandException($"{reason}. {plan.Volume} is incomplete, and cannot be deployed. Repeat the command to continue");
+            throw new CommandException(
+                $"{reason}. {plan.Volume} is incomplete, and cannot be deployed. Repeat the command to continue");
         }
     }
 

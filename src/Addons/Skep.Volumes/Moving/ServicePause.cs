@@ -90,7 +90,8 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
                 && (tasks.Count == 0 || tasks.Any(task => !task.HasEnded())))
             {
                 throw new CommandException(
-                    $"skep run uses {volume}. Try again when it has ended, or stop it: docker service rm {service.Spec.Name}");
+                    $"skep run uses {volume}. Try again when it has ended, or stop it: "
+                        + $"docker service rm {service.Spec.Name}");
             }
         }
     }

@@ -63,12 +63,14 @@ public static class OneOff
     /// <param name="preferred">The node that is easiest to reach.</param>
     /// <returns>Its ID; null if the scheduler may choose.</returns>
     public static string? NodeFor(
-        ServiceSpec service, IEnumerable<SwarmTask> tasks, IReadOnlyDictionary<string, VolumeRecord> records, string preferred)
+        ServiceSpec service, IEnumerable<SwarmTask> tasks, IReadOnlyDictionary<string, VolumeRecord> records,
+        string preferred)
     {
         ArgumentNullException.ThrowIfNull(service);
         if (service.PinnedNode() is { } pinned)
             return pinned;
-        var record = service.TaskTemplate.LocalVolumes().Select(records.GetValueOrDefault).FirstOrDefault(found => found is not null);
+        var record = service.TaskTemplate.LocalVolumes().Select(records.GetValueOrDefault)
+            .FirstOrDefault(found => found is not null);
         if (record is not null && !service.IsPerNode())
             return record.NodeId;
         return tasks.Where(task => task.IsRunning() || (HasData(service) && task.HasStarted()))
@@ -81,7 +83,8 @@ public static class OneOff
     /// <summary>What a container executes, by the engine's rules.</summary>
     /// <param name="entrypoint">The image's.</param>
     /// <param name="command">The image's.</param>
-    public static IReadOnlyList<string> CommandOf(ContainerSpec container, IEnumerable<string> entrypoint, IEnumerable<string> command)
+    public static IReadOnlyList<string> CommandOf(
+        ContainerSpec container, IEnumerable<string> entrypoint, IEnumerable<string> command)
     {
         ArgumentNullException.ThrowIfNull(container);
         var arguments = container.Args ?? [];
@@ -94,5 +97,6 @@ public static class OneOff
     }
 
     private static bool HasData(ServiceSpec service) => Nodes.DataMounts.Of(service.TaskTemplate, service).Any(mount =>
-        mount.Source.Length > 0 && !mount.HasLabel(ProjectServices.UnprotectedLabel) && !mount.HasLabel(ProjectServices.FilesLabel));
+        mount.Source.Length > 0 && !mount.HasLabel(ProjectServices.UnprotectedLabel)
+            && !mount.HasLabel(ProjectServices.FilesLabel));
 }

@@ -30,5 +30,7 @@ public static class ProjectServices
 
     /// <summary>A service's name without its project.</summary>
     public static string ShortName(string project, string service) =>
-        service?.StartsWith($"{project}_", StringComparison.Ordinal) == true ? service[$"{project}_".Length..] : service ?? "";
+        service?.StartsWith($"{project}_", StringComparison.Ordinal) == true
+            ? service[$"{project}_".Length..]
+            : service ?? "";
 }

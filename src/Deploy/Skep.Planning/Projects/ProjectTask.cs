@@ -26,7 +26,8 @@ public sealed record ProjectTask(Service Service, SwarmTask? Task, string State)
     [
         .. services.Where(service => !service.Spec.IsCompanion())
             .OrderBy(service => service.Spec.Name, StringComparer.Ordinal)
-            .SelectMany(service => RowsOf(service, tasks[service.ID], all).DefaultIfEmpty(new(service, null, StateOf(service.Spec)))),
+            .SelectMany(service =>
+                RowsOf(service, tasks[service.ID], all).DefaultIfEmpty(new(service, null, StateOf(service.Spec)))),
     ];
 
     private static IEnumerable<ProjectTask> RowsOf(Service service, IEnumerable<SwarmTask> tasks, bool all)

@@ -74,7 +74,8 @@ public sealed record ProjectVolume(string Name)
             .Where(spec => spec.Stack() != VolumeLabels.Stack && !ProjectServices.IsInOtherNamespace(spec.Name))
             .Select(spec => (User: $"the service {spec.Name}", Spec: spec));
         var projects = releases.Where(release => release.Project != project).GroupBy(release => release.Project)
-            .SelectMany(all => SpecsOf(new ReleaseHistory(all).Current), (all, spec) => (User: $"the project {all.Key}", Spec: spec));
+            .SelectMany(all => SpecsOf(new ReleaseHistory(all).Current), (all, spec) =>
+                (User: $"the project {all.Key}", Spec: spec));
         return services.Concat(projects)
             .SelectMany(user => MountsOf(user.Spec, cluster), (user, use) => (use.Name, user.User))
             .ToLookup(use => use.Name, use => use.User);
@@ -88,7 +89,8 @@ public sealed record ProjectVolume(string Name)
         // In a global service, the node's ID stands for the slot.
         var slots = spec.IsGlobal()
             ? cluster.Nodes.Select(node => node.ID)
-            : Enumerable.Range(1, replicas).Select(slot => (long)slot).Union(tasks.Select(task => task.Slot).Where(slot => slot > 0))
+            : Enumerable.Range(1, replicas).Select(slot => (long)slot)
+                .Union(tasks.Select(task => task.Slot).Where(slot => slot > 0))
                 .Select(slot => slot.ToString(CultureInfo.InvariantCulture));
         return
             from mount in spec.Mounts()
@@ -110,9 +112,11 @@ public sealed record ProjectVolume(string Name)
     /// <summary>Old copies count too. Without the record, the next deployment would start on one of them.</summary>
     private static List<VolumeCopy> CopiesOf(string volume, ClusterFacts cluster)
     {
-        var (record, search) = (cluster.VolumeRecords.GetValueOrDefault(volume), cluster.VolumeSearches.GetValueOrDefault(volume));
+        var record = cluster.VolumeRecords.GetValueOrDefault(volume);
+        var search = cluster.VolumeSearches.GetValueOrDefault(volume);
         var used = cluster.Services.SelectMany(service => cluster.Tasks[service.ID]
-                .Where(task => task.HasStarted() && task.Spec.ContainerSpec?.Mounts?.Exists(mount => NameIn(task, service, mount) == volume) == true))
+                .Where(task => task.HasStarted()
+                    && task.Spec.ContainerSpec?.Mounts?.Exists(mount => NameIn(task, service, mount) == volume) == true))
             .Select(task => task.NodeID)
             .Where(node => cluster.FindNode(node) is not null)
             .Concat(record is null ? [] : [record.NodeId])

@@ -14,4 +14,5 @@ public sealed record ComposeContainer(string Id, string Name, string Service, bo
 public sealed record ComposeNetwork(string Id, string Name, IReadOnlyList<string> Strangers);
 
 /// <summary>What docker compose has of one project on one node.</summary>
-public sealed record ComposeNode(NodeTraits Node, IReadOnlyList<ComposeContainer> Containers, IReadOnlyList<ComposeNetwork> Networks);
+public sealed record ComposeNode(
+    NodeTraits Node, IReadOnlyList<ComposeContainer> Containers, IReadOnlyList<ComposeNetwork> Networks);

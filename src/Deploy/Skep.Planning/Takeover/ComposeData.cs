@@ -26,5 +26,6 @@ public sealed record ComposeData(string Service, string Target, DataKind Kind, s
         return [.. all.DistinctBy(data => (data.Service, data.Target, data.Source, data.Node.Id))];
     }
 
-    private static bool IsAnonymous(string volume) => volume.Length == AnonymousNameLength && volume.All(char.IsAsciiHexDigitLower);
+    private static bool IsAnonymous(string volume) => volume.Length == AnonymousNameLength
+        && volume.All(char.IsAsciiHexDigitLower);
 }

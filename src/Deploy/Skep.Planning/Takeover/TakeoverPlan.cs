@@ -27,8 +27,10 @@ public sealed record TakeoverPlan(string Project, IReadOnlyList<ComposeNode> Nod
     {
         foreach (var node in Nodes.Where(_ => !IsDeployed))
         {
-            var running = node.Containers.Where(container => container.IsRunning).Select(container => container.Name).ToList();
-            yield return $"adopt   {Project}  from docker compose, which {(running.Count > 0 ? "runs" : "ran")} it on {node.Node.Hostname}";
+            var running = node.Containers.Where(container => container.IsRunning).Select(container => container.Name)
+                .ToList();
+            yield return $"adopt   {Project}  from docker compose, "
+                + $"which {(running.Count > 0 ? "runs" : "ran")} it on {node.Node.Hostname}";
             if (running.Count > 0)
                 yield return $"stop    {Join(running)}  (started again if the deployment fails)";
             if (node.Networks.Count > 0)
@@ -39,7 +41,8 @@ public sealed record TakeoverPlan(string Project, IReadOnlyList<ComposeNode> Nod
     /// <summary>Warnings about data, and what makes the takeover impossible.</summary>
     public IEnumerable<Finding> Check(DeployPlan plan) => IsDeployed
         ? [.. RunsTwice(), .. Silent.Select(Unasked)]
-        : [.. Nodes.SelectMany(SharedNetworks), .. Nodes.SelectMany(node => Volumes(node, plan)), .. UnusedData(plan), .. Silent.Select(Unasked)];
+        : [.. Nodes.SelectMany(SharedNetworks), .. Nodes.SelectMany(node => Volumes(node, plan)), .. UnusedData(plan),
+            .. Silent.Select(Unasked)];
 
     private static string Join(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
 
@@ -53,10 +56,12 @@ public sealed record TakeoverPlan(string Project, IReadOnlyList<ComposeNode> Nod
         + $"({node.Reason.TrimEnd('.')}). Two programs that write to one volume can destroy its data. "
         + $"If Compose runs the project there, stop it first: docker compose -p {Project} stop", IsRefusal: false);
 
-    private static IEnumerable<Finding> SharedNetworks(ComposeNode node) => node.Networks.Where(network => network.Strangers.Count > 0)
+    private static IEnumerable<Finding> SharedNetworks(ComposeNode node) =>
+        node.Networks.Where(network => network.Strangers.Count > 0)
         .Select(network => new Finding(Place,
             $"the network {network.Name} on {node.Node.Hostname} must be replaced, but {Join(network.Strangers)} of another "
-            + $"project is in it. First run there: docker network disconnect {network.Name} {network.Strangers[0]}", IsRefusal: true));
+            + $"project is in it. First run there: docker network disconnect {network.Name} {network.Strangers[0]}",
+                IsRefusal: true));
 
     private static IEnumerable<Finding> Volumes(ComposeNode node, DeployPlan plan)
     {
@@ -68,13 +73,15 @@ public sealed record TakeoverPlan(string Project, IReadOnlyList<ComposeNode> Nod
             if (volume.State == VolumeState.New)
             {
                 yield return new(Place,
-                    $"its data in {volume.Name} is on {hostname}, and the service would start without it on {volume.Hostname}. "
+                    $"its data in {volume.Name} is on {hostname}, "
+                        + $"and the service would start without it on {volume.Hostname}. "
                     + $"Let {hostname} take tasks: docker node update --availability active {hostname}", IsRefusal: true);
             }
             else if (volume.State == VolumeState.Existing)
             {
                 yield return new(Place,
-                    $"it has a copy of {volume.Name} on {hostname}, but the services get the one on {volume.Hostname}", IsRefusal: false);
+                    $"it has a copy of {volume.Name} on {hostname}, but the services get the one on {volume.Hostname}",
+                        IsRefusal: false);
             }
         }
     }

@@ -28,7 +28,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
             GitOpsCommit = options.IsGitOps ? options.Commit : null,
         };
         var cluster = await ReadUnpausedAsync(deployment, cancellation);
-        cluster = cluster with { Networks = [.. cluster.Networks.Where(network => !options.ReplacedNetworks.Contains(network.Id))] };
+        cluster = cluster with { Networks = [.. cluster.Networks.Where(one => !options.ReplacedNetworks.Contains(one.Id))] };
         if (restores is null && !deployment.IsAddon)
         {
             var tags = ImageDigests.ToResolve(deployment, cluster, all: !options.IsGitOps);

@@ -31,7 +31,8 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     /// <param name="change">Gives the container its command.</param>
     /// <returns>The task, once it runs or has ended.</returns>
     /// <exception cref="CommandException">No node takes it.</exception>
-    public async Task<Types.Task> StartAsync(string service, Action<Types.ContainerSpec> change, CancellationToken cancellation)
+    public async Task<Types.Task> StartAsync(
+        string service, Action<Types.ContainerSpec> change, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(change);
         await RemoveLeftoversAsync(cancellation);
@@ -45,13 +46,14 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             change(spec.TaskTemplate.ContainerSpec!);
             var credentials = await new Registries(context).CredentialsAsync(spec.Image(), cancellation);
             _name = spec.Name;
-            await _api.SendAsync(
-                "/services/create", spec, CancellationToken.None, credentials is null ? null : ("X-Registry-Auth", credentials.Header));
+            (string, string)? header = credentials is null ? null : ("X-Registry-Auth", credentials.Header);
+            await _api.SendAsync("/services/create", spec, CancellationToken.None, header);
         }
 
         for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            var task = (await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", _name))).MinBy(task => task.CreatedAt);
+            var task = (await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", _name)))
+                .MinBy(task => task.CreatedAt);
             _task = task?.ID;
             if (task is not null && (task.IsRunning() || task.HasEnded()))
                 return task;
@@ -70,7 +72,8 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             if (task?.Status.State is "complete" or "failed" or "rejected")
                 return task;
             if (task?.IsWanted() != true)
-                throw new CommandException("the container was stopped before the command had ended: it was removed, or its node was drained or lost");
+                throw new CommandException(
+                    "the container was stopped before the command had ended: it was removed, or its node was drained or lost");
         }
     }
 
@@ -87,9 +90,10 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             context.Progress.Report($"warning: the container was not removed: {e.Message}. Run: docker service rm {_name}");
             return;
         }
-        await new Poller(context.Clock, StopTimeout).UntilAsync(
-            async () => _task is null || await _api.FindAsync<Types.Task>($"/tasks/{_task}", CancellationToken.None) is not { } task || task.HasEnded(),
-            CancellationToken.None);
+        async Task<bool> HasEndedAsync() =>
+            await _api.FindAsync<Types.Task>($"/tasks/{_task}", CancellationToken.None) is not { } task || task.HasEnded();
+        if (_task is not null)
+            await new Poller(context.Clock, StopTimeout).UntilAsync(HasEndedAsync, CancellationToken.None);
     }
 
     private async Task<Types.ServiceSpec> SpecOfAsync(Types.Service service, CancellationToken cancellation)
@@ -99,14 +103,16 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             || service.Spec.TaskTemplate.LocalVolumes().Any(volume => records.GetValueOrDefault(volume)?.IsHeld == true))
         {
             throw new CommandException(
-                $"a command that moves, backs up, restores or imports the data of {service.Spec.Name} was interrupted. Repeat it first");
+                $"a command that moves, backs up, restores or imports the data of {service.Spec.Name} was "
+                    + "interrupted. Repeat it first");
         }
         var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
         var manager = (await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID;
         var id = OneOff.NodeFor(service.Spec, tasks, records, manager);
         var node = id is null ? null : await _api.FindAsync<Types.Node>($"/nodes/{id}", cancellation);
         if (id is not null && ClusterFacts.WhyUnavailable(node) is { } state)
-            throw new CommandException($"the node of {service.Spec.Name}, {node?.Description.Hostname ?? id}, is {state}. See: docker node ls");
+            throw new CommandException(
+                $"the node of {service.Spec.Name}, {node?.Description.Hostname ?? id}, is {state}. See: docker node ls");
         return OneOff.SpecOf(service.Spec, context.NewId()[..IdLength], id);
     }
 
@@ -114,7 +120,8 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     {
         var services = await _api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel));
         var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("label", OneOff.ServiceLabel));
-        var ended = tasks.Where(task => task.HasEnded() && context.Clock.GetUtcNow() - task.Status.Timestamp?.ToDateTimeOffset() > LeftoverAge);
+        var ended = tasks.Where(task => task.HasEnded()
+            && context.Clock.GetUtcNow() - task.Status.Timestamp?.ToDateTimeOffset() > LeftoverAge);
         foreach (var service in services.IntersectBy(ended.Select(task => task.ServiceID), service => service.ID))
             await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
     }

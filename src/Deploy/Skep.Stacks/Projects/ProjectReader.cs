@@ -13,7 +13,8 @@ public sealed class ProjectReader(DockerApi api, string project)
     public async Task<IReadOnlyList<Types.Service>> ServicesAsync(CancellationToken cancellation) =>
     [
         .. (await api.ListAsync<Types.Service>("/services", cancellation, OfStack))
-            .Concat(await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{OneOff.ProjectLabel}={project}")))
+            .Concat(await api.ListAsync<Types.Service>(
+                "/services", cancellation, ("label", $"{OneOff.ProjectLabel}={project}")))
             .Where(service => !ProjectServices.IsInOtherNamespace(service.Spec.Name)),
     ];
 
@@ -24,7 +25,8 @@ public sealed class ProjectReader(DockerApi api, string project)
             .ToLookup(task => task.ServiceID);
 
     public Task<IReadOnlyList<Types.Node>> NodesAsync(IEnumerable<Types.Task> tasks, CancellationToken cancellation) =>
-        ClusterReader.ListAnyAsync<Types.Node>(api, "/nodes", "id", tasks.Select(task => task.NodeID).Where(id => id.Length > 0), cancellation);
+        ClusterReader.ListAnyAsync<Types.Node>(
+            api, "/nodes", "id", tasks.Select(task => task.NodeID).Where(id => id.Length > 0), cancellation);
 
     /// <summary>Its networks, configs and secrets.</summary>
     public async Task<IReadOnlyList<ProjectObject>> ObjectsAsync(CancellationToken cancellation)

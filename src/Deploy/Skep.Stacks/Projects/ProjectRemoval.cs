@@ -8,7 +8,8 @@ namespace Skep.Stacks.Projects;
 
 /// <summary>What skep down removes.</summary>
 /// <param name="Volumes">Empty unless they are to be removed.</param>
-public sealed record RemovalPlan(ClusterFacts Cluster, IReadOnlyList<ProjectObject> Objects, IReadOnlyList<ProjectVolume> Volumes)
+public sealed record RemovalPlan(
+    ClusterFacts Cluster, IReadOnlyList<ProjectObject> Objects, IReadOnlyList<ProjectVolume> Volumes)
 {
     public IEnumerable<ProjectVolume> RemovedVolumes => Volumes.Where(volume => volume.KeptBecause is null);
 
@@ -53,9 +54,9 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         await leases.LockVolumesAsync(volumes, timeout, cancellation);
 
         var plan = await ReadAsync(approved.Volumes.Count > 0, approved.Cluster.VolumeSearches, cancellation);
-        static IEnumerable<(string, string)> Copies(RemovalPlan plan) =>
-            plan.RemovedVolumes.SelectMany(volume => volume.Copies, (volume, copy) => (volume.Name, copy.NodeId));
-        if (Copies(plan).Except(Copies(approved)).Any() || plan.RemovedVolumes.ExceptBy(approved.RemovedVolumes.Select(volume => volume.Name), volume => volume.Name).Any())
+        static IEnumerable<string> Deletions(RemovalPlan plan) => plan.RemovedVolumes
+            .SelectMany(volume => volume.Copies.Select(copy => $"{volume.Name} {copy.NodeId}").Append(volume.Name));
+        if (Deletions(plan).Except(Deletions(approved)).Any())
             throw new CommandException($"the volumes of {project} have changed meanwhile, so nothing was removed. Try again");
 
         await RemoveServicesAsync(plan.Cluster, leases, cancellation);
@@ -85,7 +86,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             Namespace = await _api.NamespaceAsync(cancellation),
         };
         if (removesVolumes && cluster.Namespace.Length > 0)
-            throw new CommandException("volumes cannot be removed from within a namespace. Leave out --volumes, and ask an admin");
+            throw new CommandException(
+                "volumes cannot be removed from within a namespace. Leave out --volumes, and ask an admin");
         var volumes = removesVolumes ? ProjectVolume.Of(project, cluster, await store.ReadAllAsync(cancellation)) : [];
         return new(cluster, await _reader.ObjectsAsync(cancellation), volumes);
     }
@@ -97,11 +99,14 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         for (var left = cluster.Services.ToList(); left.Count > 0;)
         {
             var needed = left.SelectMany(service => Released(service)?.After.Keys ?? []).ToHashSet();
-            var next = left.FindAll(service => !needed.Contains(Released(service)?.Key ?? "")) is [_, ..] free ? free : [.. left];
+            var next = left.FindAll(service => !needed.Contains(Released(service)?.Key ?? "")) is [_, ..] free
+                ? free
+                : [.. left];
             foreach (var service in next)
             {
                 await leases.KeepAsync(cancellation);
-                if (!cluster.HasSkepManagers && service.Spec.Mode.ReplicatedJob is not null && cluster.Tasks[service.ID].Any(task => !task.HasEnded()))
+                if (!cluster.HasSkepManagers && service.Spec.Mode.ReplicatedJob is not null
+                    && cluster.Tasks[service.ID].Any(task => !task.HasEnded()))
                     await StopJobAsync(service, leases, cancellation);
                 await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
                 left.Remove(service);
@@ -113,10 +118,13 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         }
     }
 
-    /// <summary>Stock managers let the tasks of a removed job run on (seen with 20.10.24), but end those of an earlier run.</summary>
+    /// <summary>
+    /// Stock managers let the tasks of a removed job run on (seen with 20.10.24), but end those of an earlier run.
+    /// </summary>
     private async Task StopJobAsync(Types.Service job, Leases leases, CancellationToken cancellation)
     {
-        await _api.UpdateAsync<Types.ServiceSpec>($"/services/{job.ID}", spec => spec.Mode.ReplicatedJob!.TotalCompletions = 0, cancellation);
+        await _api.UpdateAsync<Types.ServiceSpec>(
+            $"/services/{job.ID}", spec => spec.Mode.ReplicatedJob!.TotalCompletions = 0, cancellation);
         await UntilStoppedAsync([job.ID], job.Spec.Name, leases, cancellation);
     }
 
@@ -128,14 +136,16 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             var tasks = await _reader.TasksAsync(cancellation);
             var active = services.SelectMany(id => tasks[id]).Where(task => !task.HasEnded()).ToList();
             // A lost node reports nothing.
-            if ((await _reader.NodesAsync(active, cancellation)).FirstOrDefault(node => node.Status.State == "ready") is not { } node)
+            if ((await _reader.NodesAsync(active, cancellation))
+                .FirstOrDefault(node => node.Status.State == "ready") is not { } node)
                 return;
             if (context.Clock.GetElapsedTime(began) > timeout)
             {
                 var container = active.First(task => task.NodeID == node.ID).Status.ContainerStatus?.ContainerID;
+                var remedy = $", or first run on {node.Description.Hostname}: docker stop {container}";
                 throw new CommandException(
                     $"{title} did not stop within {timeout.TotalSeconds:0} s. Run the command again to continue"
-                    + (container is [_, ..] ? $", or first run on {node.Description.Hostname}: docker stop {container}" : ""));
+                    + (container is [_, ..] ? remedy : ""));
             }
             context.Progress.Waiting($"stopping {title}");
         }
@@ -155,7 +165,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
                 || e.Message.Contains("active endpoints", StringComparison.Ordinal))
             {
                 // The managers forget a stopped task a moment later. A service of another project stays.
-                if (e.Message.Contains("service", StringComparison.Ordinal) || context.Clock.GetElapsedTime(began) > NetworkTimeout)
+                if (e.Message.Contains("service", StringComparison.Ordinal)
+                    || context.Clock.GetElapsedTime(began) > NetworkTimeout)
                 {
                     context.Progress.Report($"note: the {one.Kind} {one.Name} was kept: {e.Message}");
                     return;

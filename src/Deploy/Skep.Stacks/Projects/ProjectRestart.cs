@@ -12,7 +12,8 @@ public sealed class ProjectRestart(DeployContext context, string project)
     /// <inheritdoc cref="RestartPlan.Of"/>
     /// <returns>The plan that was carried out, or in a dry run would be.</returns>
     /// <exception cref="CommandException">A service cannot be restarted, or does not become ready.</exception>
-    public async Task<DeployPlan> RunAsync(IReadOnlyCollection<string> names, DeployOptions options, CancellationToken cancellation)
+    public async Task<DeployPlan> RunAsync(
+        IReadOnlyCollection<string> names, DeployOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
         await using var leases = new Leases(context, "skep restart");
@@ -26,7 +27,8 @@ public sealed class ProjectRestart(DeployContext context, string project)
         }
 
         var reader = new ClusterReader(context, project);
-        var nothing = new Deployment { Name = project, Networks = [], Configs = [], Secrets = [], Services = [], Findings = [] };
+        var nothing =
+            new Deployment { Name = project, Networks = [], Configs = [], Secrets = [], Services = [], Findings = [] };
         var cluster = await reader.WithAllNodesAsync(await reader.ReadAsync(nothing, cancellation), cancellation);
         var plan = RestartPlan.Of(project, names, cluster);
         if (plan.Refusals.FirstOrDefault() is { } refusal)

@@ -44,7 +44,8 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
     private async Task RemoveAsync(string volume, VolumeCopy copy, ClusterFacts cluster, CancellationToken cancellation)
     {
         var node = cluster.FindNode(copy.NodeId)
-            ?? throw new CommandException($"the node is no longer in the cluster. To drop the record: skep volume forget {volume}");
+            ?? throw new CommandException(
+                $"the node is no longer in the cluster. To drop the record: skep volume forget {volume}");
         var engine = await engines.OpenAsync(node, cancellation);
         var path = $"/volumes/{Uri.EscapeDataString(volume)}";
         if (await engine.FindAsync<JsonNode>(path, cancellation) is not { } found)
@@ -52,9 +53,11 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         var labels = found["Labels"]?.AsObject().ToDictionary(label => label.Key, label => (string?)label.Value ?? "");
         var isOwn = ProjectVolume.BelongsTo(project, labels) || labels?.ContainsKey(ProjectServices.UnprotectedLabel) == true;
         if (!copy.IsCertain && !isOwn)
-            throw new CommandException($"that copy was not created by this project. If nothing needs it, run there: docker volume rm {volume}");
+            throw new CommandException(
+                $"that copy was not created by this project. If nothing needs it, run there: docker volume rm {volume}");
 
-        await new Poller(context.Clock, ContainerTimeout).UntilAsync(() => RemoveContainersAsync(engine, volume, cancellation), cancellation);
+        await new Poller(context.Clock, ContainerTimeout)
+            .UntilAsync(() => RemoveContainersAsync(engine, volume, cancellation), cancellation);
         await engine.EnsureDeletedAsync(path, cancellation);
         context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
     }
@@ -63,9 +66,11 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
     /// <returns>Whether none of them is left.</returns>
     private async Task<bool> RemoveContainersAsync(DockerApi engine, string volume, CancellationToken cancellation)
     {
-        var users = await engine.ListAsync<Types.ContainerSummary>("/containers/json?all=1", cancellation, ("volume", volume));
+        var users = await engine.ListAsync<Types.ContainerSummary>(
+            "/containers/json?all=1", cancellation, ("volume", volume));
         bool IsOwn(Types.ContainerSummary container) =>
-            (container.Labels?.GetValueOrDefault(DockerLabels.Stack) ?? container.Labels?.GetValueOrDefault(ComposeEngine.ProjectLabel)) == project;
+            (container.Labels?.GetValueOrDefault(DockerLabels.Stack)
+                ?? container.Labels?.GetValueOrDefault(ComposeEngine.ProjectLabel)) == project;
         foreach (var container in users.Where(IsOwn))
             await engine.EnsureDeletedAsync($"/containers/{container.Id}", cancellation);
         // The container of skep run has no label of the project.

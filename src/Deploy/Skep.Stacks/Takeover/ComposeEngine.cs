@@ -31,7 +31,8 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     public async Task<ComposeNode> ReadAsync(NodeTraits node, IReadOnlySet<string> networks, CancellationToken cancellation)
     {
         var ofProject = ("label", $"{ProjectLabel}={project}");
-        var listed = await engine.GetAsync($"/containers/json?all=1&{ListFilters.Of([ofProject, ("label", ContainerLabel)])}", cancellation);
+        var listed = await engine.GetAsync(
+            $"/containers/json?all=1&{ListFilters.Of([ofProject, ("label", ContainerLabel)])}", cancellation);
         var containers = listed.AsArray().Select(container => ContainerOf(container!)).ToList();
         var inTheWay = new List<ComposeNetwork>();
         foreach (var network in await engine.ListAsync<Types.NetworkResource>("/networks", cancellation, ofProject))
@@ -40,7 +41,8 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
                 continue;
             var members = (await engine.GetAsync($"/networks/{network.Id}", cancellation))["Containers"]?.AsObject() ?? [];
             var strangers = members.Where(member => !containers.Exists(container => container.Id == member.Key));
-            inTheWay.Add(new(network.Id, network.Name, [.. strangers.Select(member => (string?)member.Value?["Name"] ?? member.Key)]));
+            inTheWay.Add(
+                new(network.Id, network.Name, [.. strangers.Select(member => (string?)member.Value?["Name"] ?? member.Key)]));
         }
         return new(node, containers, inTheWay);
     }
@@ -91,10 +93,12 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     private static ComposeContainer ContainerOf(JsonNode container) => new(
         (string)container["Id"]!,
         // A link adds a name with a second slash.
-        container["Names"]!.AsArray().Select(name => ((string)name!).TrimStart('/')).MinBy(name => name.Contains('/', StringComparison.Ordinal)) ?? "",
+        container["Names"]!.AsArray().Select(name => ((string)name!).TrimStart('/'))
+            .MinBy(name => name.Contains('/', StringComparison.Ordinal)) ?? "",
         (string?)container["Labels"]![ServiceLabel] ?? "",
         IsRunning: (string?)container["State"] is "running" or "paused" or "restarting",
-        [.. (container["Mounts"]?.AsArray() ?? []).Select(mount => MountOf(mount!)).OrderBy(mount => mount.Target, StringComparer.Ordinal)])
+        [.. (container["Mounts"]?.AsArray() ?? []).Select(mount => MountOf(mount!))
+            .OrderBy(mount => mount.Target, StringComparer.Ordinal)])
     {
         IsOneOff = (string?)container["Labels"]!["com.docker.compose.oneoff"] == "True",
     };

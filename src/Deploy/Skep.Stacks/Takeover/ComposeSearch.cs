@@ -31,14 +31,16 @@ internal sealed class ComposeSearch(DeployContext context, INodeEngines engines,
         // An interrupted first deployment leaves services too, and the next one continues its takeover.
         var isDeployed = services.Count > 0 && (releases.Current is not null || releases.Latest is null);
         var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation);
-        var unknown = deployment.Services.SelectMany(service => service.Spec.TaskTemplate.LocalVolumes().Intersect(service.Data))
+        var unknown = deployment.Services
+            .SelectMany(service => service.Spec.TaskTemplate.LocalVolumes().Intersect(service.Data))
             .Except(services.SelectMany(service => service.Spec.TaskTemplate.Sources()))
             .Where(volume => !records.ContainsKey(volume) || releases.Current is null)
             .ToList();
 
         var manager = await engines.ManagerNodeAsync(cancellation);
         var nodes = isDeployed && unknown.Count == 0
-            ? await ClusterReader.ListAnyAsync<Types.Node>(_api, "/nodes", "id", manager.Length > 0 ? [manager] : [], cancellation)
+            ? await ClusterReader.ListAnyAsync<Types.Node>(
+                _api, "/nodes", "id", manager.Length > 0 ? [manager] : [], cancellation)
             : await _api.ListAsync<Types.Node>("/nodes", cancellation);
         var volumes = await VolumesByNodeAsync(unknown, nodes, cancellation);
         bool IsWorthAsking(Types.Node node) => node.ID == manager || volumes.Contains(node.ID)

@@ -38,7 +38,8 @@ public sealed class ComposeTakeover
         {
             var engine = _engines[node.Node.Id];
             // The user may have taken long to answer.
-            var now = await engine.ReadAsync(node.Node, node.Networks.Select(network => network.Name).ToHashSet(), cancellation);
+            var networks = node.Networks.Select(network => network.Name).ToHashSet();
+            var now = await engine.ReadAsync(node.Node, networks, cancellation);
             foreach (var container in now.Containers.OrderByDescending(container => startOrder.IndexOf(container.Service)))
             {
                 await engine.StopAsync(container, cancellation);
@@ -60,9 +61,10 @@ public sealed class ComposeTakeover
             var plan = await deploy();
             foreach (var node in Changed().Where(node => node.Containers.Count > 0))
             {
+                var names = node.Containers.Select(container => container.Name).Order(StringComparer.Ordinal);
                 _context.Progress.Report(
                     $"Compose's stopped containers are still on {node.Node.Hostname}. To remove them there: "
-                    + $"docker rm {string.Join(' ', node.Containers.Select(container => container.Name).Order(StringComparer.Ordinal))}");
+                    + $"docker rm {string.Join(' ', names)}");
             }
             return plan with { Findings = [.. plan.Findings, .. Plan.Check(plan)] };
         }
@@ -86,8 +88,10 @@ public sealed class ComposeTakeover
                 : [$"services of {Plan.Project} may still write to its volumes"];
             _context.Progress.Report(failures.Count == 0
                 ? $"docker compose has {Plan.Project} back on {node.Node.Hostname}"
-                : $"warning: Compose's containers on {node.Node.Hostname} were not all started again: {string.Join("; ", failures)}. "
-                    + $"To return to Compose, run skep down -p {Plan.Project}, and then there: docker compose up -d --force-recreate");
+                : $"warning: Compose's containers on {node.Node.Hostname} were not all started again: "
+                    + $"{string.Join("; ", failures)}. "
+                    + $"To return to Compose, run skep down -p {Plan.Project}, and then there: "
+                    + "docker compose up -d --force-recreate");
         }
     }
 
@@ -96,7 +100,8 @@ public sealed class ComposeTakeover
         _context.Progress.Waiting($"waiting until the tasks of {Plan.Project} have ended");
         var reader = new ClusterReader(_context, Plan.Project);
         var services = await reader.ServicesAsync(CancellationToken.None);
-        var foreign = services.Where(service => ProjectServices.IsInOtherNamespace(service.Spec.Name)).Select(service => service.ID).ToHashSet();
+        var foreign = services.Where(service => ProjectServices.IsInOtherNamespace(service.Spec.Name))
+            .Select(service => service.ID).ToHashSet();
         return services.Count == foreign.Count && (await reader.AllTasksAsync(CancellationToken.None))
             .All(task => task.HasEnded() || task.NodeID.Length == 0 || foreign.Contains(task.ServiceID));
     }

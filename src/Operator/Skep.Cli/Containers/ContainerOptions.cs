@@ -56,7 +56,9 @@ internal sealed class ContainerOptions(Option<string?> host, bool hasVerbose = t
             using var api = DockerApi.Connect(arguments.GetValue(host), ssh);
             var choice = await TaskChoice.FindAsync(api, name, cancellation);
             var given = arguments.GetValue(_node);
-            var container = needsHost || given is not null ? null : await TaskContainer.OnManagerAsync(ssh, api, choice, arguments.GetValue(host), cancellation);
+            var container = needsHost || given is not null
+                ? null
+                : await TaskContainer.OnManagerAsync(ssh, api, choice, arguments.GetValue(host), cancellation);
             container ??= await TaskContainer.FindAsync(ssh, api, choice, arguments.GetValue(host), given, cancellation);
             var running = choice.Tasks.Count(other => other.IsRunning);
             if ((hasVerbose && arguments.GetValue(_verbose)) || (isInteractive && running > 1))

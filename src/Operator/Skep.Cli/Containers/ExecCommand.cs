@@ -14,7 +14,8 @@ internal static class ExecCommand
 
     public static Option<bool> NoTty() => new("--no-tty", "-T", "--no-TTY") { Description = "Do not allocate a pseudo-TTY" };
 
-    public static Option<string?> User() => new("--user", "-u") { Description = "Run as this user", HelpName = "user[:group]" };
+    public static Option<string?> User() =>
+        new("--user", "-u") { Description = "Run as this user", HelpName = "user[:group]" };
 
     public static Option<string?> Workdir() =>
         new("--workdir", "-w") { Description = "Working directory inside the container", HelpName = "dir" };
@@ -55,16 +56,21 @@ internal static class ExecCommand
         {
             var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
             var flags = FlagsOf(arguments, isShortName: name != arguments.GetValue(task), IsTerminal);
-            using var found = await container.FindAsync(arguments, name, isInteractive: flags.Contains("--tty"), cancellation);
+            using var found = await container.FindAsync(
+                arguments, name, isInteractive: flags.Contains("--tty"), cancellation);
             return await NodeDocker.RunAsync(found, ForDocker(arguments, found.Id, flags), cancellation);
         }));
         return command;
     }
 
-    /// <summary>Reads a command line of skep. As with docker, all that follows the service of skep exec or run is the command, even what looks like an option of skep.</summary>
+    /// <summary>
+    /// Reads a command line of skep. As with docker, all that follows the service of skep exec or run is the command,
+    /// even what looks like an option of skep.
+    /// </summary>
     public static ParseResult Parse(RootCommand root, string[] arguments)
     {
-        for (var count = Array.FindIndex(arguments, word => word is Name or RunCommand.Name) + 2; count is > 1 && count <= arguments.Length; count++)
+        var position = Array.FindIndex(arguments, word => word is Name or RunCommand.Name);
+        for (var count = position + 2; count is > 1 && count <= arguments.Length; count++)
         {
             var result = root.Parse(arguments[..count]).CommandResult;
             if (result is not { Command.Name: Name or RunCommand.Name, Parent: CommandResult { Command: RootCommand } }
@@ -89,7 +95,8 @@ internal static class ExecCommand
     }
 
     /// <summary>The same for the docker command of the container's engine.</summary>
-    internal static IReadOnlyList<string> ForDocker(ParseResult arguments, string container, IEnumerable<string>? flags = null)
+    internal static IReadOnlyList<string> ForDocker(
+        ParseResult arguments, string container, IEnumerable<string>? flags = null)
     {
         var docker = new List<string> { Name };
         docker.AddRange(flags ?? FlagsOf(arguments, isShortName: false, isTerminal: false));

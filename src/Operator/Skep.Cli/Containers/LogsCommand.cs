@@ -21,7 +21,8 @@ internal static class LogsCommand
     {
         var task = new Argument<string?>("SERVICE|TASK|PROJECT")
         {
-            Description = "Service, task (web.2, or its ID; it may have ended), or project (default: the one in this directory)",
+            Description =
+                "Service, task (web.2, or its ID; it may have ended), or project (default: the one in this directory)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var more = new Argument<string[]>("SERVICE") { Description = "More services", Arity = ArgumentArity.ZeroOrMore };
@@ -68,13 +69,16 @@ internal static class LogsCommand
         });
     }
 
-    private static async Task<IReadOnlyList<TaskChoice>> FindAsync(DockerApi api, ServiceNames services, string[] names, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<TaskChoice>> FindAsync(
+        DockerApi api, ServiceNames services, string[] names, CancellationToken cancellation)
     {
         if (names.Length == 0)
-            return await TaskChoice.OfProjectAsync(api, (await services.SelectAsync([], cancellation)).Services, cancellation);
+            return await TaskChoice.OfProjectAsync(
+                api, (await services.SelectAsync([], cancellation)).Services, cancellation);
         var found = new List<TaskChoice>();
         foreach (var name in names)
-            found.AddRange(await TaskChoice.FindAllAsync(api, await services.ExpandAsync(name, allowsProject: true, cancellation), cancellation));
+            found.AddRange(await TaskChoice.FindAllAsync(
+                api, await services.ExpandAsync(name, allowsProject: true, cancellation), cancellation));
         if (names.Length > 1 && found.Find(choice => !choice.IsService) is { } task)
             throw new CommandException($"the task {task.Name} cannot be combined with other names");
         return [.. found.DistinctBy(choice => choice.ServiceId)];

@@ -17,7 +17,8 @@ internal static class NodeDocker
     public static async Task<int> RunAsync(TaskContainer container, IEnumerable<string> arguments, CancellationToken cancellation)
     {
         if (container.Manager is { } manager)
-            return await RunAsync(new ProcessStartInfo("docker", manager.Context is null ? ["-H", manager.Address, .. arguments] : arguments), cancellation);
+            return await RunAsync(new ProcessStartInfo(
+                "docker", manager.Context is null ? ["-H", manager.Address, .. arguments] : arguments), cancellation);
 
         var folder = Directory.CreateTempSubdirectory("skep-");
         Exception? failure = null;

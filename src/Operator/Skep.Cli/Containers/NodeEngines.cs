@@ -6,7 +6,9 @@ using Skep.Stacks;
 
 namespace Skep.Cli.Containers;
 
-/// <summary>Reaches the manager's engine through the cluster's API, this host's by its socket, and all others over ssh.</summary>
+/// <summary>
+/// Reaches the manager's engine through the cluster's API, this host's by its socket, and all others over ssh.
+/// </summary>
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
 internal sealed class NodeEngines(DockerApi api, string? host, Func<Ssh> connect) : INodeEngines, IDisposable
 {
@@ -47,7 +49,9 @@ internal sealed class NodeEngines(DockerApi api, string? host, Func<Ssh> connect
     {
         if (node.ID == await ManagerNodeAsync(cancellation))
             return api;
-        var target = await TaskContainer.ThisNodeAsync(_ssh.Value, cancellation) == node.ID ? null : TaskContainer.HostOf(node, Cluster);
+        var target = await TaskContainer.ThisNodeAsync(_ssh.Value, cancellation) == node.ID
+            ? null
+            : TaskContainer.HostOf(node, Cluster);
         var engine = target is null
             ? DockerApi.Connect($"unix://{HostFacts.EngineSocket}")
             : DockerApi.Connect(_ssh.Value, target, HostFacts.EngineSocket);

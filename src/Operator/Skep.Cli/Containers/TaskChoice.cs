@@ -37,9 +37,11 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
     }
 
     /// <summary>All services of a project that are in its Compose file.</summary>
-    public static async Task<IReadOnlyList<TaskChoice>> OfProjectAsync(DockerApi api, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
-        await Task.WhenAll(services.Where(service => !service.Spec.IsCompanion() && !service.Spec.IsOneOff()).Select(async service =>
-            From(service.Spec.Name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
+    public static async Task<IReadOnlyList<TaskChoice>> OfProjectAsync(
+        DockerApi api, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
+        await Task.WhenAll(services.Where(service => !service.Spec.IsCompanion() && !service.Spec.IsOneOff())
+            .Select(async service => From(service.Spec.Name, service.ID, service.Spec.Name,
+                await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
 
     /// <summary>People type the name from their Compose file, and the service has the project's name in front of it.</summary>
     internal static CommandException NotFound(string name, IEnumerable<string> services)

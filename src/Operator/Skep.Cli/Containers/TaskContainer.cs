@@ -20,7 +20,9 @@ internal sealed class TaskContainer : IDisposable
     /// <summary>The text that users see, such as "web.2 on node3".</summary>
     public string Title { get; }
 
-    /// <summary>The cluster's API, if the container's engine answers through it; null if ssh or a socket leads there.</summary>
+    /// <summary>
+    /// The cluster's API, if the container's engine answers through it; null if ssh or a socket leads there.
+    /// </summary>
     public DockerEndpoint? Manager { get; private init; }
 
     private string? ManagerHost { get; init; }
@@ -29,7 +31,8 @@ internal sealed class TaskContainer : IDisposable
     /// <param name="ssh">The returned container disposes it.</param>
     /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
     /// <returns>Null unless the task is on the manager's node, and the user may use that engine.</returns>
-    public static async Task<TaskContainer?> OnManagerAsync(Ssh ssh, DockerApi api, TaskChoice choice, string? host, CancellationToken cancellation)
+    public static async Task<TaskContainer?> OnManagerAsync(
+        Ssh ssh, DockerApi api, TaskChoice choice, string? host, CancellationToken cancellation)
     {
         var endpoint = DockerEndpoint.Find(host);
         // docker would connect without the user's ssh options.

@@ -48,7 +48,8 @@ internal sealed class DownCommand(Option<string?> host)
     {
         var project = await _project.RequireAsync(arguments, cancellation);
         if (project is Docker.VolumeLabels.Stack or Docker.BuiltInRegistry.Stack or "skep-edge" or "skep-monitor")
-            throw new CommandException($"{project} is one of Skep's add-ons, which have their own commands. See: skep --help");
+            throw new CommandException(
+                $"{project} is one of Skep's add-ons, which have their own commands. See: skep --help");
         var printer = new PlanPrinter(CommonOptions.TextOutput(arguments.GetValue(_json)));
         var timeout = TimeSpan.FromSeconds(arguments.GetValue(_timeout));
         using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -80,14 +81,16 @@ internal sealed class DownCommand(Option<string?> host)
             Console.WriteLine(ToJson(project, plan, followed, LastBackup, failures).ToJsonString());
         if (failures.Count > 0)
         {
-            throw new CommandException($"cannot remove {string.Join(", ", failures.Keys)}. Fix the cause, and run the command again")
+            throw new CommandException(
+                $"cannot remove {string.Join(", ", failures.Keys)}. Fix the cause, and run the command again")
             {
                 Details = [.. failures.Select(failure => $"{failure.Key} {failure.Value}")],
             };
         }
     }
 
-    private static async Task<FollowedRepository?> FollowedAsync(DockerApi api, string project, CancellationToken cancellation) =>
+    private static async Task<FollowedRepository?> FollowedAsync(
+        DockerApi api, string project, CancellationToken cancellation) =>
         (await FollowOptions.ListAsync(api, cancellation)).FirstOrDefault(repository => repository.Project == project);
 
     /// <summary>A deployment that has begun would wait for the project's lease, and then bring everything back.</summary>
@@ -103,18 +106,23 @@ internal sealed class DownCommand(Option<string?> host)
                 printer.Waiting("waiting for the deployment that GitOps has begun");
             return isIdle;
         }
-        if (await api.IsSkepAsync(cancellation) && !await new Poller(TimeProvider.System, timeout).UntilAsync(IsIdleAsync, cancellation))
-            throw new CommandException($"GitOps is still deploying {followed.Project}, so nothing was removed. Try again later");
+        if (await api.IsSkepAsync(cancellation)
+            && !await new Poller(TimeProvider.System, timeout).UntilAsync(IsIdleAsync, cancellation))
+            throw new CommandException(
+                $"GitOps is still deploying {followed.Project}, so nothing was removed. Try again later");
     }
 
-    private static IEnumerable<string> LinesOf(RemovalPlan plan, FollowedRepository? followed, Func<ProjectVolume, DateTimeOffset?> lastBackup)
+    private static IEnumerable<string> LinesOf(
+        RemovalPlan plan, FollowedRepository? followed, Func<ProjectVolume, DateTimeOffset?> lastBackup)
     {
         if (followed is not null)
-            yield return $"pause   GitOps from {followed[FollowedRepository.AddressLabel]}  (to undo: skep deploy --resume {followed.Name})";
+            yield return $"pause   GitOps from {followed[FollowedRepository.AddressLabel]}  (to undo: "
+                + $"skep deploy --resume {followed.Name})";
         foreach (var service in plan.Cluster.Services.Where(service => !service.Spec.IsCompanion()))
             yield return $"remove  {service.Spec.Name}";
+        var counts = plan.Objects.CountBy(one => one.Kind).Select(kind => ((long)kind.Value, kind.Key));
         if (plan.Objects.Count > 0)
-            yield return $"remove  {Amounts.Say(plan.Objects.CountBy(one => one.Kind).Select(kind => ((long)kind.Value, kind.Key)))}";
+            yield return $"remove  {Amounts.Say(counts)}";
         foreach (var volume in plan.Volumes)
         {
             var nodes = string.Join(", ", volume.Copies.Select(copy => copy.Hostname));
@@ -124,9 +132,11 @@ internal sealed class DownCommand(Option<string?> host)
             if (volume.KeptBecause is { } reason)
                 yield return $"keep    volume {volume.Name}  ({reason})";
             else if (volume.Copies.Count > 0)
-                yield return $"DELETE  volume {volume.Name}  on {nodes}  ({(volume.IsShipped ? "a copy of project files" : backup)})";
+                yield return $"DELETE  volume {volume.Name}  on {nodes}  "
+                    + $"({(volume.IsShipped ? "a copy of project files" : backup)})";
             if (volume.Unasked.Count > 0)
-                yield return $"note: {string.Join(", ", volume.Unasked)} could not be asked for {volume.Name}. A copy there stays";
+                yield return $"note: {string.Join(", ", volume.Unasked)} could not be asked for {volume.Name}. "
+                    + "A copy there stays";
         }
     }
 

@@ -51,7 +51,8 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         if (Console.IsInputRedirected && new FileInfo("/proc/self/fd/0").LinkTarget != "/dev/null")
         {
             throw new CommandException(
-                $"the image of {service.Spec.Name} has no sh, so the command cannot read stdin. Add {RunCommand.NoStdinOption}");
+                $"the image of {service.Spec.Name} has no sh, so the command cannot read stdin. "
+                    + $"Add {RunCommand.NoStdinOption}");
         }
         ContainerOptions.Tell($"skep: the image of {service.Spec.Name} has no sh, so the command gets no stdin and no TTY");
         return await WithoutStdinAsync(cancellation);
@@ -62,7 +63,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
     {
         await using var oneOff = new OneOffTask(context, Timeout);
         var task = await oneOff.StartAsync(service.ID, change, cancellation);
-        if (task.HasFailed() && task.Status.ContainerStatus is not { ExitCode: > 0 } || task.Status.Err.Contains("starting container failed", StringComparison.Ordinal))
+        if (task.HasFailed() && !task.Status.Err.Contains("non-zero exit", StringComparison.Ordinal))
             throw StartFailure(task);
 
         using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -89,11 +90,13 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         }
         catch (CommandException e)
         {
-            throw new CommandException($"{e.Message.TrimEnd('.')}. A command that needs no input runs without ssh: add {RunCommand.NoStdinOption}");
+            throw new CommandException(
+                $"{e.Message.TrimEnd('.')}. A command that needs no input runs without ssh: add {RunCommand.NoStdinOption}");
         }
     }
 
-    private static async Task<int> ExecuteAsync(TaskContainer container, Types.ContainerSpec wanted, bool hasTty, CancellationToken cancellation)
+    private static async Task<int> ExecuteAsync(
+        TaskContainer container, Types.ContainerSpec wanted, bool hasTty, CancellationToken cancellation)
     {
         using var engine = container.Connect();
         var imageId = (string?)(await engine.GetAsync($"/containers/{container.Id}/json", cancellation))["Image"];
@@ -103,14 +106,16 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         if (command.Count == 0)
             throw new CommandException("neither the service nor its image has a command. Add one after the service name");
 
-        var watchdog = await engine.CreateAsync(
-            $"/containers/{container.Id}/exec", new Types.ExecConfig { AttachStdin = true, Cmd = ["sh", "-c", WatchdogScript] }, cancellation);
-        await using var lifeline = await engine.AttachAsync($"/exec/{watchdog}/start", cancellation, new JsonObject { ["Detach"] = false });
+        var request = new Types.ExecConfig { AttachStdin = true, Cmd = ["sh", "-c", WatchdogScript] };
+        var watchdog = await engine.CreateAsync($"/containers/{container.Id}/exec", request, cancellation);
+        await using var lifeline = await engine.AttachAsync(
+            $"/exec/{watchdog}/start", cancellation, new JsonObject { ["Detach"] = false });
         return await NodeDocker.RunAsync(container, ["exec", hasTty ? "-it" : "-i", container.Id, .. command], cancellation);
     }
 
     private CommandException StartFailure(Types.Task task) =>
-        new($"cannot start a container of {service.Spec.Name}: {(task.Status.Err is [_, ..] error ? error : $"its task is {task.Status.State}")}");
+        new($"cannot start a container of {service.Spec.Name}: "
+            + (task.Status.Err is [_, ..] error ? error : $"its task is {task.Status.State}"));
 
     /// <param name="skipped">How many lines have been printed already.</param>
     /// <returns>How many have been printed then.</returns>

@@ -11,6 +11,7 @@ internal sealed class ProjectOptions(bool hasShortFile = true)
     private readonly Option<string?> _name = new("--project-name", "-p")
     {
         Description = "Project name (default: that of the Compose file in this directory)",
+        HelpName = "name",
     };
     private readonly Option<string[]> _files = new("--file", hasShortFile ? ["-f"] : [])
     {
@@ -19,6 +20,7 @@ internal sealed class ProjectOptions(bool hasShortFile = true)
     private readonly Option<string[]> _variables = new("--env-file")
     {
         Description = "File with environment variables for the Compose file (default: .env)",
+        HelpName = "file",
     };
 
     public void AddTo(Command command)

@@ -13,7 +13,11 @@ internal static class PsCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var names = new Argument<string[]>("SERVICE") { Description = "Only these services", Arity = ArgumentArity.ZeroOrMore };
+        var names = new Argument<string[]>("SERVICE")
+        {
+            Description = "Only these services",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var all = new Option<bool>("--all", "-a") { Description = "Also list tasks that have been replaced" };
         var quiet = new Option<bool>("--quiet", "-q") { Description = "Print only task IDs" };
         var (json, project) = (CommonOptions.Json(), new ProjectOptions());
@@ -28,13 +32,16 @@ internal static class PsCommand
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var (name, selected) = await new ServiceNames(api, project, arguments).SelectAsync(arguments.GetValue(names) ?? [], cancellation);
+            var (name, selected) = await new ServiceNames(api, project, arguments)
+                .SelectAsync(arguments.GetValue(names) ?? [], cancellation);
             var reader = new ProjectReader(api, name);
-            var rows = ProjectTask.Of(await reader.ServicesAsync(cancellation), await reader.TasksAsync(cancellation), arguments.GetValue(all))
+            var rows = ProjectTask.Of(
+                await reader.ServicesAsync(cancellation), await reader.TasksAsync(cancellation), arguments.GetValue(all))
                 .Where(row => selected.Any(service => service.ID == row.Service.ID || service.Spec.Name == row.ServiceName))
                 .ToList();
             var tasks = rows.Select(row => row.Task).OfType<Types.Task>().ToList();
-            var nodes = (await reader.NodesAsync(tasks, cancellation)).ToDictionary(node => node.ID, node => node.Description.Hostname);
+            var nodes = (await reader.NodesAsync(tasks, cancellation))
+                .ToDictionary(node => node.ID, node => node.Description.Hostname);
             string? NodeOf(ProjectTask row) => row.Task?.NodeID is [_, ..] id ? nodes.GetValueOrDefault(id, id) : null;
 
             if (arguments.GetValue(json))
@@ -42,7 +49,8 @@ internal static class PsCommand
             else if (arguments.GetValue(quiet))
                 tasks.ForEach(task => Console.WriteLine(task.ID));
             else
-                TextTable.Write(["NAME", "IMAGE", "NODE", "STATUS", "PORTS", "ERROR"], rows.Select(row => ToCells(name, row, NodeOf(row))));
+                TextTable.Write(
+                    ["NAME", "IMAGE", "NODE", "STATUS", "PORTS", "ERROR"], rows.Select(row => ToCells(name, row, NodeOf(row))));
         });
     }
 
@@ -52,7 +60,8 @@ internal static class PsCommand
         ServiceSpecs.WithoutDigest(ImageOf(row)),
         node ?? "",
         StatusOf(row),
-        string.Join(", ", row.Ports.Select(port => $"{port.PublishedPort}->{port.TargetPort}/{ServiceSpecs.ProtocolOf(port)}")),
+        string.Join(
+            ", ", row.Ports.Select(port => $"{port.PublishedPort}->{port.TargetPort}/{ServiceSpecs.ProtocolOf(port)}")),
         row.Error,
     ];
 
@@ -75,7 +84,9 @@ internal static class PsCommand
         ["node"] = node,
         ["state"] = row.State,
         ["since"] = row.Task?.Status.Timestamp?.ToDateTimeOffset(),
-        ["exitCode"] = row.Task?.Status is { State: "complete" or "failed", ContainerStatus: { } ended } ? ended.ExitCode : null,
+        ["exitCode"] = row.Task?.Status is { State: "complete" or "failed", ContainerStatus: { } ended }
+            ? ended.ExitCode
+            : null,
         ["error"] = row.Error,
         ["ports"] = new JsonArray([.. row.Ports.Select(port => new JsonObject
         {

@@ -39,12 +39,18 @@ internal static class RestartCommand
                 throw new CommandException($"cannot restart {oneOff.Spec.Name}: it belongs to skep run");
 
             var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            var context = ProjectContext.Of(api, new StoreService(api, arguments.GetValue(host), output.WriteLine), new PlanPrinter(output));
-            var options = new DeployOptions { IsDryRun = arguments.GetValue(dryRun), Timeout = TimeSpan.FromSeconds(arguments.GetValue(timeout)) };
+            var context = ProjectContext.Of(
+                api, new StoreService(api, arguments.GetValue(host), output.WriteLine), new PlanPrinter(output));
+            var options = new DeployOptions
+            {
+                IsDryRun = arguments.GetValue(dryRun),
+                Timeout = TimeSpan.FromSeconds(arguments.GetValue(timeout)),
+            };
             List<string> chosen = given.Length == 0 ? [] : [.. services.Select(service => service.Spec.Name)];
             var plan = await new ProjectRestart(context, name).RunAsync(chosen, options, cancellation);
 
-            var steps = plan.Services.Select(step => (step.Name, Order: step.Spec.UpdateConfig?.Order is [_, ..] order ? order : "stop-first")).ToList();
+            var steps = plan.Services.Select(step =>
+                (step.Name, Order: step.Spec.UpdateConfig?.Order is [_, ..] order ? order : "stop-first")).ToList();
             if (options.IsDryRun)
             {
                 steps.ForEach(step => output.WriteLine($"restart {step.Name}  ({step.Order})"));
@@ -53,7 +59,8 @@ internal static class RestartCommand
             if (arguments.GetValue(json))
             {
                 var restarted = steps.Select(step => new JsonObject { ["name"] = step.Name, ["order"] = step.Order });
-                Console.WriteLine(new JsonObject { ["project"] = name, ["services"] = new JsonArray([.. restarted]) }.ToJsonString());
+                Console.WriteLine(
+                    new JsonObject { ["project"] = name, ["services"] = new JsonArray([.. restarted]) }.ToJsonString());
             }
         });
     }

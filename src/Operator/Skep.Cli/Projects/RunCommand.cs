@@ -53,13 +53,15 @@ internal sealed class RunCommand(Option<string?> host)
               skep run db psql -h db app < new.sql
             """)
         {
-            run._service, run._command, run._entrypoint, run._variables, run._user, run._workdir, run._noTty, run._noStdin, run._timeout,
+            run._service, run._command, run._entrypoint, run._variables, run._user, run._workdir,
+            run._noTty, run._noStdin, run._timeout,
         };
         // Compose users type these from habit, and they say what happens anyway.
-        foreach (var (name, aliases) in (IEnumerable<(string, string[])>)[("--rm", []), ("--no-deps", []), ("--interactive", ["-i"]), ("--tty", ["-t"])])
-            command.Add(new Option<bool>(name, aliases) { Description = "Has no effect", Hidden = true });
+        foreach (var names in (string[][])[["--rm"], ["--no-deps"], ["--interactive", "-i"], ["--tty", "-t"]])
+            command.Add(new Option<bool>(names[0], names[1..]) { Description = "Has no effect", Hidden = true });
         run._container.AddTo(command);
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() => run.RunAsync(arguments, cancellation)));
+        command.SetAction((arguments, cancellation) =>
+            CommandException.GuardAsync(() => run.RunAsync(arguments, cancellation)));
         return command;
     }
 
@@ -73,12 +75,14 @@ internal sealed class RunCommand(Option<string?> host)
         });
         using var ssh = _container.Connect(arguments);
         using var api = DockerApi.Connect(arguments.GetValue(host), ssh);
-        var (_, services) = await new ServiceNames(api, _container.Project, arguments).SelectAsync([arguments.GetRequiredValue(_service)], cancellation);
+        var (_, services) = await new ServiceNames(api, _container.Project, arguments)
+            .SelectAsync([arguments.GetRequiredValue(_service)], cancellation);
         if (services[0].Spec.IsOneOff())
             throw new CommandException($"{services[0].Spec.Name} belongs to another skep run. To enter it, use skep exec");
 
         var store = new StoreService(api, arguments.GetValue(host), ContainerOptions.Tell);
-        var run = new OneOffRun(ProjectContext.Of(api, store, new LineProgress(ContainerOptions.Tell)), services[0], container => Apply(arguments, container))
+        var context = ProjectContext.Of(api, store, new LineProgress(ContainerOptions.Tell));
+        var run = new OneOffRun(context, services[0], container => Apply(arguments, container))
         {
             Timeout = TimeSpan.FromSeconds(arguments.GetValue(_timeout)),
         };

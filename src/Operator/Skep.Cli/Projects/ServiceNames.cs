@@ -27,7 +27,8 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
             throw new CommandException($"the project {project} is not deployed. See: docker stack ls");
         if (names.Count == 0)
             return (project, services);
-        return (project, [.. names.Select(name => Match(project, name, services) ?? throw NotFound(project, name, services)).Distinct()]);
+        var named = names.Select(name => Match(project, name, services) ?? throw NotFound(project, name, services));
+        return (project, [.. named.Distinct()]);
     }
 
     /// <summary>
@@ -43,7 +44,19 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
             || (allowsProject && (await new ProjectReader(api, name).ServicesAsync(cancellation)).Count > 0)
             || await IsTaskAsync(name, cancellation)))
             return name;
-        if (await ProjectAsync(cancellation) is not { } project)
+        string? project;
+        try
+        {
+            project = await ProjectAsync(cancellation);
+        }
+        catch (CommandException) when (!isChosen)
+        {
+            // A broken Compose file must not get in the way of a shortened task ID.
+            if ((await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name))).Count == 0)
+                throw;
+            return name;
+        }
+        if (project is null)
             return name;
 
         var services = await new ProjectReader(api, project).ServicesAsync(cancellation);
@@ -69,15 +82,18 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
         return new($"no service {name} is deployed in {project}. It has: {string.Join(", ", names.DefaultIfEmpty("none"))}");
     }
 
-    private Task<string?> ProjectAsync(CancellationToken cancellation) => _project ??= options.FindAsync(arguments, cancellation);
+    private Task<string?> ProjectAsync(CancellationToken cancellation) =>
+        _project ??= options.FindAsync(arguments, cancellation);
 
     private async Task<Types.Service?> FindAsync(string name, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Service>("/services", cancellation, ("name", name))).FirstOrDefault(service => service.Spec.Name == name);
+        (await api.ListAsync<Types.Service>("/services", cancellation, ("name", name)))
+            .FirstOrDefault(service => service.Spec.Name == name);
 
     /// <summary>Only an ID as docker prints it counts here. A name such as db may happen to begin one.</summary>
     private async Task<bool> IsTaskAsync(string name, CancellationToken cancellation)
     {
         const int ShortIdLength = 12;
-        return name.Length >= ShortIdLength && (await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name))).Count > 0;
+        return name.Length >= ShortIdLength
+            && (await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name))).Count > 0;
     }
 }

@@ -15,14 +15,18 @@ internal static class ImportCommand
 {
     public static Command Create(Option<string?> host)
     {
-        var volume = new Argument<string>("VOLUME") { Description = "Full volume name, such as shop_data. It need not exist yet" };
+        var volume = new Argument<string>("VOLUME")
+        {
+            Description = "Full volume name, such as shop_data. It need not exist yet",
+        };
         var path = new Argument<string>("FOLDER") { Description = "Local folder whose content becomes the volume's" };
         var node = new Option<string?>("--node")
         {
             Description = "Node for the volume (default: where it is, or the node with the fewest volumes)",
         };
         var replace = new Option<bool>("--replace") { Description = "Delete the data that the volume has" };
-        var (image, confirmation, json, ssh) = (VolumeOptions.Image(), new Confirmation(), CommonOptions.Json(), new SshOptions());
+        var (image, json) = (VolumeOptions.Image(), CommonOptions.Json());
+        var (confirmation, ssh) = (new Confirmation(), new SshOptions());
         var command = new Command("import", """
             Copy a local folder into a volume, with owners, modes, links and times. Stop whatever uses the folder or the volume
             first. Repeat an interrupted import to continue it.
@@ -38,7 +42,8 @@ internal static class ImportCommand
             var printer = new PlanPrinter(CommonOptions.TextOutput(arguments.GetValue(json)));
             using var api = DockerApi.Connect(arguments.GetValue(host));
             using var engines = new NodeEngines(api, arguments.GetValue(host), () => ssh.Connect(arguments));
-            var import = new VolumeImport(new(api, TimeProvider.System, printer), arguments.GetValue(host), arguments.GetValue(replace));
+            var import = new VolumeImport(
+                new(api, TimeProvider.System, printer), arguments.GetValue(host), arguments.GetValue(replace));
 
             var plan = await import.PlanAsync(arguments.GetRequiredValue(volume), arguments.GetValue(node), cancellation);
             if (plan.Copies.Contains(plan.Hostname))
@@ -51,12 +56,19 @@ internal static class ImportCommand
             if (confirmation.Proceed(arguments))
             {
                 var helper = await program.EnsureImageAsync(arguments.GetValue(image), cancellation);
-                var result = await import.RunAsync(plan, folder, new(helper.Name, helper.Credentials), DeployOptions.DefaultTimeout, cancellation);
+                var result = await import.RunAsync(
+                    plan, folder, new(helper.Name, helper.Credentials), DeployOptions.DefaultTimeout, cancellation);
                 printer.Report($"Imported {Amount(result.Files, result.Size)} into {plan.Volume} on {plan.Hostname}");
             }
             if (arguments.GetValue(json))
             {
-                var result = new JsonObject { ["volume"] = plan.Volume, ["node"] = plan.Hostname, ["files"] = folder.Files, ["size"] = folder.Size };
+                var result = new JsonObject
+                {
+                    ["volume"] = plan.Volume,
+                    ["node"] = plan.Hostname,
+                    ["files"] = folder.Files,
+                    ["size"] = folder.Size,
+                };
                 Console.WriteLine(result.ToJsonString());
             }
         });
@@ -67,7 +79,8 @@ internal static class ImportCommand
     private static IEnumerable<string> LinesOf(ImportPlan plan, ImportFolder folder)
     {
         if (!plan.IsUsed)
-            yield return $"note: no service uses {plan.Volume} yet. A Compose project calls its volumes PROJECT_KEY, unless they have a name";
+            yield return $"note: no service uses {plan.Volume} yet. "
+                + "A Compose project calls its volumes PROJECT_KEY, unless they have a name";
         foreach (var hostname in plan.Copies)
         {
             yield return hostname == plan.Hostname
@@ -78,7 +91,8 @@ internal static class ImportCommand
     }
 
     /// <summary>The managers know nothing of plain containers, such as Compose's.</summary>
-    private static async Task CheckContainersAsync(NodeEngines engines, ImportPlan plan, PlanPrinter printer, CancellationToken cancellation)
+    private static async Task CheckContainersAsync(
+        NodeEngines engines, ImportPlan plan, PlanPrinter printer, CancellationToken cancellation)
     {
         IReadOnlyList<Types.ContainerSummary> users;
         try
@@ -88,10 +102,12 @@ internal static class ImportCommand
         }
         catch (CommandException e)
         {
-            printer.Report($"warning: make sure that no container on {plan.Hostname} uses {plan.Volume}. It could not be asked: {e.Message}");
+            printer.Report($"warning: make sure that no container on {plan.Hostname} uses {plan.Volume}. "
+                + $"It could not be asked: {e.Message}");
             return;
         }
         if (users is [var user, ..])
-            throw new CommandException($"the container {user.Names?[0].TrimStart('/')} on {plan.Hostname} uses {plan.Volume}. Stop it first");
+            throw new CommandException(
+                $"the container {user.Names?[0].TrimStart('/')} on {plan.Hostname} uses {plan.Volume}. Stop it first");
     }
 }

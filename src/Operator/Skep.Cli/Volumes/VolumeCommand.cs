@@ -22,7 +22,8 @@ internal static class VolumeCommand
               skep volume backup shop_data
               skep volume restore shop_data
             """);
-        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), ImportCommand.Create(host), ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
+        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), ImportCommand.Create(host),
+            ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
             BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateVerify(host), SystemImageCommand.Create("volume"), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
             command.Subcommands.Add(one);
         return command;

@@ -80,7 +80,8 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
             users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
         {
             IsCurrent = records?.GetValueOrDefault(key.Volume) is { } record ? record.NodeId == key.Node : null,
-            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { IsImporting: true } import && import.NodeId == key.Node,
+            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { IsImporting: true } import
+                && import.NodeId == key.Node,
         });
         return new([.. rows.OrderBy(row => row.Volume, StringComparer.Ordinal).ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
     }
