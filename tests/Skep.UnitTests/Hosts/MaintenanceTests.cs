@@ -11,6 +11,24 @@ public sealed class MaintenanceTests
 {
     private static readonly CancellationToken End = TestContext.Current.CancellationToken;
 
+    [Fact]
+    public async Task Another_command_does_not_end_a_maintenance_that_is_still_going_on()
+    {
+        await using var host = await SwarmHost.StartAsync();
+        using var api = DockerApi.Connect($"unix://{host.SocketPath}");
+        var waits = new TaskCompletionSource<string>();
+        var colleague = Task.CompletedTask;
+        await new NodeDrain(api, new(), TimeProvider.System, _ => { }).MaintainAsync(Given.Node1, async () =>
+        {
+            colleague = new NodeDrain(api, new(), TimeProvider.System, line => waits.TrySetResult(line)).EndAsync(Given.Node1, reactivate: true, End);
+            Assert.Same(waits.Task, await Task.WhenAny(waits.Task, colleague));
+            Assert.StartsWith("waiting for a drain by", await waits.Task, StringComparison.Ordinal);
+            Assert.Equal("drain", (await api.ReadAsync<Docker.Types.Node>($"/nodes/{Given.Node1}", End)).Spec.Availability);
+        }, End);
+        await colleague;
+        Assert.Empty(await api.ListAsync<Docker.Types.Config>("/configs", End));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -2,12 +2,15 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Nodes;
 
 /// <summary>
 /// Drains a node without costing a service its data or its availability. The node has
 /// <see cref="SpareManagers.MaintenanceLabel"/> meanwhile, by which <see cref="EndAsync"/> is run after an interruption.
+/// A lease on the node tells that from a command that is still at work.
 /// </summary>
 /// <param name="report">Gets what it waits for.</param>
 public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock, Action<string> report)
@@ -17,6 +20,9 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
 
     /// <summary>How long tasks may take to start or stop.</summary>
     private static readonly TimeSpan TaskTimeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>How long to wait for another command, beyond the time in which the lease of a killed one expires.</summary>
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Poller _poller = new(clock, TaskTimeout);
 
@@ -29,7 +35,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     public SemaphoreSlim? Turn { get; init; }
 
     /// <summary>Drains a node, does work that restarts it, and gives it its former availability when it is back.</summary>
-    public async Task MaintainAsync(string nodeId, Func<Task> work, CancellationToken cancellation)
+    public Task MaintainAsync(string nodeId, Func<Task> work, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
     {
         async Task<bool> IsReadyAsync() => (await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation)).Status.State == "ready";
         var wasInUse = await RunAsync(nodeId, NodeAction.Maintenance, async () =>
@@ -38,20 +44,21 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
             if (!await _poller.UntilAsync(IsReadyAsync, cancellation))
                 throw new CommandException("timed out waiting for the restarted engine to reconnect to the cluster");
         }, cancellation);
-        await EndAsync(nodeId, reactivate: wasInUse, cancellation);
-    }
+        await FinishAsync(nodeId, reactivate: wasInUse, cancellation);
+    }, cancellation);
 
     /// <summary>Drains a node, and does the work that takes it out of the cluster.</summary>
     public Task RemoveAsync(string nodeId, Func<Task> work, CancellationToken cancellation) =>
-        RunAsync(nodeId, NodeAction.Remove, work, cancellation);
+        LockedAsync(nodeId, () => RunAsync(nodeId, NodeAction.Remove, work, cancellation), cancellation);
 
     /// <summary>Prepares a node for a move to another namespace, in which the managers drain it themselves.</summary>
-    public async Task MoveAsync(string nodeId, Func<Task> move, CancellationToken cancellation) =>
-        await EndAsync(nodeId, reactivate: await RunAsync(nodeId, NodeAction.NamespaceMove, move, cancellation), cancellation);
+    public Task MoveAsync(string nodeId, Func<Task> move, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
+        await FinishAsync(nodeId, reactivate: await RunAsync(nodeId, NodeAction.NamespaceMove, move, cancellation), cancellation),
+        cancellation);
 
     /// <summary>Drains a node, and leaves it so.</summary>
     /// <param name="isSpare">Whether skep may use it again when a service needs it.</param>
-    public async Task DrainAsync(string nodeId, bool isSpare, CancellationToken cancellation)
+    public Task DrainAsync(string nodeId, bool isSpare, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
     {
         await RunAsync(nodeId, NodeAction.Drain, () => Task.CompletedTask, cancellation);
         await UpdateAsync(nodeId, spec =>
@@ -60,12 +67,33 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
             if (!isSpare)
                 spec.Labels?.Remove(DockerLabels.Drained);
         }, cancellation);
-    }
+    }, cancellation);
 
-    /// <summary>Ends a node's maintenance, also one that was interrupted.</summary>
+    /// <summary>Ends a node's maintenance that was interrupted.</summary>
     /// <param name="reactivate">Whether the node gets its former availability back.</param>
     /// <exception cref="CommandException">A service that waited for the node does not run again. It goes on waiting.</exception>
-    public async Task EndAsync(string nodeId, bool reactivate, CancellationToken cancellation)
+    public Task EndAsync(string nodeId, bool reactivate, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
+    {
+        var node = await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation);
+        // Its own command may have ended it while this one waited.
+        if (node.Spec.Labels?.ContainsKey(SpareManagers.MaintenanceLabel) == true)
+            await FinishAsync(nodeId, reactivate, cancellation);
+    }, cancellation);
+
+    /// <exception cref="LeaseBusyException">Another command is at work on the node.</exception>
+    private async Task LockedAsync(string nodeId, Func<Task> work, CancellationToken cancellation)
+    {
+        await using var leases = new Leases(new(api, clock, new LineProgress(report)), "a drain");
+        await leases.LockNodeAsync(nodeId, LockTimeout, cancellation);
+        // A host that is being upgraded must not be left halfway, so the loss of the lease is only reported.
+        await leases.KeepDuringAsync(async _ =>
+        {
+            await work();
+            return true;
+        }, cancellation);
+    }
+
+    private async Task FinishAsync(string nodeId, bool reactivate, CancellationToken cancellation)
     {
         var node = await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation);
         await _placements.RemoveAvoidanceAsync(node, cancellation);
@@ -177,7 +205,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         {
             await _poller.UntilAsync(async () =>
             {
-                await EndAsync(nodeId, reactivate, timeout.Token);
+                await FinishAsync(nodeId, reactivate, timeout.Token);
                 return true;
             }, timeout.Token);
         }

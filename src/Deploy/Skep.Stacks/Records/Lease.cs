@@ -11,11 +11,11 @@ public sealed class LeaseLostException(string message) : CommandException(messag
 public class LeaseBusyException(string message) : CommandException(message);
 
 /// <summary>
-/// Lets one command at a time change a project or a volume. A lease is a config whose labels change only by
+/// Lets one command at a time change a project, a volume or a node. A lease is a config whose labels change only by
 /// compare-and-swap. It has expired when a waiting command has seen the same version for <see cref="Duration"/>, so no
 /// two clocks need to agree. A released lease is never taken again, so anybody may delete it.
 /// </summary>
-/// <param name="kind">project, volume or stack.</param>
+/// <param name="kind">project, volume, node or stack.</param>
 internal sealed class Lease(DeployContext context, string kind, string subject)
 {
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);

@@ -27,6 +27,9 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     public Task LockHelpersAsync(string stack, TimeSpan timeout, CancellationToken cancellation) =>
         AcquireAsync(new(context, "stack", stack), timeout, cancellation);
 
+    public Task LockNodeAsync(string id, TimeSpan timeout, CancellationToken cancellation) =>
+        AcquireAsync(new(context, "node", id), timeout, cancellation);
+
     /// <returns>False if all were held already.</returns>
     public async Task<bool> LockVolumesAsync(IEnumerable<string> volumes, TimeSpan timeout, CancellationToken cancellation)
     {
