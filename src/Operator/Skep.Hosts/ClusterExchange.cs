@@ -64,10 +64,11 @@ public sealed class ClusterExchange(
             await HostLoop.UntilAsync("timed out waiting for the demoted managers to get worker certificates", async () => (await skepd.LookAsync(cancellation)).OtherManagers.Count == 0, cancellation);
             Tell(manager, await skepd.ExchangeAsync(cancellation), "skepd");
         }
-        else if (isTrial)
+        else
         {
-            tell($"{manager} already runs skepd as its manager; the other hosts would be promoted");
-            return;
+            tell($"{manager} already runs skepd as its manager{(isTrial ? "; the other hosts would be promoted" : "")}");
+            if (isTrial)
+                return;
         }
         using var managers = LinkTo(manager, HostFacts.SkepSocket);
         foreach (var host in hosts.Where(host => host != manager))

@@ -71,6 +71,7 @@ public static partial class ClusterFile
         if (spec.Groups.FirstOrDefault(group => spec.Groups.Any(other => other != group && other.Name == group.Name)) is { } same)
             throw new CommandException(
                 $"{name}: two machine groups are named '{same.Name}'. Rename one of them, for example name: db");
+        spec = spec with { Groups = [.. spec.Groups.Select(group => group.Among(spec.Groups, name))] };
         return twice is null ? spec with { Namespaces = NamespacesOf(root.GetValueOrDefault("namespaces"), spec, reader) } : throw reader.Wrong(root["hosts"],
             $"the host {twice.Key} is listed twice");
     }

@@ -24,10 +24,13 @@ public sealed record MachineGroup(HostRole Role, string Name, string Driver, int
     /// <summary>Of one machine for an hour; null: as the provider says.</summary>
     public decimal? Cost { get; init; }
 
+    /// <summary>The other groups whose names are this one's and digits. web21 is a machine of web2, and not of web.</summary>
+    public IReadOnlyList<string> LongerNames { get; init; } = [];
+
     public bool Grows => Most > Count;
 
     /// <summary>Whether a machine of this name is of the group, or was when the group was larger.</summary>
-    public bool Has(string machine) => NumberOf(machine) > 0;
+    public bool Has(string machine) => NumberOf(Name, machine) > 0 && !LongerNames.Any(other => NumberOf(other, machine) > 0);
 
     /// <summary>The names of the machines that bring the group to its count. Existing ones count whatever their number.</summary>
     public IEnumerable<string> MissingBeside(IEnumerable<string> machines) => FreeNames(machines, upTo: Count);
@@ -50,6 +53,18 @@ public sealed record MachineGroup(HostRole Role, string Name, string Driver, int
             ? own.OrderByDescending(rank).ThenBy(NumberOf).Skip(Math.Max(Count, Most))
             : [];
 
-    private int? NumberOf(string machine) =>
-        machine.StartsWith(Name, StringComparison.Ordinal) && int.TryParse(machine.AsSpan(Name.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+    /// <summary>Tells the group of the others.</summary>
+    /// <exception cref="CommandException">It is so large that it would need the names of another one's machines.</exception>
+    internal MachineGroup Among(IEnumerable<MachineGroup> groups, string file)
+    {
+        var longer = groups.Select(other => other.Name).Where(other => NumberOf(Name, other) is not null).ToList();
+        return longer.Find(other => other[Name.Length] != '0' && NumberOf(Name, $"{other}1") <= Math.Max(Count, Most)) is { } taken
+            ? throw new CommandException($"{file}: the machine groups '{Name}' and '{taken}' would both have a machine {taken}1. Rename one of them")
+            : this with { LongerNames = longer };
+    }
+
+    private int? NumberOf(string machine) => NumberOf(Name, machine);
+
+    private static int? NumberOf(string group, string machine) =>
+        machine.StartsWith(group, StringComparison.Ordinal) && int.TryParse(machine.AsSpan(group.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

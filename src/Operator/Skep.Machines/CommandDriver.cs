@@ -54,6 +54,8 @@ internal sealed class CommandDriver(DriverSettings settings, TimeSpan? pause = n
     public Task PowerAsync(Machine machine, bool on, CancellationToken cancellation) =>
         ReachAsync(on ? "power-on" : "power-off", machine, machine.Size, now => now?.State == (on ? MachineState.Active : MachineState.Off), cancellation);
 
+    public bool CanResize => settings.Find("resize") is not null;
+
     public Task ResizeAsync(Machine machine, string size, CancellationToken cancellation) => ReachAsync("resize", machine, size, now => now?.Size == size, cancellation);
 
     public async Task<string?> PriceAsync(string size, CancellationToken cancellation) =>

@@ -30,6 +30,9 @@ public interface IMachineDriver : IDisposable
     /// <summary>Gives a machine that is off another size. Returns when that is done.</summary>
     Task ResizeAsync(Machine machine, string size, CancellationToken cancellation);
 
+    /// <summary>False if <see cref="ResizeAsync"/> is known to fail, so that no machine is stopped for it.</summary>
+    bool CanResize => true;
+
     /// <summary>The price of one machine for an hour, in the provider's words; null if it does not tell.</summary>
     Task<string?> PriceAsync(string size, CancellationToken cancellation);
 }

@@ -37,6 +37,8 @@ internal sealed class SshDriver : IMachineDriver
         throw new CommandException(on ? $"the ssh driver cannot power on {machine.Name}. Do it yourself"
             : $"the ssh driver cannot power off {machine.Name}. Run: ssh {Login.User}@{machine.Name} poweroff");
 
+    public bool CanResize => false;
+
     public Task ResizeAsync(Machine machine, string size, CancellationToken cancellation) => throw new CommandException(
         $"the ssh driver cannot resize {machine.Name}");
 

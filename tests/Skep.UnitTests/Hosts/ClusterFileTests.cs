@@ -114,7 +114,17 @@ public sealed class ClusterFileTests
         Assert.Equal("name: a\nhosts: []", ClusterFile.Unset("name: a\ntls: all\nhosts: []", "tls"));
     }
 
+    [Fact]
+    public void A_machine_belongs_to_the_group_with_the_longest_name()
+    {
+        var groups = ClusterFile.Parse("workers: [{driver: local, name: web, count: 3}, {driver: local, name: web2, count: 1}]", "cluster.yaml", _ => null).Groups;
+        string[] machines = ["web1", "web2", "web3", "web21"];
+        Assert.Equal([["web1", "web2", "web3"], ["web21"]], groups.Select(group => machines.Where(group.Has).ToArray()));
+        Assert.Empty(groups[0].SurplusOf(machines, _ => 0));
+    }
+
     [Theory]
+    [InlineData("workers: [{driver: local, name: w, count: 21}, {driver: local, name: w2, count: 1}]", "cluster.yaml: the machine groups 'w' and 'w2' would both")]
     [InlineData("workers: {count: 3}", "cluster.yaml:1: a machine group needs a driver")]
     [InlineData("workers: {driver: local}", "cluster.yaml:1: a machine group needs a count")]
     [InlineData("workers: {driver: local, count: 20001}", "cluster.yaml:1: a machine group needs a count")]

@@ -200,7 +200,7 @@ public sealed class ClusterPlanTests
     {
         var spec = Spec("m1", "m2") with { ClusterId = "abc" };
         var seen = Seen(spec, _ => Bare with { EngineVersion = "28.5.2", SkepVersion = "0.2.0", Engine = new SwarmPart("active", "n", true, "abc") });
-        Assert.Contains("skep adopt --all m1 m2", Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, seen)).Message, StringComparison.Ordinal);
+        Assert.Contains("skep cluster adopt --all m1 m2", Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, seen)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -122,6 +122,8 @@ internal static class PowerCommands
 
     private static async Task<Func<Fleet, Machine, CancellationToken, Task>> ResizeAsync(Fleet fleet, IReadOnlyList<Machine> machines, string size, HostOptions options, ParseResult arguments, CancellationToken cancellation)
     {
+        if (!fleet.Driver.CanResize)
+            throw new CommandException("this driver cannot resize machines. The driver command needs the setting resize for that");
         var price = await fleet.Driver.PriceAsync(size, cancellation);
         foreach (var machine in machines)
             Console.Error.WriteLine($"resize  {machine.Name}{ResizeDetails(machine, size, price)}");
