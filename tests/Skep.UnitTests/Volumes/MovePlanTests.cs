@@ -17,6 +17,7 @@ public sealed class MovePlanTests
     [Fact]
     public void Services_that_share_volumes_move_together()
     {
+        _nodes[1].Spec.Labels = new() { ["ssd"] = "true" };
         Add("db", "n1", ["node.id==n1"], Volume("data"));
         Add("web", "n1", ["node.id == n1", "node.labels.ssd==true"], Volume("data"), Volume("uploads"));
         Add("cron", "n1", ["node.id==n1"], Volume("uploads"));
@@ -108,6 +109,15 @@ public sealed class MovePlanTests
         var all = NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false);
         Assert.Empty(all.Faults);
         Assert.Equal("n3", Assert.Single(all.Plans).To.ID);
+    }
+
+    [Fact]
+    public void The_plan_names_a_node_that_meets_the_constraints()
+    {
+        Add("db", "n1", ["node.labels.disk==ssd"], Volume("data"));
+        _nodes[0].Spec.Labels = _nodes[2].Spec.Labels = new() { ["disk"] = "ssd" };
+        Assert.Equal("n3", Assert.Single(NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false).Plans).To.ID);
+        Assert.Contains("node.labels.disk==ssd", Assert.Throws<NodeRefusalException>(() => Plan("data", "w2")).Message);
     }
 
     [Fact]

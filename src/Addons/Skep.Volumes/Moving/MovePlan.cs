@@ -78,6 +78,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         if (!isSaved && moved.Exists(PauseNote.IsMixed))
             throw new CommandException($"a restore of {volume} has not ended. If it was cut off, repeat it: skep volume restore {volume}");
         moved.ForEach(service => Refuse(service, source, stays: source.ID == target.ID));
+        if (source.ID != target.ID)
+            moved.ForEach(service => RefuseMisfit(service, target));
         var mounts = moved.SelectMany(VolumeUse.Volumes).DistinctBy(mount => mount.Source).OrderBy(mount => mount.Source, StringComparer.Ordinal).ToList();
         return new(source, target, mounts, [.. moved.Where(service => service.Spec.Mode.Replicated is not null).Select(service => Place(service, source, target))], [.. moved.SelectMany(service => NotesOf(service, source, target))]) { Users = moved };
 
@@ -123,6 +125,13 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new CommandException($"{name} has a volume for each task ({template.Source}), which cannot move together");
         if (!stays && WrittenFolder(service) is { } folder)
             throw new CommandException($"{name} also writes to the folder {folder.Source} of {source.Description.Hostname}, which is no volume and would stay there");
+    }
+
+    private static void RefuseMisfit(Types.Service service, Types.Node target)
+    {
+        var constraints = ConstraintsOn(target.ID, service.Spec.TaskTemplate.Placement?.Constraints ?? []);
+        if (constraints.Find(constraint => !Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(target))) is { } unmet)
+            throw new NodeRefusalException($"{target.Description.Hostname} does not take {service.Spec.Name}: it does not meet the constraint {unmet}");
     }
 
     private static bool IsElsewhere(Types.Mount volume) => volume.VolumeOptions?.DriverConfig is { } driver && (driver.Name is not ("local" or "") || driver.Options?.Count > 0);

@@ -68,17 +68,35 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
             || uses.Any(other => other.Node != use.Node && other.Services.Intersect(use.Services).Any())));
         foreach (var use in uses.Except(perReplica).Where(use => use.Node == source.ID && !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == use.Volume))))
         {
-            try
-            {
-                var target = others[plans.Count % liked].ID;
-                plans.Add(MovePlan.Of(use.Volume, target, services, tasks, nodes, isSaved, records, activatesSource: true));
-            }
-            catch (CommandException e)
-            {
-                faults.Add($"{use.Volume}: {e.Message}");
-            }
+            var first = plans.Count % liked;
+            var (plan, fault) = PlanFor(use.Volume, [.. others[first..liked], .. others[..first], .. others[liked..]]);
+            if (plan is not null)
+                plans.Add(plan);
+            else
+                faults.Add($"{use.Volume}: {fault}");
         }
         return new(source, others, plans, faults, HasBackups(source));
+
+        (MovePlan?, string) PlanFor(string volume, List<Types.Node> targets)
+        {
+            var fault = "";
+            foreach (var target in targets)
+            {
+                try
+                {
+                    return (MovePlan.Of(volume, target.ID, services, tasks, nodes, isSaved, records, activatesSource: true), "");
+                }
+                catch (NodeRefusalException e)
+                {
+                    fault = e.Message;
+                }
+                catch (CommandException e)
+                {
+                    return (null, e.Message);
+                }
+            }
+            return (null, fault);
+        }
 
         // Data there would be lost together with its backups.
         bool HasBackups(Types.Node node) => services.Any(service => service.Spec.Name == $"{VolumeProgram.Stack}_{Storage.NodeStorage.NameOn(node)}");

@@ -99,7 +99,9 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
             $"To move the volumes with their services first: skep node empty {cost.Hostname}",
         { IsMovable: true } => $"{cost.Hostname} is down. Start it and run 'skep node empty {cost.Hostname}', "
             + $"or restore its backups: skep node recover {cost.Hostname}",
-        _ => "skep node empty does not move bind mounts, unused volumes, or those of a service on several nodes. Copy them by hand",
+        { Kind: DataKind.BindMount, Service.Length: > 0 } => $"To move {data.Name}: stop {data.Service}, copy the folder to the same path "
+            + $"on another node, and pin the service there: {Pin(data.Service, "NODE")}",
+        _ => $"skep node empty does not move {data.Name}, because no service with one node uses it. Copy it by hand",
     };
 
     private static string Pin(string service, string hostname) => $"docker service update --constraint-add node.hostname=={hostname} {service}";

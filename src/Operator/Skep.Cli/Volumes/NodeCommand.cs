@@ -50,7 +50,9 @@ internal static class NodeCommand
             Task MoveAsync(MovePlan plan) => MoveCommand.MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
             await all.EmptyAsync(work.Api, plan => PlaceAsync(work, all, plan, MoveAsync, cancellation), cancellation);
             await new NodeDrain(work.Api, guard, TimeProvider.System, work.Say).DrainAsync(all.Node.ID, isSpare: false, cancellation);
-            work.Say($"{name} is empty. When it is to take tasks again: docker node update --availability active {name}");
+            var waiting = string.Join(", ", costs.SelectMany(cost => cost.Without(moved).WaitingServices));
+            var state = waiting.Length == 0 ? $"{name} is empty" : $"{name} is drained, and still has the data of {waiting}, which is down meanwhile";
+            work.Say($"{state}. To let it take tasks again: docker node update --availability active {name}");
         });
     }
 
@@ -92,17 +94,16 @@ internal static class NodeCommand
     private static async Task PlaceAsync(VolumeWork work, NodePlan all, MovePlan plan, Func<MovePlan, Task> carry, CancellationToken cancellation)
     {
         var others = new Queue<Types.Node>(all.Others.Where(node => node.ID != plan.To.ID));
-        while (true)
+        for (Types.Node? next = null; ;)
         {
             try
             {
-                await carry(plan);
+                await carry(next is null ? plan : await MovePlan.ReadAsync(work.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation));
                 return;
             }
-            catch (NodeRefusalException e) when (others.TryDequeue(out var next))
+            catch (NodeRefusalException e) when (others.TryDequeue(out next))
             {
                 work.Say($"{e.Reason}. {next.Description.Hostname} is tried instead");
-                plan = await MovePlan.ReadAsync(work.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation);
             }
         }
     }
