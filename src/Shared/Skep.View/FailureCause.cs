@@ -39,6 +39,8 @@ internal static partial class FailureCause
         if (Folder().Match(error) is { Success: true } folder)
             return ($"the bind mount source {folder.Groups[1].Value} does not exist on {node}",
                 $"create it on each node that may run {service.Name}: `mkdir -p {folder.Groups[1].Value}`");
+        if (error.Contains("is not a shared or slave mount", StringComparison.Ordinal))
+            return (ErrorText.Short(error), $"on {node} and each other node where it fails: `mount --make-rshared /`");
         if (Executable().Match(error) is { Success: true } program)
             return (
                 $"the command {program.Groups[1].Value} "

@@ -82,6 +82,9 @@ public sealed class DoctorTests
         Assert.Empty(Checks.Run(Signs(Host(Healthy(), "w1", host => host with { Facts = host.Facts with { Addresses = ["127.60.0.1"] } }), "w1", signs => signs with { Advertised = "127.60.0.1" })));
         // Three failures long ago, or in different slots, are no pattern.
         Assert.Empty(Checks.Run(Tasks(Healthy(), [.. Enumerable.Repeat(Task("web", "w1") with { State = "failed", Since = Now.AddHours(-1) }, 3)])));
+        TaskFacts[] failures = [.. Enumerable.Range(0, 3).Select(at => Task("web", "w1") with { State = "failed", Since = Now.AddSeconds(-120 - (5 * at)) })];
+        Assert.Empty(Checks.Run(Tasks(Healthy(), [.. failures, Task("web", "w1") with { Since = Now.AddSeconds(-110) }])));
+        Assert.Single(Checks.Run(Tasks(Healthy(), [.. failures, Task("web", "w1") with { Since = Now.AddSeconds(-5) }])));
         // The way to a host may take long without its clock being wrong.
         Assert.Empty(Checks.Run(Signs(Healthy(), "w1", signs => signs with { Clock = new ClockLead(TimeSpan.FromSeconds(-9), TimeSpan.FromSeconds(1)) })));
         // An address behind a translating router is right when the file names it.

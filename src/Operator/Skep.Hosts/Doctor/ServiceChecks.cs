@@ -13,7 +13,7 @@ internal static class ServiceChecks
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     public static IEnumerable<Finding> Flapping(Examination seen) => OfServices(seen, task => task.HasFailed && seen.Now - task.Since < Lately)
-        .Where(service => service.Tasks.CountBy(task => task.Place).Max(place => place.Value) >= ManyFailures)
+        .Where(service => service.Tasks.GroupBy(task => task.Place).Any(place => place.Count() >= ManyFailures && !HasRecovered(seen, [.. place])))
         .Select(service => new Finding(Severity.Trouble, service.Name, $"its tasks fail repeatedly{Reason(service.Tasks)}", $"docker service logs {service.Name}, and docker service ps --no-trunc {service.Name}"));
 
     /// <summary>Where no node takes tasks, that is said, and not that each service wants one.</summary>
@@ -53,6 +53,15 @@ internal static class ServiceChecks
                         + $"of {data.Name} is in {Checks.Some(home)}. Their requests cross sites", $"docker service update --constraint-add node.labels.{SiteLabel}=={home.Order(StringComparer.Ordinal).First()} {user.Name}");
             }
         }
+    }
+
+    /// <summary>Whether the task after these failures has run much longer than they did.</summary>
+    private static bool HasRecovered(Examination seen, List<TaskFacts> failures)
+    {
+        var (first, last) = (failures.Min(task => task.Since), failures.Max(task => task.Since));
+        var enough = Patience + (2 * (last - first) / (failures.Count - 1));
+        return seen.Cluster!.Tasks.Any(task => (task.ServiceId, task.Place) == (failures[0].ServiceId, failures[0].Place)
+            && task.State == "running" && task.Since > last && seen.Now - task.Since > enough);
     }
 
     private static IEnumerable<(string Name, List<TaskFacts> Tasks)> OfServices(Examination seen, Func<TaskFacts, bool> isMeant)
