@@ -45,6 +45,26 @@ public sealed class FromComposeTests(SecondCluster second) : SecondClusterTest(s
     }
 
     [Fact]
+    public async Task Bind_mounts_and_anonymous_volumes_come_along_and_stay()
+    {
+        static string Notes(string days) => $$"""
+            services:
+              notes: { image: "box:1", command: "sleep {{days}}", stop_signal: SIGKILL, volumes: ["./notes:/data"] }
+              cache: { image: "box:1", command: "sleep {{days}}", stop_signal: SIGKILL, volumes: ["/data"] }
+            """;
+        _shell.Write("compose.yaml", Notes("1d"));
+        await _shell.RunAsync($"{Compose("h1")} up -d; for s in notes cache; do {Compose("h1")} exec -T $s sh -c \"echo $s >/data/row\"; done");
+
+        foreach (var days in (string[])["1d", "2d"])
+        {
+            _shell.Write("compose.yaml", Notes(days));
+            await _shell.RunAsync("skep deploy --yes");
+            Assert.Equal("notes\ncache", await _shell.RunAsync("for s in notes cache; do skep exec -T $s sh -c 'cat /data/row; touch /data/new'; done"));
+        }
+        await Cluster.Engine("h1", "rm old-notes-1 old-cache-1");
+    }
+
+    [Fact]
     public async Task The_plan_warns_of_a_node_that_has_the_volume_and_cannot_be_asked()
     {
         // The lab's hosts have no sshd.

@@ -105,6 +105,28 @@ public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<
         }
     }
 
+    /// <param name="path">manifests/TAG or blobs/DIGEST.</param>
+    internal async Task<byte[]> ReadAsync(string name, string path, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"/v2/{name}/{path}");
+        using var answer = await AskAsync(request, cancellation);
+        return await answer.Content.ReadAsByteArrayAsync(cancellation);
+    }
+
+    internal async Task PutBlobAsync(string name, byte[] content, CancellationToken cancellation)
+    {
+        var path = $"/v2/{name}/blobs/uploads/?digest={Manifest.DigestOf(content)}";
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = new ByteArrayContent(content) };
+        using var answer = await AskAsync(request, cancellation);
+    }
+
+    /// <summary>Names an image whose blobs are there. It goes when no service needs it.</summary>
+    internal async Task TagAsync(string name, string tag, Manifest manifest, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, $"/v2/{name}/manifests/{tag}?deployed") { Content = new ByteArrayContent(manifest.Content) };
+        using var answer = await AskAsync(request, cancellation);
+    }
+
     public async Task RemoveAsync(ImageRecord image, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Delete, $"/v2/{image.Name}/manifests/{image.Tag}");

@@ -25,8 +25,7 @@ public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.S
         ArgumentNullException.ThrowIfNull(service);
         return service.Spec.Labels?.GetValueOrDefault(DockerLabels.Stack) == VolumeProgram.Stack || service.Spec.IsOneOff()
             ? []
-            : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
-                .Where(mount => mount.Type == "volume" && mount.Source.Length > 0);
+            : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(VolumeLabels.IsNamed);
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.Json;
 using Skep.Docker;
 
 namespace Skep.Compose;
@@ -22,6 +24,21 @@ internal static class ComposeValue
             return null;
         return DockerSize.TryParse(text, out var bytes) ? bytes : throw new FormatException($"'{text}' is no size such as 16m");
     }
+
+    /// <exception cref="FormatException">It is no file mode.</exception>
+    public static uint Octal(string text) => text.TrimStart('0', 'o') is { Length: <= 4 } digits && digits.All(digit => digit is >= '0' and <= '7')
+        ? Convert.ToUInt32($"0{digits}", 8)
+        : throw new FormatException($"'{text}' is no file mode such as 0440");
+
+    /// <exception cref="FormatException">It is no integer.</exception>
+    public static long Integer(JsonElement value) => long.TryParse($"{value}", CultureInfo.InvariantCulture, out var number)
+        ? number
+        : throw new FormatException($"'{value}' is no integer");
+
+    /// <exception cref="FormatException">It is no port.</exception>
+    public static uint Port(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+        ? port
+        : throw new FormatException($"'{text}' is no port");
 
     public static long Cpus(double? count) => (long)((count ?? 0) * 1e9);
 }

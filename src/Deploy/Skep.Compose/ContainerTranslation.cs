@@ -1,20 +1,22 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Skep.Compose.Model;
 
 namespace Skep.Compose;
 
 /// <summary>What a service's container is, without its disks and networks.</summary>
-internal static class ContainerTranslation
+internal static partial class ContainerTranslation
 {
-    public static ContainerSpec Of(string project, string key, Model.Service service, Findings findings)
+    public static ContainerSpec Of(ServiceContext context)
     {
+        var (project, key, service, findings) = (context.Project.Name, context.Key, context.Service, context.Findings);
         var spec = new ContainerSpec
         {
             Image = service.Image ?? "",
             Labels = Labels.Of(project, service.Labels),
             Command = service.Entrypoint?.ToList(),
             Args = service.Command?.ToList(),
-            Env = service.Environment?.Select(variable => variable.Value is null ? variable.Key : $"{variable.Key}={variable.Value}").Order(StringComparer.Ordinal).ToList(),
+            Env = service.Environment?.Select(variable => variable.Value is null ? variable.Key : $"{variable.Key}={Escaped(variable.Value, context)}").Order(StringComparer.Ordinal).ToList(),
             Hostname = service.Hostname ?? "",
             User = service.User ?? "",
             Groups = service.GroupAdd?.ToList(),
@@ -30,8 +32,14 @@ internal static class ContainerTranslation
             Sysctls = service.Sysctls?.ToDictionary(),
             Ulimits = service.Ulimits?.Select(limit => LimitOf(limit.Key, limit.Value)).ToList(),
             Hosts = service.ExtraHosts?.Select(HostOf).ToList(),
+            Isolation = service.Isolation ?? "",
+            OomScoreAdj = service.OomScoreAdj,
+            Configs = [],
+            Secrets = [],
             Healthcheck = service.Healthcheck is { } check ? HealthOf(check) : null,
         };
+        if (service.Entrypoint is [] && !context.IsLegacy)
+            ClearEntrypoint(context, spec);
         if (service.Dns is not null || service.DnsSearch is not null || service.DnsOpt is not null)
             spec.DNSConfig = new() { Nameservers = service.Dns?.ToList(), Search = service.DnsSearch?.ToList(), Options = service.DnsOpt?.ToList() };
         if (service.SecurityOpt is { Count: > 0 } options)
@@ -39,16 +47,34 @@ internal static class ContainerTranslation
         return spec;
     }
 
-    private static Ulimit LimitOf(string name, JsonElement value) => value.ValueKind == JsonValueKind.Object
-        ? new() { Name = name, Soft = value.GetProperty("soft").GetInt64(), Hard = value.GetProperty("hard").GetInt64() }
-        : new() { Name = name, Soft = value.GetInt64(), Hard = value.GetInt64() };
+    /// <summary>An engine takes an empty list for none given. With one empty word, it also ignores the image's command.</summary>
+    private static void ClearEntrypoint(ServiceContext context, ContainerSpec spec)
+    {
+        var running = context.Running?.TaskTemplate.ContainerSpec;
+        var command = spec.Args is [_, ..] ? spec.Args : context.Image?.Command ?? (running?.Command is [""] ? running.Args : null);
+        if (command is [_, ..])
+            (spec.Command, spec.Args) = ([""], [.. command]);
+        else
+            context.Note("entrypoint", "the image's entry point runs, because its command is not known. Set command");
+    }
+
+    /// <summary>Swarm expands {{ in a value. One with Swarm's own placeholders or escapes is left to it.</summary>
+    private static string Escaped(string value, ServiceContext context) =>
+        context.IsLegacy || SwarmTemplate().IsMatch(value) ? value : value.Replace("{{", """{{"{{"}}""", StringComparison.Ordinal);
+
+    /// <summary>Compose leaves out a limit of 0.</summary>
+    private static Ulimit LimitOf(string name, JsonElement value)
+    {
+        long Limit(string kind) => value.ValueKind != JsonValueKind.Object ? ComposeValue.Integer(value)
+            : value.TryGetProperty(kind, out var limit) ? ComposeValue.Integer(limit)
+            : 0;
+        return new() { Name = name, Soft = Limit("soft"), Hard = Limit("hard") };
+    }
 
     /// <param name="host">database=10.0.0.5, or with a colon.</param>
-    private static string HostOf(string host)
-    {
-        var parts = host.Split(host.Contains('=', StringComparison.Ordinal) ? '=' : ':', 2);
-        return $"{parts[1]} {parts[0]}";
-    }
+    private static string HostOf(string host) => host.Split(host.Contains('=', StringComparison.Ordinal) ? '=' : ':', 2) is [var name, var address]
+        ? $"{address} {name}"
+        : throw new FormatException($"extra_hosts: '{host}' has no address");
 
     private static HealthConfig? HealthOf(Healthcheck check) => check.Disable ? new() { Test = ["NONE"] }
         : check is { Test: null, Interval: null, Timeout: null, StartPeriod: null, Retries: 0 } ? null
@@ -79,4 +105,7 @@ internal static class ContainerTranslation
         }
         return privileges;
     }
+
+    [GeneratedRegex("""\{\{(?:-?\s*["`]\{|[^{}]*\.(?:Service\.(?:ID|Name|Labels)|Node\.(?:ID|Hostname|Platform)|Task\.(?:ID|Name|Slot)))""")]
+    private static partial Regex SwarmTemplate();
 }

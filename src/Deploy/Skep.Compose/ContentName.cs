@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -14,14 +15,28 @@ internal static class ContentName
     /// <summary>Everybody who sees the cluster sees the names. Guessing a password by one must cost much more than a hash.</summary>
     private const int Rounds = 100_000;
 
-    public static string OfConfig(string name, ReadOnlySpan<byte> content) => Named(name, SHA256.HashData(content));
+    /// <summary>A deployment translates its project several times.</summary>
+    private static readonly ConcurrentDictionary<(string Salt, string Content), string> s_slowHashes = new();
 
-    public static string OfSecret(string name, ReadOnlySpan<byte> content) => Named(name, Rfc2898DeriveBytes.Pbkdf2(content, Encoding.UTF8.GetBytes(name), Rounds, HashAlgorithmName.SHA256, HashLetters / 2));
+    public static string OfConfig(string name, ReadOnlySpan<byte> content) =>
+        Of(name, Convert.ToHexStringLower(SHA256.HashData(content))[..HashLetters]);
 
-    private static string Named(string name, byte[] hash)
+    public static string OfSecret(string name, ReadOnlySpan<byte> content) => Of(name, SlowHash(name, content));
+
+    public static bool IsOne(string name) =>
+        name.Length > HashLetters && name[^(HashLetters + 1)] == '.' && name[^HashLetters..].All(char.IsAsciiHexDigitLower);
+
+    public static string SlowHash(string salt, ReadOnlySpan<byte> content)
+    {
+        var key = (salt, Convert.ToHexString(SHA256.HashData(content)));
+        return s_slowHashes.TryGetValue(key, out var known) ? known : s_slowHashes[key] = Convert.ToHexStringLower(
+            Rfc2898DeriveBytes.Pbkdf2(content, Encoding.UTF8.GetBytes(salt), Rounds, HashAlgorithmName.SHA256, HashLetters / 2));
+    }
+
+    public static string Of(string name, string hash)
     {
         var plain = new string([.. name.Select(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '.' or '-' ? letter : '-')]);
         // The end of a path tells more than its beginning.
-        return $"{(plain.Length > MostLetters - HashLetters - 1 ? plain[^(MostLetters - HashLetters - 1)..].TrimStart('-', '.', '_') : plain)}.{Convert.ToHexStringLower(hash)[..HashLetters]}";
+        return $"{(plain.Length > MostLetters - HashLetters - 1 ? plain[^(MostLetters - HashLetters - 1)..].TrimStart('-', '.', '_') : plain)}.{hash}";
     }
 }

@@ -7,6 +7,8 @@ internal sealed class Findings
 
     public IReadOnlyList<Finding> All => [.. _all.Distinct()];
 
+    public void Add(Findings other) => _all.AddRange(other._all);
+
     public void Refuse(string place, string text) => _all.Add(new(place, text, IsRefusal: true));
 
     public void Note(string place, string text) => _all.Add(new(place, text, IsRefusal: false));

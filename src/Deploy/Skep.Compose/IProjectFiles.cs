@@ -1,25 +1,65 @@
+using System.Security.Cryptography;
+
 namespace Skep.Compose;
 
-/// <summary>What lies beside the Compose file.</summary>
+/// <summary>The files beside the Compose file.</summary>
 public interface IProjectFiles
 {
-    /// <summary>The project's folder. What lies in it belongs to the project, all else to the host.</summary>
+    /// <summary>The project's folder.</summary>
     string Folder { get; }
 
-    /// <summary>What is at a path; null if there is nothing.</summary>
-    ProjectPath? Look(string path);
+    /// <summary>The owner of the project's folder, who has usually cloned it.</summary>
+    CheckoutOwner Owner => default;
 
-    /// <summary>Whether a path outside of the project is a small text file here, such as ../settings.py. It is the one that is meant, and not some node's. Those of the system are not.</summary>
-    bool IsTextBeside(string path);
+    /// <returns>Null if there is nothing at the path.</returns>
+    /// <param name="skipped">Folders below it, whose content is left out.</param>
+    ProjectPath? Look(string path, IReadOnlyCollection<string> skipped);
+
+    /// <summary>
+    /// Whether a path outside of the project's folder belongs to the project and not to a node: a small text file such
+    /// as ../settings.py, or a folder of the same Git repository.
+    /// </summary>
+    bool IsBeside(string path);
 
     /// <summary>The value of a variable; null if it is not set.</summary>
     string? Variable(string name);
 }
 
-/// <summary>A file, or the files in a folder.</summary>
-/// <param name="IsFolder">Whether this is a folder.</param>
-/// <param name="Files">By their path in the folder; the file itself under "". Empty where there are too many or too large ones, see <paramref name="IsLarge"/>.</param>
-/// <param name="IsLarge">More than configs can hold.</param>
-public sealed record ProjectPath(bool IsFolder, IReadOnlyDictionary<string, ProjectFile> Files, bool IsLarge);
+/// <summary>What differs between two people's checkouts of the same files.</summary>
+/// <param name="IsGroupWritable">Whether the umask leaves files writable for their group.</param>
+public readonly record struct CheckoutOwner(uint Uid, uint Gid, bool IsGroupWritable);
 
-public sealed record ProjectFile(byte[] Content, bool IsExecutable);
+/// <summary>A file, or a folder with all that is in it.</summary>
+/// <param name="Entries">The file or folder itself, then its content, with parents before their children.</param>
+/// <param name="Problem">Why only the first entry was read, and that without content; null if all were.</param>
+public sealed record ProjectPath(IReadOnlyList<ProjectEntry> Entries, string? Problem = null)
+{
+    public const long MaxBytes = 100L << 20;
+    public const int MaxEntries = 100_000;
+
+    public ProjectEntry Root => Entries[0];
+
+    public bool IsFolder => Root.Kind == EntryKind.Folder;
+
+    public IEnumerable<ProjectEntry> Files => Entries.Where(entry => entry.Kind != EntryKind.Folder);
+}
+
+public enum EntryKind
+{
+    File,
+    Folder,
+    Link,
+}
+
+/// <param name="Path">Relative to the mounted path; empty for that itself.</param>
+/// <param name="Content">For a symbolic link, its target.</param>
+public sealed record ProjectEntry(string Path, EntryKind Kind, uint Mode, uint Uid, uint Gid, byte[] Content)
+{
+    internal const uint UsualFolderMode = 0b111_101_101;
+
+    internal byte[] Hash { get; } = SHA256.HashData(Content);
+
+    internal string Name => Path[(Path.LastIndexOf('/') + 1)..];
+
+    internal bool IsPublic => (Mode & 0b100) != 0;
+}

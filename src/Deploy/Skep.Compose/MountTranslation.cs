@@ -1,12 +1,12 @@
+using Skep.Compose.Folders;
 using Skep.Compose.Model;
+using Skep.Planning.Specs;
+using Mount = Skep.Docker.Types.Mount;
 
 namespace Skep.Compose;
 
-/// <summary>
-/// Gives one service its volumes, folders and files. A cluster has no common disk. So files that lie in the project go to the nodes as configs; and what a container writes stays on one
-/// node, in a volume.
-/// </summary>
-internal sealed class MountTranslation(Project project, IProjectFiles files, Findings findings, Dictionary<string, WantedFile> configs)
+/// <summary>Gives one service its volumes, folders and files. <see cref="ProjectFolders"/> says what each path is.</summary>
+internal sealed class MountTranslation(ServiceContext context, ContainerSpec container)
 {
     /// <summary>What every host has at the same place.</summary>
     private static readonly string[] s_everywhere = ["/var/run/docker.sock", "/run/docker.sock", "/etc/localtime", "/etc/timezone", "/proc", "/sys", "/dev", "/lib/modules", "/etc/os-release", "/etc/machine-id", "/var/log", "/var/lib/docker"];
@@ -14,48 +14,108 @@ internal sealed class MountTranslation(Project project, IProjectFiles files, Fin
     /// <summary>Those that a cluster gives, and those that it gives anyway.</summary>
     private static readonly string[] s_tmpfsOptions = ["size", "mode", "exec", "noexec", "rw", "nosuid", "nodev"];
 
-    /// <summary>Named in one note.</summary>
-    private const int MostNames = 3;
-
-    private readonly List<Docker.Types.Mount> _mounts = [];
-    private readonly List<ConfigReference> _configs = [];
+    private readonly List<Mount> _mounts = container.Mounts = [];
     private readonly List<string> _data = [];
-    private readonly List<string> _readOnly = [];
-
-    public IReadOnlyList<Docker.Types.Mount> Mounts => _mounts;
-
-    public IReadOnlyList<ConfigReference> Configs => _configs;
+    private readonly List<VolumeSeed> _seeds = [];
 
     /// <summary>See <see cref="WantedService.Data"/>.</summary>
-    public IReadOnlyList<string> Data => _data;
+    public IReadOnlyList<string> Data => [.. _data.Distinct()];
 
-    public void Add(string key, Model.Service service)
+    public IReadOnlyList<VolumeSeed> Seeds => [.. _seeds.DistinctBy(seed => seed.Volume)];
+
+    private IReadOnlyList<Mounted> Volumes => context.Service.Volumes ?? [];
+
+    /// <summary>Whether the service mounts a single file at a path.</summary>
+    public static bool IsFileAt(ServiceContext context, string target) =>
+        context.Service.Volumes?.FirstOrDefault(mounted => mounted.Target.TrimEnd('/') == target) is { } mounted
+            ? mounted.Type == "bind" && (context.Folders.Find(mounted.Source) is { } path
+                ? path is ShippedPath { Content.IsFolder: false }
+                : Path.HasExtension(mounted.Source) || mounted.Source.StartsWith("/etc/", StringComparison.Ordinal))
+            : FileTargets(context.Service).Contains(target);
+
+    public void AddAll()
     {
-        foreach (var mounted in service.Volumes ?? [])
-            Add($"services.{key}.volumes", mounted);
-        if (_readOnly.Count > 0)
-            findings.Note($"services.{key}.volumes", $"the service can read {string.Join(", ", _readOnly.Take(MostNames))}{(_readOnly.Count > MostNames ? $" and {_readOnly.Count - MostNames} more" : "")}, and not change it: nodes get copies. With ':ro' this is not said");
-        foreach (var place in service.Tmpfs ?? [])
-            AddTmpfs($"services.{key}.tmpfs", place);
-        if (ComposeValue.Size(service.ShmSize) is { } shared)
+        var nested = context.IsLegacy ? [] : NestedFolders();
+        List<string> targets =
+        [
+            .. Volumes.Concat(nested.Select(one => one.Mounted)).Select(mounted => mounted.Target),
+            .. (context.Service.Tmpfs ?? []).Select(tmpfs => tmpfs.Split(':')[0]),
+            .. FileTargets(context.Service),
+            .. context.Image?.Volumes ?? context.Running?.Mounts().Where(UnprotectedVolumes.Is).Select(mount => mount.Target) ?? [],
+        ];
+        foreach (var mounted in Volumes)
+            Add(mounted, targets);
+        foreach (var (mounted, folder) in nested)
+            AddData(folder, mounted);
+        foreach (var place in context.Service.Tmpfs ?? [])
+            AddTmpfs(place);
+        if (ComposeValue.Size(context.Service.ShmSize) is { } shared)
             _mounts.Add(new() { Type = "tmpfs", Target = "/dev/shm", TmpfsOptions = new() { SizeBytes = shared, Mode = 0x3ff } }); // 1777
     }
 
-    private void Add(string place, Mounted mounted)
+    private static IEnumerable<string> FileTargets(Model.Service service) =>
+        (service.Configs ?? []).Select(use => FileUses.PathOf(use, isSecret: false))
+            .Concat((service.Secrets ?? []).Select(use => FileUses.PathOf(use, isSecret: true)));
+
+    /// <summary>A service that mounts ./files also sees what another one writes to ./files/public.</summary>
+    private List<(Mounted Mounted, DataFolder Folder)> NestedFolders()
     {
-        switch (mounted.Type)
+        var nested = new List<(Mounted, DataFolder)>();
+        var targets = Volumes.Select(mounted => mounted.Target.TrimEnd('/')).ToHashSet();
+        foreach (var outer in Volumes.Where(mounted => mounted.Type == "bind"))
         {
-            case "volume": AddVolume(place, mounted); break;
-            case "bind": AddPath(place, mounted); break;
-            case "tmpfs": _mounts.Add(new() { Type = "tmpfs", Target = mounted.Target, TmpfsOptions = new() { SizeBytes = ComposeValue.Size(mounted.Tmpfs?.Size) ?? 0, Mode = mounted.Tmpfs?.Mode ?? 0 } }); break;
-            default: findings.Refuse(place, $"{mounted.Target} is of type {mounted.Type}, which a service cannot have: write a volume instead{(mounted.Type == "cluster" ? ", which x-backup saves and 'skep volume move' takes to other nodes" : "")}"); break;
+            var path = context.Folders.Find(outer.Source);
+            foreach (var (below, folder) in path is null or NodePath ? [] : context.Folders.DataBelow(outer.Source))
+            {
+                var target = $"{outer.Target.TrimEnd('/')}/{below}";
+                // The whole project folder is usually mounted for its code, and the data of all services is below it.
+                if (path is ShippedPath { Name: "." } || !targets.Add(target))
+                    continue;
+                // The new mount would hide the service's data at that place, or move the service.
+                if (context.State.Last(context.Name) is { } last && last.Mounts().All(mount => mount.Target != target))
+                    context.Note("volumes", $"{target} is not {folder.Name}, which is a volume of its own. To share it, mount it there too");
+                else
+                    nested.Add((outer with { Target = target }, folder));
+            }
+        }
+        return nested;
+    }
+
+    private void Add(Mounted mounted, List<string> targets)
+    {
+        switch (mounted.Type, mounted.Type == "bind" ? context.Folders.Find(mounted.Source) : null)
+        {
+            case (_, ShippedPath shipped):
+                new ShippedFiles(context, container).Add(shipped, mounted, targets);
+                break;
+            case (_, DataFolder folder):
+                AddData(folder, mounted);
+                break;
+            case (_, NodePath { Mount: var present } path):
+                _data.Add(present.Source);
+                context.Note("volumes", $"{path.Name} stays {present.Source} on the service's node, and local edits are not deployed"
+                    + (mounted.ReadOnly ? "" : ". To ship it as code instead, add :ro"));
+                _mounts.Add(new() { Type = "bind", Source = present.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly, BindOptions = present.BindOptions });
+                break;
+            case ("bind", _):
+                AddHostPath(mounted);
+                break;
+            case ("volume", _):
+                AddVolume(mounted);
+                break;
+            case ("tmpfs", _):
+                _mounts.Add(new() { Type = "tmpfs", Target = mounted.Target, TmpfsOptions = new() { SizeBytes = ComposeValue.Size(mounted.Tmpfs?.Size) ?? 0, Mode = mounted.Tmpfs?.Mode ?? 0 } });
+                break;
+            default:
+                context.Refuse("volumes", $"{mounted.Target} is of type {mounted.Type}, which a service cannot have: write a volume instead{(mounted.Type == "cluster" ? ", which x-backup saves and 'skep volume move' takes to other nodes" : "")}");
+                break;
         }
     }
 
-    private void AddVolume(string place, Mounted mounted)
+    private void AddVolume(Mounted mounted)
     {
-        var mount = new Docker.Types.Mount { Type = "volume", Source = mounted.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly };
-        if (mounted.Source.Length > 0 && project.Volumes?.GetValueOrDefault(mounted.Source) is { } volume)
+        var mount = new Mount { Type = "volume", Source = mounted.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly };
+        if (mounted.Source.Length > 0 && context.Project.Volumes?.GetValueOrDefault(mounted.Source) is { } volume)
         {
             mount.Source = volume.Name;
             // A driver of its own, or a share on the network, is on every node.
@@ -63,13 +123,9 @@ internal sealed class MountTranslation(Project project, IProjectFiles files, Fin
             if (!isShared)
                 _data.Add(volume.Name);
             if (volume.External && !isShared)
-                findings.Note(place, $"the volume {volume.Name} is that of the node which gets this service, and made empty there if it is missing");
+                context.Note("volumes", $"the volume {volume.Name} is that of the node which gets this service, and made empty there if it is missing");
             if (!volume.External)
-                mount.VolumeOptions = new() { Labels = Labels.Of(project.Name, volume.Labels), DriverConfig = volume.Driver is null && volume.DriverOpts is null ? null : new() { Name = volume.Driver ?? "local", Options = volume.DriverOpts is null ? null : new(volume.DriverOpts) } };
-        }
-        else if (mounted.Source.Length == 0)
-        {
-            findings.Note(place, $"{mounted.Target} has no volume with a name, so it is empty after each update");
+                mount.VolumeOptions = new() { Labels = Labels.Of(context.Project.Name, volume.Labels), DriverConfig = volume.Driver is null && volume.DriverOpts is null ? null : new() { Name = volume.Driver ?? "local", Options = volume.DriverOpts is null ? null : new(volume.DriverOpts) } };
         }
         if (mounted.Volume is { } options && (options.Nocopy || options.Subpath is { Length: > 0 }))
             (mount.VolumeOptions ??= new()).NoCopy = options.Nocopy;
@@ -78,38 +134,36 @@ internal sealed class MountTranslation(Project project, IProjectFiles files, Fin
         _mounts.Add(mount);
     }
 
-    private void AddPath(string place, Mounted mounted)
+    private void AddData(DataFolder folder, Mounted mounted)
     {
-        if (!IsInProject(mounted.Source) && !files.IsTextBeside(mounted.Source))
+        var mount = new Mount
         {
-            AddHostPath(place, mounted);
-            return;
-        }
-        var name = Path.GetRelativePath(files.Folder, mounted.Source);
-        var found = files.Look(mounted.Source);
-        if (found is { Files.Count: > 0 })
+            Type = "volume",
+            Source = folder.Volume,
+            Target = mounted.Target,
+            ReadOnly = mounted.ReadOnly,
+            VolumeOptions = new() { Labels = Labels.Of(context.Project.Name) },
+        };
+        if (folder.Note is { } note)
+            context.Note("volumes", note);
+        var last = context.State.Last(context.Name)?.Mounts().FirstOrDefault(other => other.Source == folder.Volume && other.Target == mounted.Target);
+        // Docker gives an empty volume the image's owner. That is better than the owner of a checkout, and not than a chosen one.
+        var isChosen = folder.Seed?.Root is { } root && (root.Uid != context.Owner.Uid
+            || (root.Mode & ~0b010_000u) != ProjectEntry.UsualFolderMode || context.Service.User is { Length: > 0 });
+        if ((isChosen || folder.Seed?.Entries.Count > 1 || context.Image?.RunsAsRoot == false)
+            && FileService.SeedOf(context, folder, mount) is { } seed)
         {
-            if (!mounted.ReadOnly)
-                _readOnly.Add(name);
-            foreach (var (path, file) in found.Files)
-                AddFile($"{project.Name}_{(path.Length == 0 ? name : $"{name}/{path}")}", path.Length == 0 ? mounted.Target : $"{mounted.Target.TrimEnd('/')}/{path}", file);
+            _seeds.Add(seed);
+            mount.VolumeOptions.NoCopy = isChosen;
         }
-        else if (found is { IsLarge: true })
-        {
-            findings.Refuse(place, $"{mounted.Source} holds more than a cluster can give to its nodes (1000 KB a file, 100 files): put it into the image, or write a volume and copy it there with 'skep cp'");
-        }
-        else
-        {
-            // Compose would make an empty folder here. What the service writes into it stays on its node.
-            var volume = $"{project.Name}_{(name == "." ? "folder" : name.Replace('/', '_').TrimStart('.'))}";
-            _data.Add(volume);
-            findings.Note(place, $"the folder {name} is the volume {volume} on the service's node");
-            _mounts.Add(new() { Type = "volume", Source = volume, Target = mounted.Target, ReadOnly = mounted.ReadOnly, VolumeOptions = new() { Labels = Labels.Of(project.Name) } });
-        }
+        if (last is not null)
+            mount.VolumeOptions.NoCopy = last.VolumeOptions?.NoCopy == true;
+        _data.Add(folder.Volume);
+        _mounts.Add(mount);
     }
 
     /// <summary>What lies outside of the project belongs to a node.</summary>
-    private void AddHostPath(string place, Mounted mounted)
+    private void AddHostPath(Mounted mounted)
     {
         var isEverywhere = mounted.Source == "/" || s_everywhere.Any(path => mounted.Source == path || mounted.Source.StartsWith(path + "/", StringComparison.Ordinal));
         var isMade = !isEverywhere && mounted.Bind?.CreateHostPath == true;
@@ -117,31 +171,20 @@ internal sealed class MountTranslation(Project project, IProjectFiles files, Fin
         {
             _data.Add(mounted.Source);
             var label = mounted.Bind?.Selinux is { Length: > 0 } given ? $", without the SELinux label {given}" : "";
-            findings.Note(place, $"{mounted.Source} is that of the node which gets this service{(isMade ? ", and made there if it is missing" : ", and must be there")}{label}");
+            context.Note("volumes", $"{mounted.Source} is that of the node which gets this service{(isMade ? ", and made there if it is missing" : ", and must be there")}{label}");
         }
         var propagation = mounted.Bind?.Propagation ?? "";
         _mounts.Add(new() { Type = "bind", Source = mounted.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly, BindOptions = isMade || propagation.Length > 0 ? new() { CreateMountpoint = isMade, Propagation = propagation } : null });
     }
 
-    private void AddFile(string name, string target, ProjectFile file)
-    {
-        // Managers take no empty config.
-        var content = file.Content.Length == 0 ? "\n"u8.ToArray() : file.Content;
-        var unique = ContentName.OfConfig(name, content);
-        configs[unique] = new WantedFile(unique, content, Labels.Of(project.Name));
-        _configs.Add(new() { ConfigName = unique, File = new() { Name = target, UID = "0", GID = "0", Mode = file.IsExecutable ? 0x16du : 0x124u } }); // 555 or 444
-    }
-
-    private bool IsInProject(string path) => path == files.Folder || path.StartsWith(files.Folder.TrimEnd('/') + "/", StringComparison.Ordinal);
-
     /// <param name="mounted">/run:size=16M,mode=1750,exec</param>
-    private void AddTmpfs(string place, string mounted)
+    private void AddTmpfs(string mounted)
     {
         var (target, options) = mounted.Split(':', 2) is [var path, var given] ? (path, given.Split(',')) : (mounted, []);
         string? Option(string name) => options.FirstOrDefault(option => option.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..];
         foreach (var option in options.Where(option => !s_tmpfsOptions.Contains(option.Split('=')[0])))
-            findings.Note(place, $"{target} has no option {option} in a cluster");
+            context.Note("tmpfs", $"{target} has no option {option} in a cluster");
         var execution = options.Where(option => option is "exec" or "noexec").Select(option => new List<string> { option }).ToList();
-        _mounts.Add(new() { Type = "tmpfs", Target = target, TmpfsOptions = new() { SizeBytes = ComposeValue.Size(Option("size")) ?? 0, Mode = Option("mode") is { } mode ? Convert.ToUInt32(mode, 8) : 0, Options = execution.Count > 0 ? execution : null } });
+        _mounts.Add(new() { Type = "tmpfs", Target = target, TmpfsOptions = new() { SizeBytes = ComposeValue.Size(Option("size")) ?? 0, Mode = Option("mode") is { } mode ? ComposeValue.Octal(mode) : 0, Options = execution.Count > 0 ? execution : null } });
     }
 }

@@ -20,6 +20,9 @@ internal static class NetworkTranslation
                 findings.Note($"networks.{key}.driver_opts", "they are for a bridge of one host, and this network reaches all nodes");
             networks.Add(Create(project, network ?? new Model.Network { Name = $"{project.Name}_{key}" }));
         }
+        // No service can be without a network, and one without any has the node's bridge.
+        networks.AddRange(project.Services.Where(service => service.Value.NetworkMode == "none")
+            .Select(service => Create(project, new() { Name = IsolatedName(project, service.Key), Internal = true })));
         return networks;
     }
 
@@ -27,8 +30,13 @@ internal static class NetworkTranslation
     {
         if (service.NetworkMode is { Length: > 0 } mode and not "bridge" and not "default")
         {
-            if (mode is "host" or "none")
+            if (mode == "host")
                 return [new() { Target = mode }];
+            if (mode == "none")
+            {
+                findings.Note($"services.{key}.network_mode", "a service needs a network, so it gets an internal one of its own");
+                return [new() { Target = IsolatedName(project, key) }];
+            }
             findings.Refuse($"services.{key}.network_mode", $"{mode} means one host, and services of a cluster may be on two: let them share a network, and reach each other by name");
             return [];
         }
@@ -47,6 +55,8 @@ internal static class NetworkTranslation
 
     /// <summary>Whether a service is made for the edges. With the labels of another proxy, it may be for that one.</summary>
     public static bool HasAddress(Model.Service service) => service.Addresses is { Count: > 0 } || service.Labels?.ContainsKey(RouteLabels.Ports) == true || service.Deploy?.Labels?.ContainsKey(RouteLabels.Ports) == true;
+
+    private static string IsolatedName(Project project, string key) => ClusterName.Of(project.Name, $"{key}-none");
 
     private static bool IsUsed(Project project, string network) =>
         project.Services.Values.Any(service => service.NetworkMode is null or "" or "bridge" or "default" && (service.Networks?.ContainsKey(network) ?? network == "default"));

@@ -32,7 +32,12 @@ internal static class StartOrder
             _ => Readiness.Started,
         });
 
-    /// <summary>Whether somebody waits for its end.</summary>
-    public static bool IsAwaited(Project project, string key) =>
-        project.Services.Values.Any(service => service.DependsOn?.GetValueOrDefault(key)?.Condition == "service_completed_successfully");
+    /// <summary>The keys of the services for whose end another one waits.</summary>
+    public static HashSet<string> Awaited(Project project) =>
+    [
+        .. from service in project.Services.Values
+           from dependency in service.DependsOn ?? new Dictionary<string, Dependency>()
+           where dependency.Value.Condition == "service_completed_successfully"
+           select dependency.Key,
+    ];
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Skep.Compose.Folders;
 using Skep.Compose.Model;
 
 namespace Skep.Compose;
@@ -6,29 +7,70 @@ namespace Skep.Compose;
 /// <summary>Makes of a Compose project what a cluster runs. Nothing changes its meaning without a word about it.</summary>
 public static class Translation
 {
-    /// <exception cref="FormatException">A value has a form that Compose does not know.</exception>
-    public static Deployment Of(Project project, IProjectFiles files)
+    /// <param name="state">Null for a cluster that knows nothing of the project.</param>
+    public static Deployment Of(Project project, IProjectFiles files, ProjectState? state = null)
     {
         ArgumentNullException.ThrowIfNull(project);
         ArgumentNullException.ThrowIfNull(files);
+        state ??= new();
         var findings = new Findings();
         UnusedKeys.Find(project, findings);
-        var (configs, secrets) = (new Dictionary<string, WantedFile>(StringComparer.Ordinal), new Dictionary<string, WantedFile>(StringComparer.Ordinal));
-        var configNames = NamesOf(project, "configs", project.Configs, files, findings, configs, (name, content) => ContentName.OfConfig(name, content));
-        var secretNames = NamesOf(project, "secrets", project.Secrets, files, findings, secrets, (name, content) => ContentName.OfSecret(name, content));
-        var services = StartOrder.Of(project).Select(key => ServiceTranslation.Of(project, key, files, findings, configs, configNames, secretNames)).ToList();
+        var names = new Dictionary<string, string>();
+        var configs = FilesOf(project, "configs", project.Configs, files, findings, names);
+        var secrets = FilesOf(project, "secrets", project.Secrets, files, findings, names);
+        var context = new ProjectContext(project, files, state, new(project, files, state, findings), names);
+        var (services, awaited, wantsSystemImage) = (new List<WantedService>(), StartOrder.Awaited(project), false);
+        foreach (var key in StartOrder.Of(project))
+        {
+            try
+            {
+                var (made, service) = ServiceForms.Choose(context, key, awaited.Contains(key));
+                if (made.FileVolumes.Count > 0)
+                {
+                    services.Add(FileService.Of(made, service.Spec.TaskTemplate.Placement));
+                    service = service with { After = new Dictionary<string, Readiness>(service.After) { [services[^1].Key] = Readiness.Healthy } };
+                }
+                services.Add(service);
+                findings.Add(made.Findings);
+                configs.AddRange(made.Configs);
+                secrets.AddRange(made.Secrets);
+                wantsSystemImage |= made.WantsSystemImage;
+            }
+            catch (FormatException e)
+            {
+                findings.Refuse($"services.{key}", e.Message);
+            }
+        }
+        foreach (var same in services.GroupBy(service => service.Name).Where(same => same.Count() > 1))
+            findings.Refuse($"services.{same.Last().Key}", $"it would be {same.Key} in the cluster, as would {same.First().Key}. Rename one of them");
         return new Deployment
         {
             Name = project.Name,
             Networks = NetworkTranslation.Of(project, findings),
-            Configs = [.. configs.Values],
-            Secrets = [.. secrets.Values],
+            Configs = [.. configs.DistinctBy(file => file.Name)],
+            Secrets = [.. secrets.DistinctBy(file => file.Name)],
             External = [.. ExternalOf(project)],
             HasAddresses = project.Services.Values.Any(NetworkTranslation.HasAddress),
-            Services = services,
+            Services = [.. services.DistinctBy(service => service.Name)],
             Findings = findings.All,
+            WantsSystemImage = wantsSystemImage,
         };
     }
+
+    /// <summary>What can be said without a cluster: all but the bind mounts. Its refusals hold for every cluster.</summary>
+    public static Deployment OutlineOf(Project project, IProjectFiles files)
+    {
+        ArgumentNullException.ThrowIfNull(project);
+        var services = project.Services.ToDictionary(service => service.Key, service => service.Value with
+        {
+            Volumes = service.Value.Volumes?.Where(mounted => mounted.Type != "bind").ToList(),
+        });
+        return Of(project with { Services = services }, files);
+    }
+
+    /// <summary>The names that a service and its companion have in the cluster.</summary>
+    public static IEnumerable<string> NamesOf(string project, string key) =>
+        [ClusterName.Of(project, key), FileService.NameOf(ClusterName.Of(project, key))];
 
     private static IEnumerable<ExternalThing> ExternalOf(Project project)
     {
@@ -40,28 +82,40 @@ public static class Translation
             yield return new("secret", secret.Name, $"docker secret create {secret.Name} FILE");
     }
 
-    /// <returns>The name in the cluster of each config or secret, by its key in the project.</returns>
-    private static Dictionary<string, string> NamesOf(
-        Project project, string kind, IReadOnlyDictionary<string, FileObject>? objects, IProjectFiles files, Findings findings, Dictionary<string, WantedFile> wanted, Func<string, byte[], string> nameOf)
+    /// <param name="kind">configs or secrets.</param>
+    /// <param name="names">See <see cref="ProjectContext.Names"/>.</param>
+    private static List<WantedFile> FilesOf(Project project, string kind, IReadOnlyDictionary<string, FileObject>? objects,
+        IProjectFiles files, Findings findings, Dictionary<string, string> names)
     {
-        var names = new Dictionary<string, string>(StringComparer.Ordinal);
+        var wanted = new List<WantedFile>();
+        var maxBytes = kind == "secrets" ? ShippedFiles.MaxSecretBytes : ShippedFiles.MaxConfigBytes;
         foreach (var (key, value) in objects ?? new Dictionary<string, FileObject>())
         {
-            var name = value.Name.Length > 0 ? value.Name : $"{project.Name}_{key}";
-            names[key] = name;
+            var (place, name) = ($"{kind}.{key}", value.Name.Length > 0 ? value.Name : $"{project.Name}_{key}");
+            names[place] = name;
             if (value.External)
                 continue;
-            var content = value.Content is { } text ? Encoding.UTF8.GetBytes(text)
-                : value.Environment is { } variable ? files.Variable(variable) is { } set ? Encoding.UTF8.GetBytes(set) : null
-                : value.File is { } path && files.Look(path) is { IsFolder: false } found && found.Files.TryGetValue("", out var file) ? file.Content : null;
-            if (content is null)
+            var found = value.File is { } path ? files.Look(path, []) : null;
+            var text = value.Content ?? (value.Environment is { } variable ? files.Variable(variable) : null);
+            var content = text is not null ? Encoding.UTF8.GetBytes(text) : found is { IsFolder: false, Problem: null } ? found.Root.Content : null;
+            if (content is null || content.Length > maxBytes)
             {
-                findings.Refuse($"{kind}.{key}", value.Environment is { } missing ? $"the variable {missing} is not set" : $"there is no file {value.File}, or it is larger than 1000 KB");
+                findings.Refuse(place, content is not null ? $"it is larger than Docker's limit of {(maxBytes + 1) / 1024} KB. Mount it under volumes"
+                    : value.Environment is { } missing ? $"the variable {missing} is not set"
+                    : found?.Problem is { } problem ? $"cannot use {value.File}, because {problem}"
+                    : $"there is no file {value.File}");
                 continue;
             }
-            names[key] = nameOf(name, content);
-            wanted[names[key]] = new WantedFile(names[key], content, Labels.Of(project.Name, value.Labels), name);
+            if (content.Length == 0)
+            {
+                findings.Note(place, "it is empty, and gets a newline: Swarm stores no empty one");
+                content = "\n"u8.ToArray();
+            }
+            if (found is { Root.IsPublic: false })
+                findings.Note(place, "every user in the container can read it, unless the service sets its mode");
+            names[place] = kind == "secrets" ? ContentName.OfSecret(name, content) : ContentName.OfConfig(name, content);
+            wanted.Add(new(names[place], content, Labels.Of(project.Name, value.Labels), name));
         }
-        return names;
+        return wanted;
     }
 }

@@ -113,6 +113,9 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
     /// <summary>The node that has its data; null if it has none, or a copy on each node.</summary>
     public NodeTraits? Node { get; init; }
 
+    /// <summary>The ID of the node that its new task must go to. See <see cref="UnprotectedHome"/>.</summary>
+    public string? StaysOn { get; init; }
+
     /// <summary>Whether new tasks take the place of the present ones.</summary>
     public bool RestartsTasks { get; init; }
 

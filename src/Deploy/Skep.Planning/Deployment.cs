@@ -37,6 +37,9 @@ public sealed record Deployment
     /// <summary>The names of the services that an add-on no longer has.</summary>
     public IReadOnlyList<string> Retired { get; init; } = [];
 
+    /// <summary>Whether its folders would be shipped better if the translation were told the system image.</summary>
+    public bool WantsSystemImage { get; init; }
+
     /// <summary>Whether another service waits for this one to complete.</summary>
     public bool Awaits(string name) => Services.FirstOrDefault(service => service.Name == name) is { } job
         && Services.Any(other => other.After.GetValueOrDefault(job.Key) == Readiness.Completed);
@@ -65,6 +68,17 @@ public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictio
 {
     /// <summary>Whether GitOps resolves its image tag at every commit (pull_policy: always).</summary>
     public bool AlwaysPulls { get; init; }
+
+    /// <summary>Whether it is known to be no one-shot service. See <see cref="OneShots"/>.</summary>
+    public bool RestartsAlways { get; init; }
+
+    /// <summary>The ID of the node on which docker compose has left data of it that no record can name.</summary>
+    public string? Home { get; init; }
+
+    public IReadOnlyList<VolumeSeed> Seeds { get; init; } = [];
+
+    /// <summary>Its image, if that is yet to be pushed.</summary>
+    public FileLayer? Layer { get; init; }
 
     public string Name => Spec.Name;
 

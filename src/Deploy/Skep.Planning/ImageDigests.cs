@@ -12,7 +12,7 @@ public static class ImageDigests
         ArgumentNullException.ThrowIfNull(deployment);
         return
         [
-            .. deployment.Services.Where(service => all || FollowsTag(service, cluster))
+            .. deployment.Services.Where(service => !service.Spec.IsFileService() && (all || FollowsTag(service, cluster)))
                 .Select(service => service.Spec.Image())
                 .Where(image => image.Length > 0 && !ServiceSpecs.HasDigest(image))
                 .Distinct(),

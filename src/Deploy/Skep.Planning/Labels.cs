@@ -12,6 +12,12 @@ public static class Labels
     /// <summary>When the service was deployed last, in seconds since 1970. Release 0.2.0 rolls back by it.</summary>
     public const string Deployed = "skep.deploy.time";
 
+    /// <summary>Who owned the checkout whose files the service has, as UID:GID.</summary>
+    public const string FilesOwner = "skep.files.owner";
+
+    /// <summary>See <see cref="OneShots"/>.</summary>
+    public const string Completed = "skep.completed";
+
     /// <summary>Whether the cluster decides how many replicas the service has.</summary>
     public static bool IsScaled(IReadOnlyDictionary<string, string>? labels) => Has(labels, "skep.scale");
 
@@ -23,7 +29,7 @@ public static class Labels
         IsScaled(labels) || labels?.GetValueOrDefault("swarm.cronjob.enable") == "true";
 
     /// <summary>The hash in <see cref="Version"/>, without the word that joining the edge network appends.</summary>
-    internal static string? VersionOf(ServiceSpec? spec) => spec?.Labels?.GetValueOrDefault(Version)?.Split('-')[0];
+    public static string? VersionOf(ServiceSpec? spec) => spec?.Labels?.GetValueOrDefault(Version)?.Split('-')[0];
 
     /// <summary>Whether there is a label of this name, or one below it.</summary>
     internal static bool Has(IReadOnlyDictionary<string, string>? labels, string name) =>

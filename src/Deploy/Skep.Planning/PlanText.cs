@@ -44,6 +44,11 @@ public static class PlanText
         var node = step.Node is { } home ? $"  on {home.Hostname}" : "";
         var effect = step.HasDowntime ? "  (the old task stops before the new one starts)"
             : step is { Action: ServiceAction.Update, RestartsTasks: false } ? "  (running tasks are not restarted)" : "";
+        if (step.Spec.Labels?.GetValueOrDefault(VolumeLabels.FilesFor) is { } user && step.Action is ServiceAction.Create or ServiceAction.Update)
+        {
+            yield return $"{(step.Present is null ? "create" : "update")}  {step.Name}  (copies the folders of {user} to the nodes)";
+            yield break;
+        }
         var heading = step.Action switch
         {
             ServiceAction.Create => $"create  {step.Name}{node}",

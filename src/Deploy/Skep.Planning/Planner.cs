@@ -31,7 +31,8 @@ public static class Planner
         var placement = VolumePlacement.Of(deployment, cluster, options.AbandonedVolumes);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
         List<Service> removed = [.. RemovedBy(deployment, cluster), .. ServersInPlaceOfJobs(steps)];
-        steps = StepOrder.Arrange(steps, removed, cluster);
+        steps = StepOrder.Arrange(StepOrder.NewFirst(steps), removed, cluster)
+            .ConvertAll(step => step with { StaysOn = step.RestartsTasks ? UnprotectedHome.Of(step, cluster, cluster) : null });
         var release = RecordedProject.Of(deployment, steps, cluster);
         var adopted = Adoption.ReleasesOf(deployment.Name, cluster);
         var last = adopted is [.., var running] ? running : cluster.Releases.Current;
@@ -74,7 +75,8 @@ public static class Planner
         var created = cluster.Services.Where(
             service => written.Contains(service.Spec.Name) && before.FindService(service.Spec.Name) is null).ToList();
         created.AddRange(ServersInPlaceOfJobs(steps));
-        steps = StepOrder.Arrange(steps, created, cluster);
+        // The constraint of the failed deployment must stay until the former task is back, whoever restarts it.
+        steps = StepOrder.Arrange(steps, created, cluster).ConvertAll(step => step with { StaysOn = UnprotectedHome.Of(step, before, cluster) });
         // A migration is not stopped halfway, unless it keeps a former service from starting.
         bool MayFinish(Service service) => cluster.IsRunningJob(service) && before.Services.Count > 0
             && !steps.Exists(step => step.RemovesFirst.Contains(service));

@@ -21,6 +21,9 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
     /// <summary>Whether an update waits for a new task that will never start, because its node was lost.</summary>
     public bool IsStuck { get; init; }
 
+    /// <summary>Whether its first tasks are on their way, or wait for their health check. It has no DNS name until one runs.</summary>
+    public bool IsStarting { get; init; }
+
     public bool IsReady { get; init; }
 
     public static ServiceProgress Of(Service service, IEnumerable<SwarmTask> tasks, ClusterFacts cluster)
@@ -35,14 +38,18 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
             ? wanted.DistinctBy(SlotOf).Count()
             : (int)Math.Min(spec.Mode.ReplicatedJob?.TotalCompletions ?? spec.Replicas() ?? 1, int.MaxValue);
         var running = wanted.Where(task => task.IsRunning()).Select(task => task.ID).Order(StringComparer.Ordinal).ToList();
-        var hasHealthCheck = spec.TaskTemplate.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..];
         var completed = spec.IsJob() ? byVersion[true].Count(task => task.Status.State == "complete")
-            : hasHealthCheck ? 0
+            : spec.HasHealthCheck() ? 0
             : slots.Count(slot => !slot.Any(task => task.IsRunning()) && LastEnded(slot)?.Status.State == "complete");
+        // Managers do not update the task of a global service on a paused node.
+        bool IsOutdated(SwarmTask task) => task.IsWanted() && !task.HasEnded()
+            && !(spec.IsGlobal() && cluster.FindNode(task.NodeID)?.Spec.Availability == "pause");
         var isUpdating = service.UpdateStatus?.State is "updating" or "rollback_started"
-            || (!spec.IsJob() && byVersion[false].Any(task => task.IsWanted() && !task.HasEnded()));
+            || (!spec.IsJob() && byVersion[false].Any(IsOutdated));
         var isReady = spec.IsJob() ? completed >= desired : !isUpdating && running.Count + completed >= desired;
-        return new(desired, running, completed, [.. byVersion[true].Where(task => task.HasFailed())])
+        // A server that is stopped for its health check usually exits with 0.
+        bool HasFailed(SwarmTask task) => task.HasFailed() || (task.Status.State == "complete" && !spec.IsJob() && spec.HasHealthCheck());
+        return new(desired, running, completed, [.. byVersion[true].Where(HasFailed)])
         {
             IsUpdating = isUpdating,
             IsPaused = service.UpdateStatus?.State is "paused" or "rollback_paused",
@@ -50,6 +57,8 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
             IsStuck = isUpdating
                 && byVersion[true].Any(task => !task.IsWanted() && !task.HasEnded() && task.Status.State != "running"
                 && cluster.FindNode(task.NodeID)?.Status.State == "down"),
+            IsStarting = !spec.IsJob() && running.Count == 0 && !byVersion[true].Any(task => task.HasEnded())
+                && (wanted.Count == 0 ? desired > 0 : wanted.Exists(task => task.Status.Err.Length == 0)),
             IsReady = isReady,
         };
     }

@@ -21,7 +21,7 @@ internal static class ServiceSteps
             && (named == node?.Id || !Compare(wanted, ServiceSpecs.Copy(spec), present, cluster).IsChange);
         if (node is { } home && !isPinnedByFile)
             ((spec.TaskTemplate.Placement ??= new()).Constraints ??= []).Add(ServiceSpecs.PinPrefix + home.Id);
-        var step = Compare(wanted, spec, present, cluster) with { Node = node, Kept = kept };
+        var step = KeepCompleted(Compare(wanted, spec, present, cluster), spec, cluster, options) with { Node = node, Kept = kept };
         var isServer = options.Restores is { } target
             ? target.RunningJobs.Contains(wanted.Name)
                 || (target.Number >= cluster.Releases.Latest?.Number && cluster.IsRunningJob(present))
@@ -56,6 +56,13 @@ internal static class ServiceSteps
             return LeaveJob(step);
         return step.IsChange ? step : Resume(step, cluster) with { IsUnfinished = !former.IsScheduled };
     }
+
+    /// <summary>A one-shot service runs again only if its task changes, and not in a rollback.</summary>
+    private static ServiceStep KeepCompleted(ServiceStep step, ServiceSpec spec, ClusterFacts cluster, PlanOptions options) =>
+        step is { Present: { } present, Wanted.RestartsAlways: false } && OneShots.IsCompleted(present.Spec) && spec.Mode.Replicated is not null
+        && (!step.RestartsTasks || options.Restores is not null)
+            ? Compare(step.Wanted, OneShots.Completed(spec), present, cluster)
+            : step;
 
     /// <summary>Whether the last successful release has the service as it is wanted now.</summary>
     private static bool IsReleased(ServiceStep step, ClusterFacts cluster) =>
@@ -120,7 +127,8 @@ internal static class ServiceSteps
         var kept = new List<string>();
         foreach (var (name, value) in (present.Spec.Labels ?? []).OrderBy(label => label.Key, StringComparer.Ordinal))
         {
-            var isSkeps = name.StartsWith("skep.", StringComparison.Ordinal) && name is not (Labels.Version or Labels.Deployed);
+            var isSkeps = name.StartsWith("skep.", StringComparison.Ordinal)
+                && name is not (Labels.Version or Labels.Deployed or Labels.Completed or Labels.FilesOwner);
             if (isSkeps && IsSetByHand(name) && (spec.Labels ??= []).TryAdd(name, value))
                 kept.Add($"the label {name}");
         }

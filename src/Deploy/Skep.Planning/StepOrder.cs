@@ -6,6 +6,21 @@ namespace Skep.Planning;
 /// <summary>Finds what must go before a service can start: whoever has its volume, its port or its share of a quota.</summary>
 internal static class StepOrder
 {
+    /// <summary>An update may need the name of a new service, which that gets only once it is healthy.</summary>
+    public static List<ServiceStep> NewFirst(List<ServiceStep> steps)
+    {
+        var (first, later) = (new List<ServiceStep>(), new HashSet<string>());
+        foreach (var step in steps.Where(step => step.IsChange))
+        {
+            if (step.Action == ServiceAction.Create && step.Spec.HasHealthCheck() && !step.Wanted.After.Keys.Any(later.Contains))
+                first.Add(step);
+            else
+                later.Add(step.Wanted.Key);
+        }
+        var moved = first.Select(step => step.Name).ToHashSet();
+        return steps.Exists(step => step.Action == ServiceAction.Update) ? [.. first, .. steps.Where(step => !moved.Contains(step.Name))] : steps;
+    }
+
     public static List<ServiceStep> Arrange(List<ServiceStep> steps, IReadOnlyList<Service> removed, ClusterFacts cluster)
     {
         var isTight = cluster.Admission?.NeedsRoom == true;

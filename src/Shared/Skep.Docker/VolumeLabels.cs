@@ -33,6 +33,21 @@ public static class VolumeLabels
     /// <summary>Of such a secret: the repository has been made, with its password.</summary>
     public const string Opened = "skep.backup.opened";
 
+    /// <summary>Of a service that fills another one's shipped folders: the name of that one.</summary>
+    public const string FilesFor = "skep.files.for";
+
+    /// <summary>Of a volume with a shipped folder: the project.</summary>
+    public const string Files = "skep.files";
+
+    /// <summary>In the name of such a volume, between the service and a hash of the content.</summary>
+    public const string FilesInfix = ".skep-files.";
+
+    /// <summary>Of a volume that an image declares, or an anonymous one, which skep deploy has named.</summary>
+    public const string Unprotected = "skep.unprotected";
+
+    /// <summary>Ends the name of such a volume.</summary>
+    public const string Slot = "{{.Task.Slot}}";
+
     /// <summary>The stack of helpers beside volumes.</summary>
     public const string Stack = "skep-volumes";
 
@@ -45,6 +60,15 @@ public static class VolumeLabels
     /// <summary>The service that makes backups, and what starts it.</summary>
     public const string Scheduler = $"{Stack}_scheduler";
     public const string UpCommand = "skep volume enable-backups --to STORAGE --key-file FILE";
+
+    /// <summary>Whether a volume holds a shipped folder, and so nobody's data.</summary>
+    public static bool IsFiles(string? volume) => volume?.Contains(FilesInfix, StringComparison.Ordinal) == true;
+
+    public static bool IsUnprotected(Types.Mount mount) => mount?.VolumeOptions?.Labels?.ContainsKey(Unprotected) == true;
+
+    /// <summary>Whether a mount is a volume that a user has named.</summary>
+    public static bool IsNamed(Types.Mount mount) =>
+        mount is { Type: "volume", Source.Length: > 0 } && !IsFiles(mount.Source) && !IsUnprotected(mount);
 
     /// <summary>Whether a label of a service says how it is saved.</summary>
     public static bool IsPolicy(string label) => label is Policy || label?.StartsWith($"{Policy}.", StringComparison.Ordinal) == true;

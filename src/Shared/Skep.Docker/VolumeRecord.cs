@@ -38,10 +38,10 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
 
     /// <summary>Whether a mount can have a record: a named volume on the node's own disk, shared by all tasks.</summary>
     public static bool AppliesTo(string source, string? driver, int driverOptions) =>
-        source is { Length: > 0 } && !source.Contains("{{", StringComparison.Ordinal)
+        source is { Length: > 0 } && !source.Contains("{{", StringComparison.Ordinal) && !VolumeLabels.IsFiles(source)
         && driver is null or "" or "local" && driverOptions == 0;
 
-    public static bool AppliesTo(Types.Mount mount) => mount is { Type: "volume" }
+    public static bool AppliesTo(Types.Mount mount) => mount is { Type: "volume" } && !VolumeLabels.IsUnprotected(mount)
         && AppliesTo(
             mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options?.Count ?? 0);
 

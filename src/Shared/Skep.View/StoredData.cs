@@ -43,7 +43,7 @@ public static class StoredData
             .Concat(
                 Kept("config", configs.Select(config => ((Types.StoredObject)config, config.Spec.Name, config.Spec.Labels)),
                     container => container.Configs?.Select(config => (config.ConfigID, config.ConfigName))))
-            .Concat(Users(container => container.Mounts?.Where(mount => mount.Type is "volume" or "cluster" && mount.Source.Length > 0).Select(mount => (mount.Source, mount.Source)))
+            .Concat(Users(container => container.Mounts?.Where(mount => mount.Type is "volume" or "cluster" && mount.Source.Length > 0 && !Docker.VolumeLabels.IsFiles(mount.Source)).Select(mount => (mount.Source, mount.Source)))
                 .OrderBy(volume => volume.Key, StringComparer.Ordinal).Select(volume => new DataRow("volume", volume.Key, null, IsMissing: false, volume.Value.Users) { Backup = backups.GetValueOrDefault(volume.Key) }))
             .Where(row => (!query.Faults || row.IsMissing || (row.Backup?.Failure ?? row.Backup?.VerifyFailure) is not null)
                 && (filter.IsEmpty || filter.Passes(

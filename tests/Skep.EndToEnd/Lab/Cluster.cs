@@ -33,6 +33,9 @@ public sealed class Cluster : IAsyncLifetime
     /// <summary>The docker command of the tests: DOCKER_CLI, or the distribution's, or the first in PATH.</summary>
     public static string DockerCli { get; } = Environment.GetEnvironmentVariable("DOCKER_CLI") ?? (File.Exists("/usr/bin/docker") ? "/usr/bin/docker" : "docker");
 
+    /// <summary>"26" or "28"; null for the system's.</summary>
+    public string? EngineVersion { get; init; }
+
     /// <summary>The first test that needs it waits for it, so a run of a few others does not.</summary>
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -43,7 +46,7 @@ public sealed class Cluster : IAsyncLifetime
         try
         {
             hosts = await Hosts.Up(4);
-            await Task.WhenAll(Hosts.StartEngine("h1"), Hosts.StartEngine("h2"));
+            await Task.WhenAll(Hosts.StartEngine("h1", EngineVersion), Hosts.StartEngine("h2", EngineVersion));
             await Peer.Start(Hosts);
             await Docker($"swarm init --advertise-addr {Hosts.Address("h1")}");
             await Join("h2");

@@ -8,6 +8,13 @@ public sealed class ComposeFolder(Cluster cluster) : IDisposable
     /// <summary>Another endpoint than the admin's.</summary>
     public string? Socket { get; init; }
 
+    /// <summary>See <see cref="TestPrograms.ComposeAsync"/>.</summary>
+    public string? ComposeVersion { get; init; }
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(3);
+
+    public string FullName => _folder.FullName;
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     public void Write(string file, string text)
@@ -19,7 +26,7 @@ public sealed class ComposeFolder(Cluster cluster) : IDisposable
 
     /// <summary>Saves compose.yaml, and deploys it with --yes.</summary>
     public async Task<CommandResult> DeployAsync(string yaml, params string[] options) =>
-        await Command.Run(SkepTool.Program, Save(yaml, options), TimeSpan.FromMinutes(3), environment: await EnvironmentAsync());
+        await Command.Run(SkepTool.Program, Save(yaml, options), Timeout, environment: await EnvironmentAsync());
 
     /// <summary>The same, without waiting for the command.</summary>
     public async Task<BackgroundProgram> StartDeployAsync(string yaml) => new(SkepTool.Program, Save(yaml, []), await EnvironmentAsync());
@@ -33,5 +40,5 @@ public sealed class ComposeFolder(Cluster cluster) : IDisposable
 
     /// <summary>Images are built on the manager's engine.</summary>
     private async Task<Dictionary<string, string>> EnvironmentAsync() =>
-        new() { ["PATH"] = await TestPrograms.PathWithComposeAsync(), ["DOCKER_HOST"] = cluster.Hosts.EngineSocket("h1") };
+        new() { ["PATH"] = await TestPrograms.PathWithComposeAsync(ComposeVersion), ["DOCKER_HOST"] = cluster.Hosts.EngineSocket("h1") };
 }

@@ -36,9 +36,9 @@ public sealed class TakenStackTests : IProjectFiles
 
     public string Folder => "/srv/shop";
 
-    public ProjectPath? Look(string path) => null;
+    public ProjectPath? Look(string path, IReadOnlyCollection<string> skipped) => null;
 
-    public bool IsTextBeside(string path) => false;
+    public bool IsBeside(string path) => false;
 
     public string? Variable(string name) => "k";
 
@@ -64,7 +64,8 @@ public sealed class TakenStackTests : IProjectFiles
         var present = new Docker.Types.Service { ID = "web", Spec = JsonSerializer.Deserialize(Made, GoJson.TypeOf<ServiceSpec>())! };
         var task = new Docker.Types.Task { ServiceID = "web", NodeID = "w2", Spec = present.Spec.TaskTemplate, DesiredState = "running", Status = new() { State = "running" } };
         static Node Worker(string name) => new() { ID = name, Description = new() { Hostname = name }, Spec = new() { Availability = "active" }, Status = new() { State = "ready" } };
-        return Assert.Single(Planner.Plan(Translation.Of(Project.Parse(project), this), new()
+        var state = new ProjectState { Running = new Dictionary<string, ServiceSpec> { [present.Spec.Name] = present.Spec } };
+        return Assert.Single(Planner.Plan(Translation.Of(Project.Parse(project), this, state), new()
         {
             Services = [present],
             Configs = new HashSet<string> { "shop_site" },

@@ -1,23 +1,14 @@
 using System.Text;
 using Skep.Compose;
-using Skep.Compose.Model;
 using Skep.Planning;
 using Xunit;
 
 namespace Skep.UnitTests.Compose;
 
 /// <summary>What a cluster makes of a project that docker compose has read.</summary>
-public sealed class TranslationTests : IProjectFiles
+public sealed class TranslationTests
 {
-    private readonly Dictionary<string, ProjectPath> _files = [];
-
-    public string Folder => "/srv/shop";
-
-    public ProjectPath? Look(string path) => _files.GetValueOrDefault(path);
-
-    public bool IsTextBeside(string path) => path.StartsWith("/srv/settings/", StringComparison.Ordinal);
-
-    public string? Variable(string name) => name == "TOKEN" ? "t" : null;
+    private readonly FakeProject _project = new();
 
     [Fact]
     public void Services_start_after_those_that_they_depend_on_and_what_is_waited_for_is_a_job()
@@ -53,6 +44,7 @@ public sealed class TranslationTests : IProjectFiles
     [InlineData("\"restart\": \"no\"", true, "none", null)]
     [InlineData("\"restart\": \"no\", \"ports\": [{ \"target\": 80, \"published\": \"80\" }]", false, "none", null)]
     [InlineData("\"restart\": \"on-failure:5\"", false, "on-failure", 5ul)]
+    [InlineData("\"restart\": \"on-failure\", \"healthcheck\": { \"test\": [\"CMD\", \"ok\"] }", false, "any", null)]
     [InlineData("\"restart\": \"unless-stopped\"", false, "any", null)]
     [InlineData("\"tty\": true", false, "any", null)]
     public void A_service_is_started_again_as_the_project_says(string settings, bool isJob, string condition, ulong? attempts)
@@ -72,7 +64,8 @@ public sealed class TranslationTests : IProjectFiles
             """);
         var port = Assert.Single(deployment.Services[0].Spec.EndpointSpec!.Ports!);
         Assert.Equal((80u, 8080u, "tcp", "ingress"), (port.TargetPort, port.PublishedPort, port.Protocol, port.PublishMode));
-        Assert.Contains("'skep port-forward shop_web 9000:9000'", Assert.Single(deployment.Findings).Text, StringComparison.Ordinal);
+        Assert.Contains("'skep port-forward shop_web 9000:9000'", deployment.Findings[0].Text, StringComparison.Ordinal);
+        Assert.Contains("x-ports or mode: host", Assert.Single(deployment.Findings.Skip(1)).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -81,15 +74,15 @@ public sealed class TranslationTests : IProjectFiles
         const string Mounted = """
             "web": { "image": "web:1", "volumes": [{ "type": "bind", "source": "/srv/shop/conf", "target": "/etc/web" }, { "type": "bind", "source": "/srv/shop/uploads", "target": "/uploads" }, { "type": "bind", "source": "/etc/localtime", "target": "/etc/localtime", "read_only": true }] }
             """;
-        _files["/srv/shop/conf"] = new(IsFolder: true, new Dictionary<string, ProjectFile> { ["a/site.conf"] = new("one"u8.ToArray(), IsExecutable: false), ["run.sh"] = new("#!"u8.ToArray(), IsExecutable: true) }, IsLarge: false);
+        _project.Add("conf/a/site.conf", "one").Add("conf/run.sh", "#!", mode: "755");
         var first = Of(Mounted);
         var container = first.Services[0].Spec.TaskTemplate.ContainerSpec!;
-        Assert.Equal([("/etc/web/a/site.conf", 0x124u), ("/etc/web/run.sh", 0x16du)], container.Configs!.Select(config => (config.File!.Name, config.File.Mode)));
-        Assert.Equal([("volume", "shop_uploads"), ("bind", "/etc/localtime")], container.Mounts!.Select(mount => (mount.Type, mount.Source)));
+        Assert.Equal([("/etc/web/a/site.conf", 0x1a4u), ("/etc/web/run.sh", 0x1edu)], container.Configs!.Select(config => (config.File!.Name, config.File.Mode)));
+        Assert.Equal([("tmpfs", ""), ("volume", "shop_uploads"), ("bind", "/etc/localtime")], container.Mounts!.Select(mount => (mount.Type, mount.Source)));
         Assert.Equal(["shop_uploads"], first.Services[0].Data);
         Assert.Equal(first.Services[0].Spec.Labels![Labels.Version], Of(Mounted).Services[0].Spec.Labels![Labels.Version]);
 
-        _files["/srv/shop/conf"] = new(IsFolder: true, new Dictionary<string, ProjectFile> { ["a/site.conf"] = new("two"u8.ToArray(), IsExecutable: false) }, IsLarge: false);
+        _project.Add("conf/a/site.conf", "two");
         var second = Of(Mounted);
         Assert.NotEqual(first.Services[0].Spec.Labels![Labels.Version], second.Services[0].Spec.Labels![Labels.Version]);
         Assert.DoesNotContain(second.Configs[0].Name, first.Configs.Select(config => config.Name));
@@ -99,9 +92,9 @@ public sealed class TranslationTests : IProjectFiles
     [Fact]
     public void What_a_cluster_cannot_do_is_refused_by_its_place_and_with_another_way()
     {
-        _files["/srv/shop/big"] = new(IsFolder: true, new Dictionary<string, ProjectFile>(), IsLarge: true);
+        _project.Add("big/").Problems["/srv/shop/big"] = "it is too large";
         var deployment = Of("""
-            "web": { "image": "web:1", "privileged": true, "devices": [{ "source": "/dev/net/tun" }], "network_mode": "service:db", "mac_address": "", "volumes": [{ "type": "bind", "source": "/srv/shop/big", "target": "/big" }] },
+            "web": { "image": "web:1", "privileged": true, "devices": [{ "source": "/dev/net/tun" }], "network_mode": "service:db", "mac_address": "", "volumes": [{ "type": "bind", "source": "/srv/shop/big", "target": "/big", "read_only": true }] },
             "built": { "build": { "context": "." } }
             """);
         Assert.Equal(["services.built.build", "services.web.devices", "services.web.mac_address", "services.web.network_mode", "services.web.privileged", "services.web.volumes"],
@@ -136,7 +129,7 @@ public sealed class TranslationTests : IProjectFiles
     [Fact]
     public void What_a_cluster_passes_over_is_said()
     {
-        _files["/srv/settings/db.conf"] = new(IsFolder: false, new Dictionary<string, ProjectFile> { [""] = new("a"u8.ToArray(), IsExecutable: false) }, IsLarge: false);
+        _project.Add("/srv/settings/db.conf");
         var deployment = Of("""
             "web": { "image": "web:1", "cpu_shares": 512, "x-team": "a", "healthcheck": { "test": ["CMD", "ok"], "colour": "red" }, "networks": { "default": { "priority": 1000 } },
                 "depends_on": { "db": { "condition": "service_started", "restart": true } }, "deploy": { "resources": { "limits": { "cpus": 0.5, "shares": 3 } } } },
@@ -159,5 +152,35 @@ public sealed class TranslationTests : IProjectFiles
         Assert.InRange(ClusterName.Of(new string('a', 80)).Length, 60, 63);
     }
 
-    private Deployment Of(string services, string rest = "") => Translation.Of(Project.Parse($$"""{ "name": "shop", "services": { {{services}} }{{rest}} }"""), this);
+    [Theory]
+    [InlineData("", "db.{{.Task.ID}}", null)]
+    [InlineData("\"container_name\": \"pg\", \"healthcheck\": { \"test\": [\"CMD\", \"pg_isready\", \"-h\", \"pg\"] },", "pg.{{.Task.ID}}", null)]
+    [InlineData("\"hostname\": \"main\", \"environment\": { \"LISTEN\": \"tcp://db:1\" },", "main", "0.0.0.0 db")]
+    [InlineData("\"ports\": [{ \"target\": 1 }], \"command\": [\"--listen=db:1\"],", "", "0.0.0.0 db")]
+    [InlineData("\"scale\": 3, \"deploy\": { \"endpoint_mode\": \"dnsrr\" }, \"command\": [\"--peers=db\"],", "", null)]
+    [InlineData("\"network_mode\": \"host\",", "", null)]
+    public void A_task_resolves_its_own_name_without_the_clusters_dns(string settings, string hostname, string? host)
+    {
+        var container = Of($$""" "db": { {{settings}} "image": "db:1" }""").Services[0].Spec.TaskTemplate.ContainerSpec!;
+        Assert.Equal((hostname, host), (container.Hostname, container.Hosts?.Single()));
+    }
+
+    [Theory]
+    [InlineData("Hello {{ title }}", "Hello {{\"{{\"}} title }}")]
+    [InlineData("{{.Node.Hostname}}", "{{.Node.Hostname}}")]
+    [InlineData("{{`{{`}}", "{{`{{`}}")]
+    public void Braces_in_a_variable_stay_text_unless_they_are_for_swarm(string value, string expected) => Assert.Equal(
+        [$"A={expected}"], Of($$""" "web": { "image": "web:1", "environment": { "A": "{{value}}" } }""").Services[0].Spec.TaskTemplate.ContainerSpec!.Env);
+
+    [Theory]
+    [InlineData("256")]
+    [InlineData("\"0400\"")]
+    public void Every_version_of_compose_gives_the_same_mode_and_limit(string mode)
+    {
+        var container = Of($$""" "web": { "image": "web:1", "ulimits": { "core": {} }, "secrets": [{ "source": "key", "mode": {{mode}} }] }""",
+            """, "secrets": { "key": { "environment": "TOKEN" } }""").Services[0].Spec.TaskTemplate.ContainerSpec!;
+        Assert.Equal((256u, 0, 0), (container.Secrets![0].File!.Mode, container.Ulimits![0].Soft, container.Ulimits[0].Hard));
+    }
+
+    private Deployment Of(string services, string rest = "") => _project.Translate(services, rest);
 }

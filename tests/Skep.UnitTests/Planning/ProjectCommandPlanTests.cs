@@ -17,8 +17,8 @@ public sealed class ProjectCommandPlanTests : PlanFixture
     {
         Run(Wanted("web").Spec);
         Tasks.Add(new() { ID = "old", ServiceID = "web", Slot = 1, DesiredState = "shutdown", Status = new() { State = "shutdown" } });
-        Run(Labelled(Wanted("files"), ProjectServices.FilesForLabel, "web").Spec);
-        Run(Scaled(Labelled(Wanted("seed"), ProjectServices.CompletedLabel, "true"), 0).Spec);
+        Run(Labelled(Wanted("files"), VolumeLabels.FilesFor, "web").Spec);
+        Run(Scaled(Labelled(Wanted("seed"), Labels.Completed, "true"), 0).Spec);
         Run(Scaled(Wanted("idle"), 0).Spec);
         Tasks.RemoveAll(task => task.ServiceID is "seed" or "idle");
 
@@ -80,7 +80,7 @@ public sealed class ProjectCommandPlanTests : PlanFixture
     [Fact]
     public void A_restart_leaves_out_what_has_no_tasks_and_refuses_a_service_whose_node_is_down()
     {
-        Deploy(Wanted("db", "data"), Wanted("web"), Scaled(Wanted("idle"), 0), Labelled(Wanted("files"), ProjectServices.FilesForLabel, "web"));
+        Deploy(Wanted("db", "data"), Wanted("web"), Scaled(Wanted("idle"), 0), Labelled(Wanted("files"), VolumeLabels.FilesFor, "web"));
         Assert.Equal(["db", "web"], RestartPlan.Of("shop", [], Cluster).Services.Select(step => step.Name));
         Assert.Contains("scaled to 0", Refusal(RestartPlan.Of("shop", ["idle"], Cluster)), StringComparison.Ordinal);
 
@@ -155,7 +155,7 @@ public sealed class ProjectCommandPlanTests : PlanFixture
         Type = "volume",
         Source = "cache-{{.Task.Slot}}",
         Target = "/cache",
-        VolumeOptions = new() { Labels = new() { [ProjectServices.UnprotectedLabel] = "true" } },
+        VolumeOptions = new() { Labels = new() { [VolumeLabels.Unprotected] = "true" } },
     };
 
     private IReadOnlyList<ProjectVolume> Volumes() => ProjectVolume.Of("shop", Cluster, Releases);

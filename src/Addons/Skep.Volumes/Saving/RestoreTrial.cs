@@ -61,7 +61,9 @@ internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
         container.Mounts = [.. container.Mounts!.Where(mount => mount.Type != "bind" || !mount.Source.EndsWith(".sock", StringComparison.Ordinal))];
         foreach (var mount in container.Mounts)
         {
-            if (mount is { Type: "volume", Source.Length: > 0 })
+            if (VolumeLabels.IsUnprotected(mount))
+                (mount.Source, mount.VolumeOptions) = ("", null);
+            else if (VolumeLabels.IsNamed(mount))
                 (mount.Source, mount.VolumeOptions) = (StandIn(mount.Source), new() { NoCopy = true, Subpath = mount.VolumeOptions?.Subpath ?? "" });
             else if (mount.Type is "bind" or "cluster")
                 mount.ReadOnly = true;

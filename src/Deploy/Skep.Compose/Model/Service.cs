@@ -58,6 +58,11 @@ public sealed record Service : ComposeObject
 
     public ulong? Scale { get; set; }
 
+    [JsonIgnore]
+    public ulong Replicas => Deploy?.Replicas ?? Scale ?? 1;
+
+    public long OomScoreAdj { get; set; }
+
     public IReadOnlyList<string>? CapAdd { get; set; }
 
     public IReadOnlyList<string>? CapDrop { get; set; }
@@ -120,6 +125,17 @@ public sealed record Service : ComposeObject
 
     /// <inheritdoc cref="Attach"/>
     public JsonElement? Develop { get; set; }
+
+    /// <inheritdoc cref="Attach"/>
+    public JsonElement? PullRefreshAfter { get; set; }
+
+    public string? Isolation { get; set; }
+
+    /// <summary>Compose has added these files' content to the labels and the environment.</summary>
+    public JsonElement? LabelFile { get; set; }
+
+    /// <inheritdoc cref="LabelFile"/>
+    public JsonElement? EnvFile { get; set; }
 }
 
 /// <param name="Condition">service_started, service_healthy or service_completed_successfully.</param>
@@ -197,8 +213,8 @@ public sealed record FileUse : ComposeObject
 
     public string? Gid { get; set; }
 
-    /// <summary>In octal.</summary>
-    public string? Mode { get; set; }
+    /// <summary>A number, or octal digits as text.</summary>
+    public JsonElement? Mode { get; set; }
 }
 
 public sealed record Healthcheck : ComposeObject

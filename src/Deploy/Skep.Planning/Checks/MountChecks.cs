@@ -16,7 +16,10 @@ internal static class MountChecks
             {
                 var old = step.Present?.Spec.Mounts().FirstOrDefault(other => other.Target == mount.Target);
                 (string Text, bool IsRefusal)?[] found =
-                    [OtherVolume(old, mount, plan, options), DriverOptions(old, mount, cluster), Subpath(old, mount, step, cluster)];
+                [
+                    OtherVolume(old, mount, plan, options), Unprotected(old, mount, plan, options), DriverOptions(old, mount, cluster),
+                    Subpath(old, mount, step, cluster),
+                ];
                 foreach (var (text, isRefusal) in found.OfType<(string, bool)>())
                     yield return new($"services.{step.Wanted.Key}.volumes", text, isRefusal);
             }
@@ -34,6 +37,18 @@ internal static class MountChecks
         return StateOf(mount.Source) == VolumeState.New
             ? ($"{change}, and so be empty. To continue without its data: {PlanOptions.AbandonOption} {old.Source}", true)
             : (change, false);
+    }
+
+    /// <summary>Who adds a named volume where the image has declared one expects the data that is there.</summary>
+    private static (string, bool)? Unprotected(Mount? old, Mount mount, DeployPlan plan, PlanOptions options)
+    {
+        if (old is null || !VolumeLabels.IsUnprotected(old))
+            return null;
+        var name = UnprotectedHome.NameOf(old);
+        if (options.AbandonedVolumes.Contains(name) || !plan.Volumes.Any(volume => volume.Name == mount.Source && volume.State == VolumeState.New))
+            return null;
+        return ($"{mount.Target} has its data in {name}, and {mount.Source} would be empty. To keep the data, use a volume "
+            + $"with 'name: {name}'. To continue without it: {PlanOptions.AbandonOption} {name}", true);
     }
 
     /// <summary>Engines apply a volume's driver and options only when they create it.</summary>
@@ -64,6 +79,11 @@ internal static class MountChecks
             || cluster.Nodes.FirstOrDefault(node => IsOld(node) && ClusterFacts.WhyUnavailable(node) is null && step.Spec.Fits(node))
                 is not { Description: var host })
             return null;
+        if (VolumeLabels.IsFiles(mount.Source))
+        {
+            return ($"{mount.Target} is too large for a config, and {host.Hostname} cannot mount one file of a volume: that "
+                + $"needs Docker {FirstEngineWithSubpath}. Mount its folder instead", true);
+        }
         return ($"{host.Hostname} ignores subpath, and mounts the whole volume: it needs Docker {FirstEngineWithSubpath} or newer",
             old?.VolumeOptions?.Subpath != subpath);
     }

@@ -186,7 +186,7 @@ internal static class PlanChecks
     {
         if (!VolumeLabels.HasSchedule(step.Spec.Labels))
             return null;
-        if (!step.Spec.Mounts().Any(mount => mount is { Type: "volume", Source.Length: > 0 }))
+        if (!step.Spec.Mounts().Any(VolumeLabels.IsNamed))
             return "it has no named volume, so nothing is backed up";
         return cluster.Others.Any(other => other.Spec.Name == VolumeLabels.Scheduler)
             ? null

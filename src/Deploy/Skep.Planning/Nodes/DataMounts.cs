@@ -20,7 +20,8 @@ public static class DataMounts
             return [];
         return (task?.ContainerSpec?.Mounts ?? []).Where(mount => mount.Type switch
         {
-            "volume" => IsLocal(mount.VolumeOptions?.DriverConfig) && !(isOwn && mount.Source.Length == 0),
+            "volume" => IsLocal(mount.VolumeOptions?.DriverConfig) && !(isOwn && mount.Source.Length == 0)
+                && !VolumeLabels.IsFiles(mount.Source),
             "bind" => !isOwn && !mount.ReadOnly && !IsSystemPath(mount.Source),
             _ => false,
         });

@@ -34,7 +34,7 @@ public static class OneOff
         foreach (var mount in container.Mounts ?? [])
         {
             mount.Source = mount.Source.Replace("{{.Service.Name}}", service.Name, StringComparison.Ordinal);
-            if (mount.HasLabel(ProjectServices.UnprotectedLabel))
+            if (mount.HasLabel(VolumeLabels.Unprotected))
                 (mount.Source, mount.VolumeOptions) = ("", null);
         }
 
@@ -97,6 +97,6 @@ public static class OneOff
     }
 
     private static bool HasData(ServiceSpec service) => Nodes.DataMounts.Of(service.TaskTemplate, service).Any(mount =>
-        mount.Source.Length > 0 && !mount.HasLabel(ProjectServices.UnprotectedLabel)
-            && !mount.HasLabel(ProjectServices.FilesLabel));
+        mount.Source.Length > 0 && !mount.HasLabel(VolumeLabels.Unprotected)
+            && !mount.HasLabel(VolumeLabels.Files));
 }

@@ -24,7 +24,7 @@ public sealed record ProjectTask(Service Service, SwarmTask? Task, string State)
     /// <param name="all">Whether tasks that have been replaced are listed too.</param>
     public static IReadOnlyList<ProjectTask> Of(IEnumerable<Service> services, ILookup<string, SwarmTask> tasks, bool all) =>
     [
-        .. services.Where(service => !service.Spec.IsCompanion())
+        .. services.Where(service => !service.Spec.IsFileService())
             .OrderBy(service => service.Spec.Name, StringComparer.Ordinal)
             .SelectMany(service =>
                 RowsOf(service, tasks[service.ID], all).DefaultIfEmpty(new(service, null, StateOf(service.Spec)))),

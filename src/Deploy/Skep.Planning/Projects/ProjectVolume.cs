@@ -31,7 +31,7 @@ public sealed record ProjectVolume(string Name)
         var specs = cluster.Services.Select(service => service.Spec).Where(spec => !spec.IsOneOff())
             .UnionBy(SpecsOf(cluster.Releases.Current ?? cluster.Releases.Latest), spec => spec.Name);
         var earlierFiles = cluster.Releases.All.SelectMany(SpecsOf).SelectMany(spec => MountsOf(spec, cluster))
-            .Where(use => use.Mount.HasLabel(ProjectServices.FilesLabel));
+            .Where(use => use.Mount.HasLabel(VolumeLabels.Files));
         var others = OtherUsers(project, cluster, releases);
         return
         [
@@ -43,14 +43,14 @@ public sealed record ProjectVolume(string Name)
                     KeptBecause = WhyKept(project, volume, others[volume.Key].FirstOrDefault()),
                     Copies = CopiesOf(volume.Key, cluster),
                     Unasked = UnaskedNodes(volume.Key, cluster),
-                    IsShipped = volume.Any(mount => mount.HasLabel(ProjectServices.FilesLabel)),
+                    IsShipped = volume.Any(mount => mount.HasLabel(VolumeLabels.Files)),
                 }),
         ];
     }
 
     /// <summary>Whether the labels of a volume on an engine say that Skep has created it for the project.</summary>
     public static bool BelongsTo(string project, IReadOnlyDictionary<string, string>? labels) =>
-        (labels?.GetValueOrDefault(DockerLabels.Stack) ?? labels?.GetValueOrDefault(ProjectServices.FilesLabel)) == project;
+        (labels?.GetValueOrDefault(DockerLabels.Stack) ?? labels?.GetValueOrDefault(VolumeLabels.Files)) == project;
 
     private static IEnumerable<ServiceSpec> SpecsOf(Release? release) =>
         release?.Content?.Services.Select(service => service.Spec) ?? [];
@@ -59,7 +59,7 @@ public sealed record ProjectVolume(string Name)
     {
         // The mount of an external volume has no labels, because it must not create anything.
         var isOwn = volume.All(mount =>
-            BelongsTo(project, mount.VolumeOptions?.Labels) || mount.HasLabel(ProjectServices.UnprotectedLabel));
+            BelongsTo(project, mount.VolumeOptions?.Labels) || mount.HasLabel(VolumeLabels.Unprotected));
         if (!isOwn)
             return "it is external";
         if (otherUser is not null)

@@ -1,5 +1,6 @@
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 
 namespace Skep.Planning.Projects;
 
@@ -14,7 +15,7 @@ public static class RestartPlan
         ArgumentNullException.ThrowIfNull(cluster);
         var specs = cluster.Services.Select(service => service.Spec)
             .Where(spec => !ProjectServices.IsInOtherNamespace(spec.Name))
-            .Where(spec => names.Count == 0 ? !spec.IsCompanion() && WhyNot(spec) is null : names.Contains(spec.Name));
+            .Where(spec => names.Count == 0 ? !spec.IsFileService() && WhyNot(spec) is null : names.Contains(spec.Name));
         var release = Adoption.Snapshot(project, specs, cluster, keepsPins: true);
         var released = cluster.Releases.Current?.Content?.Services.ToList() ?? [];
         var steps = release.Services
@@ -23,6 +24,7 @@ public static class RestartPlan
                 : service)
             .OrderBy(service => released.FindIndex(other => other.Name == service.Name))
             .Select(service => StepOf(service, cluster))
+            .Select(step => step with { StaysOn = UnprotectedHome.Of(step, cluster, cluster) })
             .ToList();
         return new()
         {

@@ -19,6 +19,7 @@ internal static class OldApiFields
 
         Drop("healthcheck.start_interval", 44, "25", container.Healthcheck?.StartInterval > 0,
             () => container.Healthcheck!.StartInterval = 0);
+        Drop("oom_score_adj", 46, "27", container.OomScoreAdj != 0, () => container.OomScoreAdj = 0);
         if (container.Privileges is { } given)
         {
             Drop("security_opt", 44, "25", given.NoNewPrivileges || given.Seccomp is not null || given.AppArmor is not null,
@@ -29,7 +30,7 @@ internal static class OldApiFields
             Drop("tmpfs", 46, "27", mount.TmpfsOptions?.Options is not null, () => mount.TmpfsOptions!.Options = null);
             // The service would get the whole volume instead of one folder.
             Drop("volumes.subpath", 45, "26", !cluster.HasSkepManagers && mount.VolumeOptions?.Subpath is { Length: > 0 },
-                () => mount.VolumeOptions!.Subpath = "", isRefusal: cluster.FindService(service.Name) is null);
+                () => mount.VolumeOptions!.Subpath = "", isRefusal: cluster.FindService(service.Name) is null || VolumeLabels.IsFiles(mount.Source));
         }
         return findings;
     }

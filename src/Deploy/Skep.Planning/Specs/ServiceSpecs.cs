@@ -16,6 +16,11 @@ public static class ServiceSpecs
 
     public static bool IsGlobal(this ServiceSpec spec) => spec?.Mode is { Global: not null } or { GlobalJob: not null };
 
+    /// <summary>Whether it fills another service's shipped folders.</summary>
+    public static bool IsFileService(this ServiceSpec spec) => spec?.Labels?.ContainsKey(VolumeLabels.FilesFor) == true;
+
+    public static bool HasHealthCheck(this ServiceSpec spec) => spec?.TaskTemplate.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..];
+
     public static string ModeName(this ServiceSpec spec) => spec?.Mode switch
     {
         { Global: not null } => "global",
@@ -52,7 +57,7 @@ public static class ServiceSpecs
 
     /// <summary>Those that it can write to. Sockets hold no data.</summary>
     public static IEnumerable<string> WrittenSources(this TaskSpec spec) => DataMounts(spec)
-        .Where(mount => !mount.ReadOnly && !mount.Source.EndsWith(".sock", StringComparison.Ordinal))
+        .Where(mount => !mount.ReadOnly && !mount.Source.EndsWith(".sock", StringComparison.Ordinal) && !VolumeLabels.IsFiles(mount.Source))
         .Select(mount => mount.Source);
 
     /// <summary>Whether its tasks are meant for several nodes, each with a copy of its own of every local volume.</summary>

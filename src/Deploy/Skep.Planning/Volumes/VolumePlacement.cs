@@ -134,6 +134,7 @@ internal sealed class VolumePlacement
         var chosen = _cluster.Nodes
             .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
             .Where(node => group.TrueForAll(service => service.Spec.Fits(node) && HasPlatform(service.Spec, node)))
+            .Where(node => group.TrueForAll(service => (service.Home ?? node.ID) == node.ID))
             .OrderBy(node => HasCopy(node) != wantsCopy)
             .ThenBy(SpareManagers.IsSpare)
             .ThenBy(node => !formerPins.Contains(node.ID))

@@ -29,7 +29,12 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
             var spec = new Types.ConfigSpec { Name = config.Name, Labels = new(config.Labels), Data = config.Content };
             await SendAsync("/configs/create", spec, cancellation);
         }
-        foreach (var secret in plan.Secrets)
+        await CreateSecretsAsync(plan.Secrets, cancellation);
+    }
+
+    public async Task CreateSecretsAsync(IEnumerable<WantedFile> secrets, CancellationToken cancellation)
+    {
+        foreach (var secret in secrets)
         {
             var spec = new Types.SecretSpec { Name = secret.Name, Labels = new(secret.Labels), Data = secret.Content };
             await SendAsync("/secrets/create", spec, cancellation);

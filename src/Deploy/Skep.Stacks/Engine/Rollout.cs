@@ -14,7 +14,9 @@ internal sealed class Rollout(
     DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout)
 {
     private readonly ClusterReader _reader = new(context, plan.Project);
-    private readonly ServiceWait _wait = new(context, plan, cluster, leases, timeout);
+    private readonly ServiceWait _wait = new(context, plan, cluster, writer, leases, timeout);
+    private readonly VolumeSeeding _seeding = new(context, writer, leases, timeout);
+    private readonly TaskHomes _homes = new(context, writer, cluster);
     private readonly HashSet<string> _removed = [];
 
     /// <returns>
@@ -30,6 +32,8 @@ internal sealed class Rollout(
             foreach (var (key, readiness) in step.Wanted.After)
                 await _wait.UntilReadyAsync(
                     plan.Services.Where(other => other.Wanted.Key == key).Except(pending), readiness, cancellation);
+            if (step is { Action: ServiceAction.Update, RestartsTasks: true } && !plan.Release.IsAddon)
+                await _wait.WhileNewOnesStartAsync(cancellation);
             await ApplyAsync(step, cancellation);
             pending.Remove(step);
         }
@@ -43,12 +47,13 @@ internal sealed class Rollout(
         try
         {
             await _wait.UntilReadyAsync(open[true], readiness: null, cancellation);
-            return partial;
         }
         catch (ServiceFailedException e)
         {
-            return new($"{e.Message.TrimEnd('.')}. That service is unchanged") { Details = e.Details };
+            partial = new($"{e.Message.TrimEnd('.')}. That service is unchanged") { Details = e.Details };
         }
+        await _homes.ReleaseAsync(cancellation);
+        return partial;
     }
 
     /// <summary>Applies a plan that undoes another. What fails is reported, and the rest goes on.</summary>
@@ -65,12 +70,14 @@ internal sealed class Rollout(
             await TryAsync(() => RemoveAsync(service, CancellationToken.None));
         foreach (var step in restored.Where(step => step.IsStranded))
             context.Progress.Report($"warning: {step.Name} does not run until {step.Node?.Hostname} is back");
-        while (waits && restored.Count > 0)
+        if (!waits)
+            restored.RemoveAll(step => step.StaysOn is null);
+        while (restored.Count > 0)
         {
             try
             {
-                await _wait.UntilReadyAsync(restored, Readiness.Healthy, CancellationToken.None);
-                return;
+                await _wait.UntilReadyAsync(restored, waits ? Readiness.Healthy : Readiness.Started, CancellationToken.None);
+                break;
             }
             catch (ServiceFailedException e)
             {
@@ -78,7 +85,11 @@ internal sealed class Rollout(
                 restored.Remove(e.Step);
             }
         }
+        await ReleaseHomesAsync();
     }
+
+    /// <summary>Removes the constraints that a failed run has left. See <see cref="TaskHomes"/>.</summary>
+    public Task ReleaseHomesAsync() => TryAsync(() => _homes.ReleaseAsync(CancellationToken.None));
 
     /// <summary>One node that cannot run an add-on must not take it from the others.</summary>
     private async Task<CommandException?> UntilChangesAreReadyAsync(List<ServiceStep> steps, CancellationToken cancellation)
@@ -120,6 +131,8 @@ internal sealed class Rollout(
             await new VolumeRecordStore(context.Api, context.NewId).WriteAsync(volume.Name, volume.NewRecord, cancellation);
         }
         await new HostFolders(context, writer, leases, timeout).CreateAsync(step, cancellation);
+        await _seeding.RunAsync(step, cancellation);
+        step = await _homes.HoldAsync(step, cancellation);
 
         var isNew = step.Action is ServiceAction.Create or ServiceAction.Replace;
         if (isNew)

@@ -13,7 +13,8 @@ internal sealed class ServiceFailedException(ServiceStep step, string message) :
 
 /// <summary>Waits for the services of a plan, shows how far they are, and says why one does not become ready.</summary>
 /// <param name="timeout">How long each may take.</param>
-internal sealed class ServiceWait(DeployContext context, DeployPlan plan, ClusterFacts cluster, Leases leases, TimeSpan timeout)
+internal sealed class ServiceWait(
+    DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout)
 {
     /// <summary>Managers that elect a leader do not answer for a moment. That says nothing against a service.</summary>
     private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
@@ -24,12 +25,32 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
     private readonly Dictionary<string, ServiceWatch> _watches = plan.Services.ToDictionary(
         step => step.Name, step => new ServiceWatch(step, plan.Release.Awaits(step.Name), plan.Release.IsAddon));
 
+    /// <summary>New services that may not run yet, and those that may turn out to be one-shot services.</summary>
+    private readonly List<ServiceStep> _fresh = plan.Release.IsAddon
+        ? []
+        : [.. plan.Services.Where(step => step.Action is ServiceAction.Create or ServiceAction.Replace || OneShots.MayBeOne(step))];
+
     /// <summary>Whether a service has its new spec for good, and some of its tasks run.</summary>
     public bool RunsPartly(ServiceStep step) =>
         _watches[step.Name].Progress is { Running.Count: > 0, IsUpdating: false, IsPaused: false };
 
     /// <summary>Notes a service's spec as the managers have stored it. Any later change is somebody else's.</summary>
     public void Expect(Types.Service service) => _specs[service.Spec.Name] = service.Spec;
+
+    /// <summary>Waits until the services with a health check that this run has created have their DNS names, or have failed.</summary>
+    public async Task WhileNewOnesStartAsync(CancellationToken cancellation)
+    {
+        var began = context.Clock.GetTimestamp();
+        while (_fresh.Exists(step => _specs.GetValueOrDefault(step.Name)?.HasHealthCheck() == true)
+            && context.Clock.GetElapsedTime(began) < timeout)
+        {
+            var (services, tasks) = await PollAsync([], cancellation);
+            if (StartingIn(services, tasks).FirstOrDefault(service => service.Spec.HasHealthCheck()) is not { } starting)
+                return;
+            context.Progress.Waiting($"waiting until {starting.Spec.Name} is healthy");
+            await leases.PauseAsync(cancellation);
+        }
+    }
 
     /// <param name="readiness">Null for the end of the deployment. See <see cref="ServiceWatch.Observe"/>.</param>
     /// <exception cref="ServiceFailedException">One does not become ready.</exception>
@@ -41,11 +62,15 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
         while (open.Count > 0)
         {
             var (services, tasks) = await PollAsync(open, cancellation);
+            var starting = StartingIn(services, tasks);
             foreach (var step in open.ToList())
             {
                 var service = services.FirstOrDefault(service => service.Spec.Name == step.Name)
                     ?? throw new ServiceFailedException(step, $"somebody has removed {step.Name} during the deployment");
                 var watch = _watches[step.Name];
+                // It may crash because the name of a service that is still starting does not resolve yet.
+                if (watch.Progress.Failed.Count > 0 && starting.Exists(other => other.ID != service.ID))
+                    watch.Restart();
                 var isReady = watch.Observe(service, tasks[service.ID], cluster, context.Clock.GetElapsedTime(_began), readiness);
                 // An add-on is updated node by node, however many there are.
                 if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
@@ -60,7 +85,10 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
                     open.Remove(step);
                     progressedAt = context.Clock.GetTimestamp();
                     if (readiness is null)
-                        context.Progress.Report(OutcomeOf(step, watch.Progress));
+                    {
+                        _fresh.Remove(step);
+                        context.Progress.Report(OutcomeOf(step, service, watch.Progress));
+                    }
                 }
                 else if (context.Clock.GetElapsedTime(progressedAt) > timeout && !watch.Progress.IsReady)
                 {
@@ -75,14 +103,38 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
         }
     }
 
+    private List<Types.Service> StartingIn(IReadOnlyList<Types.Service> services, ILookup<string, Types.Task> tasks) =>
+        [.. Fresh(services).Select(fresh => fresh.Service).Where(service => ServiceProgress.Of(service, tasks[service.ID], cluster).IsStarting)];
+
+    private IEnumerable<(ServiceStep Step, Types.Service Service)> Fresh(IReadOnlyList<Types.Service> services) =>
+        _fresh.Where(step => _specs.ContainsKey(step.Name))
+            .Join(services, step => step.Name, service => service.Spec.Name, (step, service) => (step, service));
+
+    /// <summary>Also stops each one-shot service that has completed, before the managers start it again.</summary>
     private async Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> PollAsync(
         List<ServiceStep> steps, CancellationToken cancellation)
+    {
+        var names = steps.Concat(_fresh.Where(step => _specs.ContainsKey(step.Name))).Select(step => step.Name).ToHashSet();
+        var (services, tasks) = await ReadAsync(names, cancellation);
+        var completed = Fresh(services).Where(fresh => OneShots.MayBeOne(fresh.Step)
+            && ServiceProgress.Of(fresh.Service, tasks[fresh.Service.ID], cluster) is { Desired: > 0 } progress
+            && progress.Completed >= progress.Desired).ToList();
+        foreach (var (step, service) in completed)
+        {
+            await writer.UpdateAsync(service, _specs[step.Name] = OneShots.Completed(service.Spec), restartsTasks: false, cluster, cancellation);
+            _fresh.Remove(step);
+        }
+        return completed.Count == 0 ? (services, tasks) : await ReadAsync(names, cancellation);
+    }
+
+    private async Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> ReadAsync(
+        HashSet<string> names, CancellationToken cancellation)
     {
         for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(1), context.Clock, cancellation))
         {
             try
             {
-                return await _reader.ServicesAsync(service => steps.Exists(step => step.Name == service.Spec.Name), cancellation);
+                return await _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
             }
             catch (CommandException e) when (e.HttpStatus is 0 or >= 500 && context.Clock.GetElapsedTime(began) < OutageTimeout)
             {
@@ -96,8 +148,10 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
         : $"{step.Name}: {progress.Running.Count}/{progress.Desired} running"
             + (progress.Running.Count >= progress.Desired ? ", monitoring" : "");
 
-    private static string OutcomeOf(ServiceStep step, ServiceProgress progress) => (step.Wanted.IsJob, progress) switch
+    private static string OutcomeOf(ServiceStep step, Types.Service service, ServiceProgress progress) => (step.Wanted.IsJob, progress) switch
     {
+        _ when OneShots.IsCompleted(service.Spec) =>
+            $"{step.Name} has exited with code 0, and runs again when it changes. If it is a server, set restart: always",
         (true, { IsReady: true }) => $"{step.Name} has completed",
         (true, _) when !step.IsServer =>
             $"{step.Name} is still running, and nothing waits for it. Check its result later: docker service ps {step.Name}",
@@ -116,11 +170,18 @@ internal sealed class ServiceWait(DeployContext context, DeployPlan plan, Cluste
             && !tasks.Any(task => task.IsWanted() && task.Status.State is "new" or "pending"))
             return new(step, $"{what}: {StateOf(step, progress)[(step.Name.Length + 2)..]}");
 
+        if (progress.Failed.Count > 0 && progress.Failed.All(task => task.Status.State == "complete"))
+        {
+            return new(step, $"{what}: its tasks exit with code 0, as servers do that are stopped for a failed health check. "
+                + "Try the check's command in the container");
+        }
+
         var reasons = await ReasonsAsync(service, tasks, cancellation);
         var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
         // Most remedies are to roll back, which happens now anyway.
-        var remedies = reasons.Where(View.RegistryTroubles.IsPull).Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
+        var remedies = reasons.Where(reason => View.RegistryTroubles.IsPull(reason) || (plan.Release.IsAddon && reason.Remedy.Contains("`mount ", StringComparison.Ordinal)))
+            .Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
         var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
         // Engines report every failed pull like this. The registry has told the manager more.

@@ -113,7 +113,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             }
             var names = string.Join(", ", next.Select(service => service.Spec.Name));
             await UntilStoppedAsync([.. next.Select(service => service.ID)], names, leases, cancellation);
-            foreach (var service in next.Where(service => !service.Spec.IsCompanion()))
+            foreach (var service in next.Where(service => !service.Spec.IsFileService()))
                 context.Progress.Report($"removed {service.Spec.Name}");
         }
     }

@@ -38,7 +38,15 @@ public sealed class ProjectRestart(DeployContext context, string project)
         if (!options.IsDryRun)
         {
             var writer = new ProjectWriter(context, project, leases, new Registries(context));
-            await new Rollout(context, plan, cluster, writer, leases, options.Timeout).RunAsync(cancellation);
+            var rollout = new Rollout(context, plan, cluster, writer, leases, options.Timeout);
+            try
+            {
+                await rollout.RunAsync(cancellation);
+            }
+            finally
+            {
+                await rollout.ReleaseHomesAsync();
+            }
         }
         return plan;
     }

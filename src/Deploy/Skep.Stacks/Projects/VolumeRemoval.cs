@@ -51,7 +51,7 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         if (await engine.FindAsync<JsonNode>(path, cancellation) is not { } found)
             return;
         var labels = found["Labels"]?.AsObject().ToDictionary(label => label.Key, label => (string?)label.Value ?? "");
-        var isOwn = ProjectVolume.BelongsTo(project, labels) || labels?.ContainsKey(ProjectServices.UnprotectedLabel) == true;
+        var isOwn = ProjectVolume.BelongsTo(project, labels) || labels?.ContainsKey(VolumeLabels.Unprotected) == true;
         if (!copy.IsCertain && !isOwn)
             throw new CommandException(
                 $"that copy was not created by this project. If nothing needs it, run there: docker volume rm {volume}");

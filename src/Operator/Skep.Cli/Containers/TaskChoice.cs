@@ -1,6 +1,7 @@
 using Skep.Client;
 using Skep.Docker;
 using Skep.Planning.Projects;
+using Skep.Planning.Specs;
 
 namespace Skep.Cli.Containers;
 
@@ -39,7 +40,7 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
     /// <summary>All services of a project that are in its Compose file.</summary>
     public static async Task<IReadOnlyList<TaskChoice>> OfProjectAsync(
         DockerApi api, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
-        await Task.WhenAll(services.Where(service => !service.Spec.IsCompanion() && !service.Spec.IsOneOff())
+        await Task.WhenAll(services.Where(service => !service.Spec.IsFileService() && !service.Spec.IsOneOff())
             .Select(async service => From(service.Spec.Name, service.ID, service.Spec.Name,
                 await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
 

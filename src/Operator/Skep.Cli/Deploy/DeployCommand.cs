@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Skep.Cli.Edge;
 using Skep.Cli.Follow;
 using Skep.Cli.Images;
+using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Compose;
 using Skep.Images;
@@ -148,43 +149,54 @@ internal sealed class DeployCommand
         using var api = DockerApi.Connect(host);
         var store = new StoreService(api, host, output.WriteLine);
         using var images = new BuiltImages(compose, builds, store, output);
-        Deployment Translate()
+        var files = new ComposeFiles(sources.Folder, compose.Variables);
+        Deployment Selected(Deployment whole)
         {
-            var whole = Translation.Of(images.Project, new ComposeFiles(sources.Folder, compose.Variables));
             whole = whole with { Findings = [.. whole.Findings, .. builds.Notes] };
             return arguments.GetValue(_services) is [_, ..] selected ? PartialRelease.Select(whole, selected) : whole;
         }
 
         // Building may take minutes.
-        var deployment = Translate();
-        if (deployment.Findings.Any(finding => finding.IsRefusal))
-            throw Refusal(deployment.Name, deployment.Findings, sources);
+        var outline = Selected(Translation.OutlineOf(images.Project, files));
+        if (outline.Findings.Any(finding => finding.IsRefusal))
+            throw Refusal(outline.Name, outline.Findings, sources);
         // If the context's manager is down, this switches the context to another one, which the build needs too.
         await api.IsSkepAsync(cancellation);
-        if (await images.BuildAsync(deployment.Services, api, arguments.GetValue(_rebuild), cancellation))
-            deployment = Translate();
+        await images.BuildAsync(outline.Services, api, arguments.GetValue(_rebuild), cancellation);
+        using var takeover = await TakeoverHook.FindAsync(api, host, outline, output, cancellation);
+        var translator = new ProjectTranslator(api, store, files, output) { FindUnpushed = images.FindUnpushed, FromCompose = takeover.Data };
+        var deployment = await translator.TranslateAsync(images.Project, Selected, cancellation);
         var inactive = await ComposeReader.InactiveServicesAsync(compose, cancellation);
-        deployment = deployment with { Inactive = [.. inactive.Select(key => ClusterName.Of(project.Name, key))] };
+        deployment = deployment with { Inactive = [.. inactive.SelectMany(key => Translation.NamesOf(project.Name, key))] };
 
-        var printer = new PlanPrinter(output) { MoreLines = plan => [.. _edges.Lines(arguments, plan), .. images.Lines()] };
+        var printer = new PlanPrinter(output)
+        {
+            MoreLines = plan => [.. takeover.Lines(plan), .. _edges.Lines(arguments, plan), .. images.Lines(), .. translator.Lines(plan)],
+        };
         var options = _release.Of(arguments) with
         {
             IsGitOps = commit is not null,
             Commit = commit ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
+            ReplacedNetworks = takeover.ReplacedNetworks,
             KeepReleases = arguments.GetValue(_keep),
             Approve = async (plan, cancellation) =>
             {
                 _release.Confirmation.Proceed(arguments, asks: !plan.IsEmpty || images.AreMissing);
-                await _edges.RunAsync(api, store, arguments, plan, output, cancellation);
                 await images.PushAsync(cancellation);
+                await translator.PrepareAsync(plan, cancellation);
+                // Compose may have the ports that the reverse proxy needs.
+                await takeover.StopAsync(plan, cancellation);
+                await _edges.RunAsync(api, store, arguments, plan, output, cancellation);
             },
         };
         try
         {
-            var plan = await ReleaseOptions.EngineOf(api, store, printer).DeployAsync(deployment, options, cancellation);
+            var engine = ReleaseOptions.EngineOf(api, store, printer);
+            var plan = await takeover.DuringAsync(() => engine.DeployAsync(deployment, options, cancellation));
             if (!plan.IsEmpty && !options.IsDryRun)
             {
                 await images.SweepAsync(cancellation);
+                await translator.CleanUpAsync(plan, cancellation);
                 printer.Report(FormattableString.Invariant(
                     $"Deployed {plan.Project} as release {plan.Number} in {clock.Elapsed.TotalSeconds:0} s"));
             }

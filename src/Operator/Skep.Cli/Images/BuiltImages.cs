@@ -78,6 +78,10 @@ internal sealed class BuiltImages : IDisposable
         return true;
     }
 
+    /// <returns>Null unless it was just built, and is yet to be pushed.</returns>
+    public ImageArchive? FindUnpushed(string reference) =>
+        _missing.Select(image => image.Archive).FirstOrDefault(archive => reference.EndsWith(archive.Root.Digest, StringComparison.Ordinal));
+
     /// <summary>For the plan.</summary>
     public IEnumerable<string> Lines() => _lines.Concat(_missing.Select(image =>
         $"push    {image.Name}:{image.Tag}  ({PushProgress.Megabytes(image.Archive.Parts.Sum(part => part.Size))}; "

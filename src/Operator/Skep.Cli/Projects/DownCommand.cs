@@ -6,6 +6,7 @@ using Skep.Cli.Deploy;
 using Skep.Cli.Follow;
 using Skep.Client;
 using Skep.Planning.Projects;
+using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Nodes;
 using Skep.Stacks.Projects;
@@ -118,7 +119,7 @@ internal sealed class DownCommand(Option<string?> host)
         if (followed is not null)
             yield return $"pause   GitOps from {followed[FollowedRepository.AddressLabel]}  (to undo: "
                 + $"skep deploy --resume {followed.Name})";
-        foreach (var service in plan.Cluster.Services.Where(service => !service.Spec.IsCompanion()))
+        foreach (var service in plan.Cluster.Services.Where(service => !service.Spec.IsFileService()))
             yield return $"remove  {service.Spec.Name}";
         var counts = plan.Objects.CountBy(one => one.Kind).Select(kind => ((long)kind.Value, kind.Key));
         if (plan.Objects.Count > 0)

@@ -76,7 +76,7 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
 
     private static CommandException NotFound(string project, string name, IEnumerable<Types.Service> services)
     {
-        var names = services.Select(service => service.Spec).Where(spec => !spec.IsCompanion() && !spec.IsOneOff())
+        var names = services.Select(service => service.Spec).Where(spec => !spec.IsFileService() && !spec.IsOneOff())
             .Select(spec => ProjectServices.ShortName(project, spec.Name))
             .Order(StringComparer.Ordinal);
         return new($"no service {name} is deployed in {project}. It has: {string.Join(", ", names.DefaultIfEmpty("none"))}");

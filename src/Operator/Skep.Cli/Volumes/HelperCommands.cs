@@ -11,6 +11,8 @@ internal static class HelperCommands
     public static IEnumerable<Command> Create()
     {
         yield return new Command("look", "List the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
+        yield return FillCommands.CreateFill();
+        yield return FillCommands.CreatePrune();
         yield return Program("receive", "Receive volumes from another node.", (key, stop) => HelperPrograms.ReceiveAsync(key, VolumeProgram.Folder, stop));
         yield return Program("keep", "Back up and restore volumes.", (key, stop) => HelperPrograms.KeepAsync(key, VolumeProgram.Folder, VolumeProgram.Copies, stop));
         yield return new Command("serve", "Store the backups of other nodes.").Hide().Does(async (_, cancellation) =>

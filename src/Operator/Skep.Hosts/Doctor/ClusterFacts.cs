@@ -112,7 +112,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
     {
         ArgumentNullException.ThrowIfNull(service);
         var template = service.Spec.TaskTemplate;
-        var mounts = template.ContainerSpec?.Mounts ?? [];
+        var mounts = template.ContainerSpec?.Mounts?.FindAll(mount => !VolumeLabels.IsFiles(mount.Source)) ?? [];
         return new ServiceFacts(service.ID, service.Spec.Name, mounts.Exists(mount => mount.Type == "volume"), [.. (template.Networks ?? []).Select(network => network.Target)], [.. (service.Endpoint.VirtualIPs ?? []).Select(address => address.NetworkID)])
         {
             Impossible = PlacementKeys.Impossible(template.Placement?.Constraints),
@@ -123,7 +123,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
             Replicas = service.Spec.Mode.Replicated?.Replicas,
             HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
             IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
-            Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)],
+            Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(VolumeLabels.IsNamed).Select(mount => mount.Source)],
             Node = VolumeLabels.NodeIn(template.Placement?.Constraints),
             StoppedSince = service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true ? service.UpdatedAt?.ToDateTimeOffset() : null,
         };

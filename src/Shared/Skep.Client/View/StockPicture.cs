@@ -70,7 +70,7 @@ internal sealed class StockPicture : ClusterPicture
 
     protected override IEnumerable<DataService> DataServices =>
         from service in _lists.Services
-        let volumes = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume", Source.Length: > 0 }).Select(mount => mount.Source)
+        let volumes = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(Docker.VolumeLabels.IsNamed).Select(mount => mount.Source)
         select new DataService(service.ID, service.Spec.Name, service.Spec.Labels, [.. volumes.Distinct()], service.Spec.TaskTemplate.Placement?.Constraints)
         {
             Written = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])

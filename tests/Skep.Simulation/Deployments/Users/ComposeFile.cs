@@ -31,9 +31,9 @@ internal sealed class ComposeFile(ImmutableList<ServiceShape> services) : IProje
 
     public ComposeFile Replace(ServiceShape old, ServiceShape service) => new(services.Replace(old, service));
 
-    public ProjectPath? Look(string path) => null;
+    public ProjectPath? Look(string path, IReadOnlyCollection<string> skipped) => null;
 
-    public bool IsTextBeside(string path) => false;
+    public bool IsBeside(string path) => false;
 
     public string? Variable(string name) => null;
 

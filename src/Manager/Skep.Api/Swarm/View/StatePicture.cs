@@ -97,7 +97,9 @@ internal sealed class StatePicture : ClusterPicture
     protected override IEnumerable<DataService> DataServices =>
         from service in _state.Services.Values
         where service.Spec.Task?.Container?.Mounts.Count > 0
-        let volumes = service.Spec.Task.Container.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume && mount.Source.Length > 0).Select(mount => mount.Source)
+        let volumes = service.Spec.Task.Container.Mounts.Where(mount => mount.Type == Wire.Mount.Types.Type.Volume && mount.Source.Length > 0)
+            .Where(mount => !Docker.VolumeLabels.IsFiles(mount.Source) && mount.VolumeOptions?.Labels.ContainsKey(Docker.VolumeLabels.Unprotected) != true)
+            .Select(mount => mount.Source)
         select new DataService(service.Id, service.Spec.Annotations.Name, service.Spec.Annotations.Labels, [.. volumes.Distinct()], service.Spec.Task.Placement?.Constraints)
         {
             Written = from mount in service.Spec.Task.Container.Mounts

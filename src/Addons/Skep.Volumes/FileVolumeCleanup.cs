@@ -1,0 +1,56 @@
+using System.Text.Json.Nodes;
+using Skep.Planning.Specs;
+
+namespace Skep.Volumes;
+
+/// <summary>
+/// Removes the volumes with former versions of a project's shipped folders. An engine refuses that while a container
+/// has the volume, and a rollback fills it again.
+/// </summary>
+public static class FileVolumeCleanup
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>Runs <see cref="RemoveAsync"/> on all nodes. Those that miss it catch up the next time.</summary>
+    public static async Task RunAsync(DockerApi api, VolumeProgram program, string project, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(program);
+        ArgumentNullException.ThrowIfNull(api);
+        var (objects, name) = (VolumeProgram.Objects(api), $"prune-{Guid.NewGuid():N}");
+        var spec = program.Once(["volume", "prune-files", project], [program.SocketMount], new() { GlobalJob = new() });
+        try
+        {
+            await objects.PutServiceAsync(name, spec, cancellation, program.Credentials);
+            for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Timeout;)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(300), cancellation);
+                var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", spec.Name));
+                if (tasks.Count > 0 && tasks.All(task => task.HasEnded()))
+                    return;
+            }
+        }
+        finally
+        {
+            await api.EnsureDeletedAsync($"/services/{objects.FullName(name)}", CancellationToken.None);
+        }
+    }
+
+    /// <param name="engine">That of this node.</param>
+    public static async Task RemoveAsync(DockerApi engine, string project, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(engine);
+        var filter = new JsonObject { ["label"] = new JsonArray($"{VolumeLabels.Files}={project}") };
+        var listed = await engine.GetAsync($"/volumes?filters={Uri.EscapeDataString(filter.ToJsonString())}", cancellation);
+        foreach (var name in (listed["Volumes"] as JsonArray ?? []).Select(volume => (string?)volume?["Name"]).Where(VolumeLabels.IsFiles))
+        {
+            try
+            {
+                await engine.EnsureDeletedAsync($"/volumes/{name}", cancellation);
+            }
+            catch (CommandException e) when (e.HttpStatus == 409)
+            {
+                // It is in use.
+            }
+        }
+    }
+}

@@ -1,0 +1,16 @@
+namespace Skep.Compose.Folders;
+
+/// <summary>What a path of the project is in the cluster.</summary>
+/// <param name="Name">Relative to the project's folder, as a Compose file writes it.</param>
+internal abstract record MountedPath(string Name);
+
+/// <summary>Code: the nodes get a read-only copy.</summary>
+internal sealed record ShippedPath(string Name, ProjectPath Content) : MountedPath(Name);
+
+/// <summary>Data: a volume on one node.</summary>
+/// <param name="Note">Why, and how to choose otherwise; null if there is nothing to say.</param>
+/// <param name="Seed">What a new volume starts with; null to leave that to Docker.</param>
+internal sealed record DataFolder(string Name, string Volume, string? Note, ProjectPath? Seed) : MountedPath(Name);
+
+/// <summary>A path that a service has mounted from its node, and keeps.</summary>
+internal sealed record NodePath(string Name, Mount Mount) : MountedPath(Name);

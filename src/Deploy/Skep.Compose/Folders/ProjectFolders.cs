@@ -1,0 +1,167 @@
+using System.Text.Json;
+using Skep.Compose.Model;
+using Skep.Planning.Nodes;
+using Skep.Planning.Specs;
+
+namespace Skep.Compose.Folders;
+
+/// <summary>Decides for each mounted path of a project whether it is code or data. A choice in the cluster stands.</summary>
+internal sealed class ProjectFolders
+{
+    /// <summary>Lists the folders that are data, whatever they hold.</summary>
+    public const string DataKey = "x-data-folders";
+
+    /// <summary>Git keeps no empty folder.</summary>
+    private static readonly string[] s_placeholders = [".gitkeep", ".keep", ".gitignore", ".placeholder", ".empty", ".DS_Store"];
+
+    /// <summary>What a local docker compose up leaves of PostgreSQL, Redis, MySQL, MongoDB and Elasticsearch.</summary>
+    private static readonly string[] s_databaseFiles = ["PG_VERSION", "dump.rdb", "appendonlydir", "ibdata1", "WiredTiger", "node.lock"];
+
+    private static readonly ProjectPath s_empty = new([new("", EntryKind.Folder, ProjectEntry.UsualFolderMode, 0, 0, [])]);
+
+    private readonly Project _project;
+    private readonly IProjectFiles _files;
+    private readonly ProjectState _state;
+    private readonly ILookup<string, Use> _uses;
+    private readonly HashSet<string> _declared;
+    private readonly FolderVolumes _volumes;
+    private readonly Dictionary<string, MountedPath> _paths = [];
+
+    public ProjectFolders(Project project, IProjectFiles files, ProjectState state, Findings findings)
+    {
+        (_project, _files, _state) = (project, files, state);
+        _uses = (
+            from service in project.Services
+            from mounted in service.Value.Volumes ?? []
+            where mounted.Type == "bind" && (IsInProject(mounted.Source) || files.IsBeside(mounted.Source))
+            let adopted = state.FindFromCompose(service.Key, mounted.Target, DataKind.BindMount)
+            select new Use(service.Value, mounted, state.Last(ClusterName.Of(project.Name, service.Key)), adopted?.Source))
+            .ToLookup(use => use.Mounted.Source);
+        _volumes = new(project, _uses.Select(uses => NameOf(uses.Key)), state);
+        _declared = Declared(findings);
+        // A folder's content does not include the data folders in it, so these come first.
+        foreach (var uses in _uses.OrderByDescending(uses => uses.Key.Length))
+        {
+            if (Choose(uses.Key, [.. uses]) is { } chosen)
+                _paths[uses.Key] = chosen;
+        }
+        _volumes.Check(_paths.Values.OfType<DataFolder>(), findings);
+    }
+
+    /// <returns>Null if it is a path of the node.</returns>
+    public MountedPath? Find(string source) => _paths.GetValueOrDefault(source);
+
+    /// <summary>The data folders below a path, by their paths relative to it.</summary>
+    public IEnumerable<(string Path, DataFolder Folder)> DataBelow(string source) =>
+        from path in _paths
+        where path.Value is DataFolder && IsBelow(path.Key, source)
+        orderby path.Key
+        select (Path.GetRelativePath(source, path.Key), (DataFolder)path.Value);
+
+    private static bool IsBelow(string path, string folder) =>
+        path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal) && path.TrimEnd('/') != folder.TrimEnd('/');
+
+    private bool IsInProject(string path) => path == _files.Folder || IsBelow(path, _files.Folder);
+
+    private string NameOf(string source) => Path.GetRelativePath(_files.Folder, source);
+
+    private HashSet<string> Declared(Findings findings)
+    {
+        if (_project.Others?.TryGetValue(DataKey, out var list) != true)
+            return [];
+        if (list.ValueKind != JsonValueKind.Array || list.EnumerateArray().Any(item => item.ValueKind != JsonValueKind.String))
+        {
+            findings.Refuse(DataKey, $"it must be a list of folders, such as {DataKey}: [./uploads]");
+            return [];
+        }
+        var paths = new HashSet<string>();
+        foreach (var name in list.EnumerateArray().Select(item => item.GetString()!))
+        {
+            var path = name.Contains('\0', StringComparison.Ordinal) ? "" : Path.GetFullPath(name, _files.Folder).TrimEnd('/');
+            if (!paths.Add(path) || _uses.Contains(path))
+                continue;
+            findings.Note(DataKey, $"no service mounts the project folder {name}");
+        }
+        return paths;
+    }
+
+    private MountedPath? Choose(string source, List<Use> uses)
+    {
+        var name = NameOf(source);
+        var isWritable = uses.Exists(use => !use.Mounted.ReadOnly);
+        var mounts = uses.Select(use => use.LastMount).OfType<Mount>().ToList();
+        if (FindOnNode(source, mounts, isWritable) is { } onNode)
+            return new NodePath(name, onNode);
+
+        var (volume, exists) = _volumes.Of(name, mounts);
+        var isMounted = _state.Running.Values.Any(spec => spec.TaskTemplate.Sources().Contains(volume));
+        var isDeclared = _declared.Any(folder => folder == source || IsBelow(source, folder));
+        if (isMounted && (isWritable || isDeclared))
+            return new DataFolder(name, volume, Note: null, Seed: null);
+
+        var found = _files.Look(source, [.. DataBelow(source).Select(data => data.Path)]);
+        var isEmpty = found is null
+            || (found is { IsFolder: true, Problem: null } && found.Files.All(file => s_placeholders.Contains(file.Name)));
+        if (found is { IsFolder: false })
+            return new ShippedPath(name, found);
+        if (isEmpty && !isDeclared && !IsInProject(source))
+            return null;
+
+        DataFolder Data(string why, ProjectPath? seed) => new(name, volume, $"{name} is the volume {volume}: {why}", seed);
+        var (owner, import) = (found is null ? null : new ProjectPath([found.Root]), $"skep volume import {volume} {name}");
+        if (isDeclared)
+        {
+            return found?.Problem is { } problem
+                ? Data($"a new one starts empty, because {problem}. To copy the folder: {import}", owner)
+                : Data("a new one starts with the folder's files, and later edits are not deployed", isEmpty ? owner : found);
+        }
+        if (exists && (isWritable || isEmpty))
+            return isMounted ? new DataFolder(name, volume, null, null) : Data("the folder's files are not deployed", owner);
+        if (isEmpty && (isWritable || IsBelowWritable(source)))
+        {
+            return Data(uses.Exists(use => use.WasShipped)
+                ? $"it starts empty. To keep what the running task has written there, first copy it with skep service cp, then run: {import}"
+                : "the folder is empty, so it is taken for data", owner);
+        }
+        if (!isWritable || uses.Exists(use => use.WasShipped))
+            return new ShippedPath(name, found ?? s_empty);
+
+        var isDatabase = found!.Entries.Any(entry => s_databaseFiles.Contains(entry.Name) && entry.Path.Count('/') <= 2);
+        if ((found.Problem ?? (isDatabase ? "it holds a local database" : null)) is { } reason)
+            return Data($"it is taken for data and starts empty, because {reason}. To copy the folder first: {import}", owner);
+        return uses.Exists(IsImageVolume)
+            ? Data("it is taken for data, because the image declares a VOLUME there. It starts with the folder's files, and "
+                + "later edits are not deployed. To ship it as code instead, add :ro", found)
+            : new ShippedPath(name, found);
+    }
+
+    /// <summary>docker stack deploy mounts the project's paths from the node, and so did release 0.2.0 for those outside.</summary>
+    private Mount? FindOnNode(string source, List<Mount> mounts, bool isWritable)
+    {
+        var samePath = _state.Running.Values.Concat(_state.Released.Values)
+            .SelectMany(spec => spec.Mounts()).Where(mount => mount.Source == source);
+        return mounts.Concat(isWritable ? samePath : [])
+            .FirstOrDefault(mount => mount.Type == "bind" && ((isWritable && !mount.ReadOnly) || !IsInProject(source)));
+    }
+
+    /// <summary>Whether another service may write to it through a folder above.</summary>
+    private bool IsBelowWritable(string source) =>
+        _uses.Any(uses => IsBelow(source, uses.Key) && uses.Key != _files.Folder && uses.Any(use => !use.Mounted.ReadOnly));
+
+    private bool IsImageVolume(Use use) => !use.Mounted.ReadOnly
+        && _state.Images.GetValueOrDefault(use.Service.Image ?? "")?.Volumes.Any(path => path.TrimEnd('/') == use.Target) == true;
+
+    /// <param name="Last">The service in the cluster.</param>
+    /// <param name="Adopted">The path on the node from which docker compose has mounted it.</param>
+    private sealed record Use(Model.Service Service, Mounted Mounted, ServiceSpec? Last, string? Adopted)
+    {
+        public string Target => Mounted.Target.TrimEnd('/');
+
+        public Mount? LastMount => Last?.Mounts().FirstOrDefault(mount => mount.Target.TrimEnd('/') == Target)
+            ?? (Adopted is null ? null : new() { Type = "bind", Source = Adopted });
+
+        public bool WasShipped => LastMount is { } mount
+            ? mount is { Type: "tmpfs", ReadOnly: true } || Docker.VolumeLabels.IsFiles(mount.Source)
+            : Last?.TaskTemplate.ContainerSpec?.Configs?.Any(config => IsBelow(config.File?.Name ?? "", Target)) == true;
+    }
+}

@@ -1,0 +1,38 @@
+using Skep.Planning.Nodes;
+using Skep.Planning.Takeover;
+
+namespace Skep.Compose;
+
+/// <summary>What a translation must know of the cluster. A mount that holds data there stays that data.</summary>
+public sealed record ProjectState
+{
+    /// <summary>The project's services, by name.</summary>
+    public IReadOnlyDictionary<string, ServiceSpec> Running { get; init; } = new Dictionary<string, ServiceSpec>();
+
+    /// <summary>Those of its last successful release, by name.</summary>
+    public IReadOnlyDictionary<string, ServiceSpec> Released { get; init; } = new Dictionary<string, ServiceSpec>();
+
+    /// <summary>The names of all volumes that have a record.</summary>
+    public IReadOnlySet<string> Volumes { get; init; } = new HashSet<string>();
+
+    /// <summary>By the image's name in the project; null for one that cannot be read. Unchanged services need none.</summary>
+    public IReadOnlyDictionary<string, ImageSettings?> Images { get; init; } = new Dictionary<string, ImageSettings?>();
+
+    /// <summary>What docker compose keeps on a node, from which the project is being taken over.</summary>
+    public IReadOnlyList<ComposeData> FromCompose { get; init; } = [];
+
+    /// <summary>The name of the system image; null if this user cannot bring it to the nodes.</summary>
+    public string? SystemImage { get; init; }
+
+    internal ComposeData? FindFromCompose(string key, string target, DataKind kind) =>
+        FromCompose.FirstOrDefault(data => data.Service == key && data.Target.TrimEnd('/') == target.TrimEnd('/') && data.Kind == kind);
+
+    /// <summary>The service as it runs, or as it ran before docker stack rm.</summary>
+    internal ServiceSpec? Last(string name) => Running.GetValueOrDefault(name) ?? Released.GetValueOrDefault(name);
+}
+
+/// <summary>What an image declares.</summary>
+/// <param name="Volumes">The paths of its VOLUME instructions.</param>
+/// <param name="Command">Its CMD.</param>
+public sealed record ImageSettings(
+    IReadOnlyList<string> Volumes, IReadOnlyList<string> Command, bool HasHealthCheck, bool RunsAsRoot);

@@ -1,0 +1,48 @@
+using System.Globalization;
+
+namespace Skep.Compose;
+
+/// <summary>Decides whether a service is a job, and when its tasks are restarted.</summary>
+internal static class RestartTranslation
+{
+    /// <summary>It ends by itself: somebody waits for that, or nobody wants it back.</summary>
+    public static bool IsJob(Model.Service service, bool isAwaited) =>
+        service.Deploy?.Mode is "replicated-job" or "global-job" || isAwaited
+            || (service is { Restart: "no", Ports: null or { Count: 0 } } && service.Deploy?.RestartPolicy is null);
+
+    /// <summary>Whether an exit with 0 does not mean that its work is done. See <see cref="WantedService.RestartsAlways"/>.</summary>
+    public static bool RestartsAlways(ServiceContext context) =>
+        context.Service.Restart is { Length: > 0 } || context.Service.Deploy?.RestartPolicy is not null || IsServer(context)
+            || context.Image?.HasHealthCheck == true;
+
+    public static RestartPolicy PolicyOf(ServiceContext context, bool isJob, bool isScheduled)
+    {
+        if (context.Service.Deploy?.RestartPolicy is { } given)
+            return new() { Condition = given.Condition ?? "any", Delay = ComposeValue.Duration(given.Delay), MaxAttempts = given.MaxAttempts, Window = ComposeValue.Duration(given.Window) };
+        return context.Service.Restart?.Split(':') switch
+        {
+            ["no"] => new() { Condition = "none" },
+            ["on-failure", var text] => OnFailure(context, isJob, ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var attempts)
+                ? attempts
+                : throw new FormatException($"restart: '{text}' is no number of retries")),
+            ["on-failure"] => OnFailure(context, isJob, attempts: null),
+            _ when isScheduled => new() { Condition = "on-failure", MaxAttempts = 3 },
+            // As in Compose, a migration runs once.
+            _ when isJob => new() { Condition = "none" },
+            _ => new() { Condition = "any" },
+        };
+    }
+
+    /// <summary>A server exits with 0 when it is stopped for a failed health check or a reboot, and must come back.</summary>
+    private static RestartPolicy OnFailure(ServiceContext context, bool isJob, ulong? attempts)
+    {
+        if (isJob || context.IsLegacy || !IsServer(context))
+            return new() { Condition = "on-failure", MaxAttempts = attempts };
+        context.Note("restart", "a server is restarted also after exit code 0, which a failed health check or a reboot can cause");
+        return new() { Condition = "any", MaxAttempts = attempts };
+    }
+
+    private static bool IsServer(ServiceContext context) =>
+        context.Service is { Ports.Count: > 0 } or { Healthcheck: { Disable: false, Test: [not "NONE", ..] } }
+            || NetworkTranslation.HasAddress(context.Service);
+}

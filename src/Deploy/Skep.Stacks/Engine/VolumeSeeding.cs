@@ -1,0 +1,54 @@
+using Skep.Planning;
+using Skep.Planning.Specs;
+using Skep.Stacks.Records;
+
+namespace Skep.Stacks.Engine;
+
+/// <summary>Runs each <see cref="VolumeSeed"/> once, before the first service that mounts its volume starts.</summary>
+internal sealed class VolumeSeeding(DeployContext context, ProjectWriter writer, Leases leases, TimeSpan timeout)
+{
+    private readonly HashSet<string> _seeded = [];
+
+    /// <exception cref="CommandException">A volume did not get its files.</exception>
+    public async Task RunAsync(ServiceStep step, CancellationToken cancellation)
+    {
+        foreach (var seed in step.Wanted.Seeds.Where(seed => _seeded.Add(seed.Volume)))
+        {
+            var job = ServiceSpecs.Copy(seed.Job);
+            job.TaskTemplate.Placement!.Constraints = [.. step.Spec.Constraints()];
+            if (step.Node is null)
+                job.Mode = new() { GlobalJob = new() };
+            // An interrupted run may have left them.
+            await RemoveAsync(seed, cancellation);
+            await writer.CreateSecretsAsync(seed.Secrets, cancellation);
+            await writer.CreateAsync(job, [], cancellation);
+            var error = await WaitAsync(seed, cancellation);
+            await RemoveAsync(seed, cancellation);
+            if (error is not null)
+                throw new CommandException($"cannot prepare the volume {seed.Volume} for {step.Name}: {error}");
+        }
+    }
+
+    /// <returns>Null if it has completed on each of its nodes.</returns>
+    private async Task<string?> WaitAsync(VolumeSeed seed, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
+        {
+            var tasks = await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", seed.Job.Name));
+            var open = tasks.GroupBy(ServiceProgress.SlotOf).Where(slot => slot.All(task => task.Status.State != "complete")).ToList();
+            if (tasks.Count > 0 && open.Count == 0)
+                return null;
+            if (open.Exists(slot => (ulong)slot.Count(task => task.HasFailed()) > seed.Job.TaskTemplate.RestartPolicy?.MaxAttempts)
+                || context.Clock.GetElapsedTime(began) > timeout)
+                return tasks.Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0) ?? "timed out";
+            context.Progress.Waiting($"preparing the volume {seed.Volume}");
+        }
+    }
+
+    private async Task RemoveAsync(VolumeSeed seed, CancellationToken cancellation)
+    {
+        await writer.RemoveAsync(seed.Job.Name, seed.Job.Name, cancellation);
+        foreach (var secret in seed.Secrets)
+            await context.Api.EnsureDeletedAsync($"/secrets/{secret.Name}", cancellation);
+    }
+}
