@@ -124,6 +124,10 @@ public sealed class ProjectFoldersTests
             Assert.Contains("--if-empty", Assert.Single(service.Seeds).Job.TaskTemplate.ContainerSpec!.Args!);
         }
         Assert.Empty(_project.Translate(Service("git", "config:/etc/gitea")).Services[0].Seeds);
+
+        // As after a first deployment that has failed.
+        _project.State = _project.State with { Running = new Dictionary<string, ServiceSpec>() };
+        Assert.Single(_project.Translate(Service("git", "config:/etc/gitea")).Services[0].Seeds);
     }
 
     [Fact]

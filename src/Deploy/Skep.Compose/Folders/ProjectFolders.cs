@@ -115,6 +115,11 @@ internal sealed class ProjectFolders
                 ? Data($"a new one starts empty, because {problem}. To copy the folder: {import}", owner)
                 : Data("a new one starts with the folder's files, and later edits are not deployed", isEmpty ? owner : found);
         }
+        var isDatabase = found?.Entries.Any(entry => s_databaseFiles.Contains(entry.Name) && entry.Path.Count('/') <= 2) == true;
+        var notCopied = found?.Problem ?? (isDatabase ? "it holds a local database" : null);
+        // A failed first deployment leaves the record of a volume that is still to get its files.
+        if (exists && !isEmpty && notCopied is null && uses.Exists(IsImageVolume))
+            return Data("it gets the folder's files only if it is empty", found);
         if (exists && (isWritable || isEmpty))
             return isMounted ? new DataFolder(name, volume, null, null) : Data("the folder's files are not deployed", owner);
         if (isEmpty && (isWritable || IsBelowWritable(source)))
@@ -126,13 +131,12 @@ internal sealed class ProjectFolders
         if (!isWritable || uses.Exists(use => use.WasShipped))
             return new ShippedPath(name, found ?? s_empty);
 
-        var isDatabase = found!.Entries.Any(entry => s_databaseFiles.Contains(entry.Name) && entry.Path.Count('/') <= 2);
-        if ((found.Problem ?? (isDatabase ? "it holds a local database" : null)) is { } reason)
+        if (notCopied is { } reason)
             return Data($"it is taken for data and starts empty, because {reason}. To copy the folder first: {import}", owner);
         return uses.Exists(IsImageVolume)
             ? Data("it is taken for data, because the image declares a VOLUME there. It starts with the folder's files, and "
                 + "later edits are not deployed. To ship it as code instead, add :ro", found)
-            : new ShippedPath(name, found);
+            : new ShippedPath(name, found!);
     }
 
     /// <summary>docker stack deploy mounts the project's paths from the node, and so did release 0.2.0 for those outside.</summary>
