@@ -37,6 +37,8 @@ internal static class UnprotectedVolumes
         }
         context.Note("volumes", $"{paths} is unprotected: it survives updates on the service's node, but has no backup, and "
             + "is left behind if the task moves. For data that matters, mount a named volume there");
+        if (context.Running is not null && known.Count == 0)
+            context.Note("volumes", $"this update empties {paths} a last time. To keep its data, first copy it with skep service cp");
         anonymous.AddRange(declared.Select(path => new Mount { Type = "volume", Target = path }));
         mounts.AddRange(anonymous[^declared.Count..]);
         foreach (var mount in anonymous)
