@@ -33,7 +33,13 @@ public sealed class RealProgramsTests
             healthcheck: { test: "mariadb-admin ping -h mysql", interval: 2s, start_period: 3m }
           blog:
             image: wordpress:debian
-            environment: { ROUND: "${ROUND}", WORDPRESS_DB_HOST: tasks.mysql, WORDPRESS_DB_USER: blog, WORDPRESS_DB_PASSWORD: "{{pass}}" }
+            environment:
+              ROUND: "${ROUND}"
+              WORDPRESS_DB_HOST: tasks.mysql
+              WORDPRESS_DB_USER: blog
+              WORDPRESS_DB_PASSWORD: "{{pass}}"
+              WORDPRESS_CONFIG_EXTRA: "define('WP_HTTP_BLOCK_EXTERNAL', true); define('DISABLE_WP_CRON', true);"
+              PHP_CLI_SERVER_WORKERS: 4
             volumes: ["./uploads:/var/www/html/wp-content/uploads"]
             depends_on: { mysql: { condition: service_healthy } }
             healthcheck: { test: "curl -s http://blog:8080/wp-admin/install.php", interval: 2s, start_period: 3m }
