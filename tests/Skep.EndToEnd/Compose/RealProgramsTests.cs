@@ -62,11 +62,10 @@ public sealed class RealProgramsTests
         curl -fsu team:password1 -d name=shop http://tasks.git:3000/api/v1/user/repos; git push -q http://team:password1@tasks.git:3000/team/shop main
         curl -fs -d 'weblog_title=Orchard&user_name=team&admin_password=p&admin_password2=p&pw_weak=1&admin_email=a@example.test' \
             'http://tasks.blog:8080/wp-admin/install.php?step=2'
-        curl -fs -d '<methodCall><methodName>wp.uploadFile</methodName><params><param><value><int>1</int></value></param>
-            <param><value>team</value></param><param><value>p</value></param><param><value><struct>
-            <member><name>name</name><value>note.txt</value></member><member><name>type</name><value>text/plain</value></member>
-            <member><name>bits</name><value><base64>dXBsb2FkZWQK</base64></value></member></struct></value></param></params></methodCall>' \
-            http://tasks.blog:8080/xmlrpc.php | grep -o 'http://[^<]*note.txt' | head -1 >/tmp/upload
+        blog() { curl -fs -b /tmp/cookies -c /tmp/cookies "http://tasks.blog:8080/$1" "${@:2}"; }
+        blog wp-login.php -d 'log=team&pwd=p'
+        blog '?rest_route=/wp/v2/media' -H "X-WP-Nonce: $(blog 'wp-admin/admin-ajax.php?action=rest-nonce')" -H 'Content-Type: text/plain' \
+            -H 'Content-Disposition: attachment; filename=note.txt' -d uploaded | tr -d '\\' | grep -o 'http://[^"]*note.txt' | head -1 >/tmp/upload
         """;
 
     private const string Read = """
