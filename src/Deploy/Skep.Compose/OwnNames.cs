@@ -41,16 +41,35 @@ internal static partial class OwnNames
     /// <summary>The hostname is an address in the project's network only.</summary>
     private static void ListenEverywhere(ServiceContext context, ContainerSpec container, string command)
     {
-        if (context.Service.Environment?.ContainsKey("HOSTNAME") != true && BindsToVariable().IsMatch(command))
+        var isSet = context.Service.Environment?.ContainsKey("HOSTNAME") == true;
+        var withImage = CommandWithImage(context);
+        if (!isSet && BindsToVariable().IsMatch(command))
         {
             container.Env = [.. container.Env ?? [], $"HOSTNAME={AnyAddress}"];
             context.Note("command", $"$HOSTNAME is {AnyAddress}, so that the server also gets the requests from outside");
         }
-        else if (BindsToHostname().IsMatch(command))
+        else if (BindsToHostname().IsMatch(withImage))
         {
             context.Note("command", $"a server that binds to its hostname gets no requests from outside. Bind it to {AnyAddress}");
         }
+        else if (!isSet && context.Image is { SetsHostname: false } && (BindsToVariable().IsMatch(withImage) || NextServer().IsMatch(withImage)))
+        {
+            context.Note("image", "a server that binds to $HOSTNAME, as that of Next.js does, gets no requests from outside. "
+                + $"If this one does, add HOSTNAME: {AnyAddress} to its environment");
+        }
     }
+
+    /// <summary>Images are read only for services that change, so this may give notes but must not decide the spec.</summary>
+    private static string CommandWithImage(ServiceContext context)
+    {
+        var (service, image) = (context.Service, context.Image);
+        IEnumerable<string> entrypoint = service.Entrypoint ?? image?.Entrypoint ?? [];
+        IEnumerable<string> command = service.Command ?? (service.Entrypoint is null ? image?.Command : null) ?? [];
+        return string.Join(' ', entrypoint.Concat(command));
+    }
+
+    [GeneratedRegex(@"\b(?:node|bun) (?:\S*/)?server\.js\b")]
+    private static partial Regex NextServer();
 
     [GeneratedRegex("[A-Za-z0-9_.-]+")]
     private static partial Regex Word();

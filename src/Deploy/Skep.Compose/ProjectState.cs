@@ -35,4 +35,10 @@ public sealed record ProjectState
 /// <param name="Volumes">The paths of its VOLUME instructions.</param>
 /// <param name="Command">Its CMD.</param>
 public sealed record ImageSettings(
-    IReadOnlyList<string> Volumes, IReadOnlyList<string> Command, bool HasHealthCheck, bool RunsAsRoot);
+    IReadOnlyList<string> Volumes, IReadOnlyList<string> Command, bool HasHealthCheck, bool RunsAsRoot)
+{
+    public IReadOnlyList<string> Entrypoint { get; init; } = [];
+
+    /// <summary>Whether it has its own value for the variable HOSTNAME, which engines set otherwise.</summary>
+    public bool SetsHostname { get; init; }
+}

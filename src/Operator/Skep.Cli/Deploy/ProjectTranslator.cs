@@ -95,9 +95,15 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
 
     private static ImageSettings? SettingsOf(JsonObject? config) => config is null ? null : new(
         [.. (config["Volumes"] as JsonObject ?? []).Select(volume => volume.Key)],
-        [.. (config["Cmd"] as JsonArray ?? []).Select(word => $"{word}")],
+        Words(config["Cmd"]),
         HasHealthCheck: (config["Healthcheck"] as JsonObject)?["Test"] is JsonArray { Count: > 0 } test && $"{test[0]}" != "NONE",
-        RunsAsRoot: $"{config["User"]}".Split(':')[0] is "" or "0" or "root");
+        RunsAsRoot: $"{config["User"]}".Split(':')[0] is "" or "0" or "root")
+    {
+        Entrypoint = Words(config["Entrypoint"]),
+        SetsHostname = Words(config["Env"]).Exists(variable => variable.StartsWith("HOSTNAME=", StringComparison.Ordinal)),
+    };
+
+    private static List<string> Words(JsonNode? list) => [.. (list as JsonArray ?? []).Select(word => $"{word}")];
 
     private IEnumerable<WantedService> Changed(DeployPlan plan) =>
         _deployment!.Services.Where(service => plan.Services.Any(step => step.Name == service.Name && step.IsChange));
