@@ -145,6 +145,17 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
 
         await ShellAsync($"sed -i 's|secrets: .token.|volumes: [./staging:/conf:ro]|' compose.yaml; {CommitAndPush}");
         Assert.Contains("failed (staging/users.yaml cannot be decrypted", await RefusalAsync(Follow));
+
+        // A decrypted file in a mounted folder must not become a config, which anybody can read.
+        await ShellAsync($"""
+            echo 'login: hunter2' >staging/users.yaml; sops -e -i --age $(age-keygen -y ../key) staging/users.yaml
+            echo public >staging/motd; sed -i 's|/run/secrets/token|/conf/users.yaml|' compose.yaml
+            {CommitAndPush}; skep deploy {Follow} --yes
+            """);
+        await SeeAsync("docker service logs --raw shop_web", "hunter2");
+        var configs = await ShellAsync("docker config inspect --pretty $(docker config ls -q --filter name=shop_staging)");
+        Assert.Contains("public", configs);
+        Assert.DoesNotContain("hunter2", configs);
         await EndAsync();
     }
 

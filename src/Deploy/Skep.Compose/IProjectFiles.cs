@@ -57,6 +57,9 @@ public sealed record ProjectEntry(string Path, EntryKind Kind, uint Mode, uint U
 {
     internal const uint UsualFolderMode = 0b111_101_101;
 
+    /// <summary>Whether the repository has it only encrypted.</summary>
+    public bool IsDecrypted { get; init; }
+
     internal byte[] Hash { get; } = SHA256.HashData(Content);
 
     internal string Name => Path[(Path.LastIndexOf('/') + 1)..];

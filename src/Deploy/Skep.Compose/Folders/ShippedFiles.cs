@@ -20,7 +20,8 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
 
     /// <summary>Whether it must not be in a config or an image, which others can read.</summary>
     internal static bool IsPrivate(ProjectEntry entry, string name) => entry is { Kind: EntryKind.File, Content.Length: > 0 }
-        && (!entry.IsPublic || Path.GetFileName(entry.Path.Length > 0 ? entry.Path : name).StartsWith(".env", StringComparison.Ordinal)
+        && (!entry.IsPublic || entry.IsDecrypted
+            || Path.GetFileName(entry.Path.Length > 0 ? entry.Path : name).StartsWith(".env", StringComparison.Ordinal)
             || entry.Content.AsSpan(0, Math.Min(entry.Content.Length, 16 << 10)).IndexOf("PRIVATE KEY-----"u8) >= 0);
 
     /// <param name="nested">The targets of the container's other mounts.</param>

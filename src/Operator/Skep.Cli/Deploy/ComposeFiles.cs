@@ -20,6 +20,9 @@ internal sealed class ComposeFiles(string folder, IReadOnlyDictionary<string, st
 
     public CheckoutOwner Owner { get; } = OwnerOf(folder);
 
+    /// <summary>The files that sops has decrypted, by their paths without symbolic links.</summary>
+    public IReadOnlySet<string> Decrypted { get; init; } = new HashSet<string>();
+
     /// <summary>A home folder may be a repository of dotfiles.</summary>
     private string? Repository { get; } = Parents(folder)
         .TakeWhile(parent => parent != "/" && parent != Environment.GetEnvironmentVariable("HOME"))
@@ -36,7 +39,18 @@ internal sealed class ComposeFiles(string folder, IReadOnlyDictionary<string, st
     public ProjectPath? Look(string path, IReadOnlyCollection<string> skipped)
     {
         var key = string.Join('\0', skipped.Prepend(path));
-        return _read.TryGetValue(key, out var known) ? known : _read[key] = Read(path, skipped);
+        return _read.TryGetValue(key, out var known) ? known : _read[key] = MarkDecrypted(path, Read(path, skipped));
+    }
+
+    private ProjectPath? MarkDecrypted(string path, ProjectPath? found)
+    {
+        if (found is null || Decrypted.Count == 0)
+            return found;
+        var root = WorkingDirectory.Resolve(path);
+        return found with
+        {
+            Entries = [.. found.Entries.Select(entry => entry with { IsDecrypted = Decrypted.Contains(Path.Join(root, entry.Path)) })],
+        };
     }
 
     private static IEnumerable<string> Parents(string path)

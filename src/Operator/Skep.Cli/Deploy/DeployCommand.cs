@@ -79,7 +79,7 @@ internal sealed class DeployCommand
     /// <summary>Deploys the commit that is checked out in the current directory.</summary>
     /// <param name="words">The options of skep deploy that GitOps has stored.</param>
     public static Task<DeployPlan> DeployCommitAsync(
-        IReadOnlyList<string> words, string commit, string? host, TextWriter output, CancellationToken cancellation)
+        IReadOnlyList<string> words, CheckedOutCommit commit, string? host, TextWriter output, CancellationToken cancellation)
     {
         var deploy = new DeployCommand();
         var arguments = deploy._command.Parse(words);
@@ -138,7 +138,7 @@ internal sealed class DeployCommand
 
     /// <param name="commit">Null unless GitOps deploys.</param>
     private async Task<DeployPlan> DeployAsync(
-        ParseResult arguments, string? host, string? commit, TextWriter output, CancellationToken cancellation)
+        ParseResult arguments, string? host, CheckedOutCommit? commit, TextWriter output, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
         var (compose, builds) = await ReadAsync(arguments, cancellation);
@@ -149,7 +149,7 @@ internal sealed class DeployCommand
         using var api = DockerApi.Connect(host);
         var store = new StoreService(api, host, output.WriteLine);
         using var images = new BuiltImages(compose, builds, store, output);
-        var files = new ComposeFiles(sources.Folder, compose.Variables);
+        var files = new ComposeFiles(sources.Folder, compose.Variables) { Decrypted = commit?.Decrypted ?? new HashSet<string>() };
         Deployment Selected(Deployment whole)
         {
             whole = whole with { Findings = [.. whole.Findings, .. builds.Notes] };
@@ -176,7 +176,7 @@ internal sealed class DeployCommand
         var options = _release.Of(arguments) with
         {
             IsGitOps = commit is not null,
-            Commit = commit ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
+            Commit = commit?.Id ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
             ReplacedNetworks = takeover.ReplacedNetworks,
             KeepReleases = arguments.GetValue(_keep),
             Approve = async (plan, cancellation) =>

@@ -8,6 +8,9 @@ namespace Skep.Cli.Follow;
 /// <summary>The commit lacks the Compose file, so the managers could not deploy it either.</summary>
 internal sealed class NoComposeFileException(string message) : CommandException(message);
 
+/// <param name="Decrypted">The files that sops has decrypted, by their paths without symbolic links.</param>
+internal sealed record CheckedOutCommit(string Id, IReadOnlySet<string> Decrypted);
+
 /// <summary>
 /// One commit of a repository, in a temporary folder that only this user reads. Keys reach git and sops as variables,
 /// and no Compose file sees them.
@@ -24,6 +27,7 @@ internal sealed class Checkout : IDisposable
     private readonly FollowSettings _settings;
     private readonly string _folder;
     private readonly MissingFiles _missing;
+    private readonly HashSet<string> _decrypted = [];
     private string _commit = "";
 
     public Checkout(FollowSettings settings)
@@ -66,7 +70,8 @@ internal sealed class Checkout : IDisposable
 
     /// <param name="mode">--yes or --dry-run.</param>
     public Task<DeployPlan> DeployAsync(string mode, string? host, TextWriter output, CancellationToken cancellation) =>
-        InFolderAsync(() => DeployCommand.DeployCommitAsync([.. _settings.Arguments, mode], _commit, host, output, cancellation));
+        InFolderAsync(() => DeployCommand.DeployCommitAsync(
+            [.. _settings.Arguments, mode], new(_commit, _decrypted), host, output, cancellation));
 
     public void Dispose() => _parent.Delete(recursive: true);
 
@@ -83,8 +88,10 @@ internal sealed class Checkout : IDisposable
             {
                 if (IsLfsPointer(file))
                     _missing.AddLfsPointer(file.FullName);
-                else if (SopsFile.IsEncrypted(file))
-                    await SopsFile.DecryptAsync(_folder, name, _settings.SopsKey, GitRemote.Timeout, cancellation);
+                if (!SopsFile.IsEncrypted(file))
+                    continue;
+                await SopsFile.DecryptAsync(_folder, name, _settings.SopsKey, GitRemote.Timeout, cancellation);
+                _decrypted.Add(WorkingDirectory.Resolve(file.FullName));
             }
             catch (CommandException e)
             {
