@@ -17,9 +17,14 @@ public sealed partial class ImageConfigs(DockerApi api) : IDisposable
     private const string Manifests = "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json, "
         + "application/vnd.docker.distribution.manifest.list.v2+json, application/vnd.docker.distribution.manifest.v2+json";
 
+    private const int MaxAnswerBytes = 4 << 20;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly HttpClient _http = new() { MaxResponseContentBufferSize = 4 << 20 };
+    private readonly HttpClient _http = new() { MaxResponseContentBufferSize = MaxAnswerBytes };
+
+    internal Func<string, CancellationToken, Task<RegistryCredentials?>> FindCredentials { get; init; } =
+        RegistryCredentials.FindAsync;
 
     /// <returns>The object with Volumes, Cmd and User; null if neither has it.</returns>
     public async Task<JsonObject?> FindAsync(string image, CancellationToken cancellation)
@@ -52,14 +57,17 @@ public sealed partial class ImageConfigs(DockerApi api) : IDisposable
         var (host, isHub) = (registry == ImageName.Hub ? "registry-1.docker.io" : registry, registry == ImageName.Hub);
         if (repository.Length == 0 || (isHub && scheme == "http"))
             return null;
-        var root = new Uri($"{scheme}://{host}/v2/{(isHub && !repository.Contains('/', StringComparison.Ordinal) ? "library/" : "")}{repository}/");
+        if (isHub && !repository.Contains('/', StringComparison.Ordinal))
+            repository = $"library/{repository}";
+        var root = new Uri($"{scheme}://{host}/v2/{repository}/");
         AuthenticationHeaderValue? authorization = null;
         async Task<JsonNode?> GetAsync(string path)
         {
             using var first = await SendAsync(new(root, path), authorization, cancellation);
             if (first.StatusCode != HttpStatusCode.Unauthorized || first.Headers.WwwAuthenticate.FirstOrDefault() is not { } challenge)
                 return await ParseAsync(first, cancellation);
-            authorization = await AuthorizeAsync(root, challenge, await RegistryCredentials.FindAsync(registry, cancellation), cancellation);
+            var credentials = IsSafe(root) ? await TryFindCredentialsAsync(registry, cancellation) : null;
+            authorization = await AuthorizeAsync(challenge, repository, credentials, cancellation);
             using var second = await SendAsync(new(root, path), authorization, cancellation);
             return await ParseAsync(second, cancellation);
         }
@@ -71,22 +79,56 @@ public sealed partial class ImageConfigs(DockerApi api) : IDisposable
         return manifest?["config"]?["digest"] is { } digest ? (await GetAsync($"blobs/{digest}"))?["config"] : null;
     }
 
-    /// <summary>A password is sent only with TLS, or to this machine.</summary>
-    private async Task<AuthenticationHeaderValue?> AuthorizeAsync(
-        Uri registry, AuthenticationHeaderValue challenge, RegistryCredentials? credentials, CancellationToken cancellation)
+    /// <summary>Credentials are sent only with TLS, or to this machine.</summary>
+    private static bool IsSafe(Uri uri) => uri.Scheme == "https" || uri.IsLoopback;
+
+    private async Task<RegistryCredentials?> TryFindCredentialsAsync(string registry, CancellationToken cancellation)
     {
-        static bool IsSafe(Uri uri) => uri.Scheme == "https" || uri.IsLoopback;
-        var basic = credentials is { IsToken: false } && IsSafe(registry)
+        try
+        {
+            return await FindCredentials(registry, cancellation);
+        }
+        catch (CommandException)
+        {
+            // A public image needs none, and the deployment warns of it.
+            return null;
+        }
+    }
+
+    private async Task<AuthenticationHeaderValue?> AuthorizeAsync(
+        AuthenticationHeaderValue challenge, string repository, RegistryCredentials? credentials, CancellationToken cancellation)
+    {
+        var basic = credentials is { IsToken: false }
             ? new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{credentials.Username}:{credentials.Password}")))
             : null;
-        var values = Parameter().Matches(challenge.Parameter ?? "").ToLookup(match => match.Groups[1].Value, match => match.Groups[2].Value);
-        if (!challenge.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase) || values["realm"].FirstOrDefault() is not { } realm)
+        if (!challenge.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
             return basic;
-        string Query(string name) => $"{name}={Uri.EscapeDataString(values[name].FirstOrDefault() ?? "")}";
-        var server = new Uri($"{realm}?{Query("service")}&{Query("scope")}");
-        using var answer = await SendAsync(server, IsSafe(server) ? basic : null, cancellation);
+        var values = Parameter().Matches(challenge.Parameter ?? "").ToLookup(match => match.Groups[1].Value, match => match.Groups[2].Value);
+        if (!Uri.TryCreate(values["realm"].FirstOrDefault(), UriKind.Absolute, out var server) || server.Scheme is not ("https" or "http"))
+            return null;
+        var fields = new Dictionary<string, string>
+        {
+            ["service"] = values["service"].FirstOrDefault() ?? "",
+            ["scope"] = values["scope"].FirstOrDefault() ?? $"repository:{repository}:pull",
+        };
+        var query = string.Join('&', fields.Select(field => $"{field.Key}={Uri.EscapeDataString(field.Value)}"));
+        using var answer = credentials is { IsToken: true } && IsSafe(server)
+            ? await RefreshAsync(server, fields, credentials.Password, cancellation)
+            : await SendAsync(new($"{server}{(server.Query.Length > 0 ? '&' : '?')}{query}"), IsSafe(server) ? basic : null, cancellation);
         var token = await ParseAsync(answer, cancellation);
         return new("Bearer", (string?)(token?["token"] ?? token?["access_token"]));
+    }
+
+    /// <summary>An identity token, such as that of az acr login, is an OAuth 2 refresh token.</summary>
+    private static async Task<HttpResponseMessage> RefreshAsync(
+        Uri server, Dictionary<string, string> fields, string token, CancellationToken cancellation)
+    {
+        // A redirect would take the body, and so the token, to another server.
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        using var http = new HttpClient(handler) { MaxResponseContentBufferSize = MaxAnswerBytes };
+        using var form = new FormUrlEncodedContent(
+            [.. fields, new("grant_type", "refresh_token"), new("refresh_token", token), new("client_id", "skep")]);
+        return await http.PostAsync(server, form, cancellation);
     }
 
     private async Task<HttpResponseMessage> SendAsync(Uri uri, AuthenticationHeaderValue? authorization, CancellationToken cancellation)
@@ -97,7 +139,9 @@ public sealed partial class ImageConfigs(DockerApi api) : IDisposable
     }
 
     private static async Task<JsonNode?> ParseAsync(HttpResponseMessage answer, CancellationToken cancellation) =>
-        JsonNode.Parse(await answer.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(cancellation));
+        JsonNode.Parse(
+            await answer.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(cancellation),
+            documentOptions: new() { AllowDuplicateProperties = false });
 
     [GeneratedRegex(@"^(?:(?:localhost|[^/]*[.:][^/]*)/)?(?<repository>[a-z0-9._/-]+)(?::(?<tag>[\w.-]+))?(?:@(?<digest>\w+:[0-9a-f]+))?\z")]
     private static partial Regex Reference();
