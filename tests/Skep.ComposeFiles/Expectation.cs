@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Nodes;
 using Skep.Compose;
 using Skep.Compose.Model;
@@ -9,8 +7,9 @@ namespace Skep.ComposeFiles;
 /// <summary>Compares what containers saw with what docker compose would have shown them.</summary>
 internal static class Expectation
 {
+    /// <param name="plan">What skep deploy printed.</param>
     /// <returns>A line for each difference.</returns>
-    public static IEnumerable<string> Differences(Sample sample, IReadOnlyList<Seen> containers)
+    public static IEnumerable<string> Differences(Sample sample, IReadOnlyList<Seen> containers, string plan)
     {
         var project = sample.Project;
         var byKey = containers.GroupBy(container => container.Service[(project.Name.Length + 1)..]).ToDictionary(group => group.Key, group => group.MinBy(container => container.Started)!);
@@ -28,11 +27,8 @@ internal static class Expectation
                 if (value is not null && seen.Environment.GetValueOrDefault(name) != value)
                     yield return $"{key}: {name} is {seen.Environment.GetValueOrDefault(name) ?? "not set"}, not {value}";
             }
-            foreach (var (path, hash) in FilesOf(sample, service))
-            {
-                if (seen.Files.GetValueOrDefault(path) != hash)
-                    yield return $"{key}: {path} is {(seen.Files.ContainsKey(path) ? "another file" : "missing")}";
-            }
+            foreach (var difference in new ExpectedMounts(sample, key, plan).Differences(seen))
+                yield return $"{key}: {difference}";
             foreach (var (before, dependency) in service.DependsOn ?? new Dictionary<string, Dependency>())
             {
                 if (!byKey.TryGetValue(before, out var first))
@@ -59,40 +55,4 @@ internal static class Expectation
     }
 
     private static bool HasCheck(Service service) => service.Healthcheck is { Disable: false, Test: not null };
-
-    /// <summary>The paths in the container, and the hashes of the files that the project puts there; "" for a folder.</summary>
-    private static IEnumerable<(string Path, string Hash)> FilesOf(Sample sample, Service service)
-    {
-        foreach (var mounted in (service.Volumes ?? []).Where(mounted => mounted.Type is "bind" or "volume"))
-        {
-            if (mounted.Type == "bind" && mounted.Source.StartsWith(sample.Folder, StringComparison.Ordinal) && (File.Exists(mounted.Source) || Directory.Exists(mounted.Source)))
-            {
-                if (File.Exists(mounted.Source))
-                    yield return (mounted.Target, Hash(File.ReadAllBytes(mounted.Source)));
-                else
-                    foreach (var file in Directory.EnumerateFiles(mounted.Source, "*", SearchOption.AllDirectories))
-                        yield return ($"{mounted.Target.TrimEnd('/')}/{Path.GetRelativePath(mounted.Source, file)}", Hash(File.ReadAllBytes(file)));
-            }
-            else if (!IsSystem(mounted.Target) && !IsSystem(mounted.Source) && !File.Exists(mounted.Source))
-            {
-                yield return (mounted.Target.TrimEnd('/'), "");
-            }
-        }
-        foreach (var use in service.Configs ?? [])
-        {
-            var config = sample.Project.Configs![use.Source];
-            if (!config.External)
-                yield return (use.Target ?? $"/{use.Source}", Hash(config.Content is { } text ? Encoding.UTF8.GetBytes(text) : File.ReadAllBytes(config.File!)));
-        }
-        foreach (var use in service.Secrets ?? [])
-        {
-            if (sample.Project.Secrets![use.Source].File is { } file)
-                yield return (use.Target is { } target && target.StartsWith('/') ? target : $"/run/secrets/{use.Target ?? use.Source}", Hash(File.ReadAllBytes(file)));
-        }
-    }
-
-    private static bool IsSystem(string path) => path == "/" || new[] { "/proc", "/sys", "/dev", "/var/run", "/etc/localtime" }.Any(system => path.StartsWith(system, StringComparison.Ordinal));
-
-    /// <summary>A config cannot be empty: an empty file has a line feed in a cluster.</summary>
-    private static string Hash(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content.Length == 0 ? "\n"u8.ToArray() : content));
 }

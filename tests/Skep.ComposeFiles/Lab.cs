@@ -9,6 +9,8 @@ internal sealed class Lab : IAsyncDisposable
 
     private Lab(Hosts hosts) => _hosts = hosts;
 
+    public static string Skep => Path.Combine(Hosts.Repository, "artifacts/bin/skep");
+
     public string Manager => SkepdPeer.SocketOn(_hosts, s_hosts[0]);
 
     public IReadOnlyList<string> Engines => [.. s_hosts.Select(_hosts.EngineSocket)];
@@ -27,6 +29,7 @@ internal sealed class Lab : IAsyncDisposable
                 // Where every host has it, and projects look for it.
                 (await hosts.Exec(host, "ln", "-s", hosts.EngineSocket(host)["unix://".Length..], "/run/docker.sock")).OrFail();
             }
+            await lab.LoadSystemImageAsync();
             await SkepdPeer.StartBeside(hosts, s_hosts[0]);
             (await Docker(lab.Manager, "swarm", "init", "--advertise-addr", hosts.Address(s_hosts[0]))).OrFail();
             var token = (await Docker(lab.Manager, "swarm", "join-token", "-q", "worker")).OrFail().Out.Trim();
@@ -42,6 +45,13 @@ internal sealed class Lab : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _hosts.DisposeAsync();
+
+    /// <summary>As skep up does. The first project that needs the built-in registry starts it.</summary>
+    private async Task LoadSystemImageAsync()
+    {
+        const string Script = """for engine; do "$0" volume image | /usr/bin/docker -H "$engine" load -q; done""";
+        (await Command.Run("bash", ["-eo", "pipefail", "-c", Script, Skep, .. Engines], TimeSpan.FromMinutes(3))).OrFail();
+    }
 
     private static Task<CommandResult> Docker(string socket, params string[] arguments) => Command.Run("/usr/bin/docker", ["-H", socket, .. arguments], TimeSpan.FromSeconds(60));
 }

@@ -71,6 +71,10 @@ internal sealed class Sample : IDisposable
         return sample;
     }
 
+    /// <summary>The files and folders of the project that a service mounts, also those that are missing.</summary>
+    public IEnumerable<Mounted> ProjectMounts(Service service) => (service.Volumes ?? [])
+        .Where(mounted => mounted.Type == "bind" && $"{mounted.Source}/".StartsWith($"{Folder}/", StringComparison.Ordinal));
+
     public void Dispose() => _copy.Delete(recursive: true);
 
     /// <summary>An image that can be made here, where the project builds one or names one by its digest; and no more open files than this machine allows anybody.</summary>

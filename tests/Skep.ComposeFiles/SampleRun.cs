@@ -29,18 +29,18 @@ internal sealed partial class SampleRun(string manager, IReadOnlyList<string> en
         using var sample = await Sample.OpenAsync(folder, path);
         var (project, services) = (sample.Project.Name, sample.Project.Services.Count);
         using var held = await claims.TakeAsync([.. sample.Project.Services.Values.SelectMany(service => (service.Ports ?? []).Select(port => $"port {port.Published}").Append(StandIns.FullName(service.Image!))).Distinct()]);
-        await StandIns.MakeAsync(sample.Project, engines);
+        await StandIns.MakeAsync(sample, engines);
         foreach (var command in sample.Commands)
             (await DockerAsync([.. Command.Words(command)])).OrFail();
         try
         {
             clock.Restart();
-            var said = await Command.Run("sh", ["-c", "cd \"$1\"; shift; exec \"$@\"", "sh", sample.Folder, Path.Combine(Hosts.Repository, "artifacts/bin/skep"), "-H", manager, "deploy", "--yes", "--timeout", "120", .. sample.Options], Limit, environment: sample.Variables);
+            var said = await Command.Run("sh", ["-c", "cd \"$1\"; shift; exec \"$@\"", "sh", sample.Folder, Lab.Skep, "-H", manager, "deploy", "--yes", "--timeout", "120", .. sample.Options], Limit, environment: sample.Variables);
             var elapsed = clock.Elapsed;
             var refusal = said.Err.Contains("skep: cannot deploy ", StringComparison.Ordinal);
             List<string> faults = refusal ? [.. Unhelpful(said.Err, sample.Folder)]
                 : said.ExitCode != 0 ? [said.Err.Trim()]
-                : [.. Expectation.Differences(sample, await Seen.ReadAsync(project, engines)), .. Expectation.PortDifferences(sample, await EngineHttp.ListAsync(manager, "/services")), .. (await DockerAsync("stack", "services", project, "--format", "{{.Name}} {{.Replicas}}")).Lines.Where(line => Broken().IsMatch(line))];
+                : [.. Expectation.Differences(sample, await Seen.ReadAsync(project, engines), said.Out), .. Expectation.PortDifferences(sample, await EngineHttp.ListAsync(manager, "/services")), .. (await DockerAsync("stack", "services", project, "--format", "{{.Name}} {{.Replicas}}")).Lines.Where(line => Broken().IsMatch(line))];
             return new(sample.Name, refusal, faults, services, elapsed, said.Out + said.Err);
         }
         finally
@@ -71,8 +71,13 @@ internal sealed partial class SampleRun(string manager, IReadOnlyList<string> en
         {
             for (var tries = 0; tries < 100 && (await EngineHttp.ContainersAsync(engine, $"com.docker.stack.namespace={project}", all: true)).Length > 0; tries++)
                 await Task.Delay(500);
-            foreach (var volume in (await Command.Run("/usr/bin/docker", ["-H", engine, "volume", "ls", "-q", "--filter", $"label=com.docker.stack.namespace={project}"], TimeSpan.FromSeconds(30))).Lines)
-                await Command.Run("/usr/bin/docker", ["-H", engine, "volume", "rm", volume], TimeSpan.FromSeconds(30));
+            Task<CommandResult> VolumeAsync(params string[] arguments) =>
+                Command.Run("/usr/bin/docker", ["-H", engine, "volume", .. arguments], TimeSpan.FromSeconds(30));
+            foreach (var label in (string[])["com.docker.stack.namespace", "skep.files"])
+            {
+                foreach (var volume in (await VolumeAsync("ls", "-q", "--filter", $"label={label}={project}")).Lines)
+                    await VolumeAsync("rm", volume);
+            }
         }));
     }
 

@@ -21,6 +21,9 @@ internal sealed record Seen
     /// <summary>The SHA-256 of each file that was given to it, and "" for each folder.</summary>
     public required IReadOnlyDictionary<string, string> Files { get; init; }
 
+    /// <summary>The mount points that are read-only.</summary>
+    public required IReadOnlySet<string> ReadOnly { get; init; }
+
     /// <summary>All containers of a project, those that have ended too.</summary>
     public static async Task<IReadOnlyList<Seen>> ReadAsync(string project, IReadOnlyList<string> engines)
     {
@@ -46,6 +49,7 @@ internal sealed record Seen
             Asked = Number(asked),
             Environment = Encoding.UTF8.GetString(Convert.FromBase64String(log.Find(line => line.Kind == "environment").Text ?? "")).Split('\0', StringSplitOptions.RemoveEmptyEntries).Select(variable => variable.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[^1]),
             Files = log.Where(line => line.Kind == "folder" || (line.Kind == "file" && line.Text.Length > 66)).Select(line => line.Kind == "folder" ? (Path: line.Text, Hash: "") : (Path: line.Text[66..], Hash: line.Text[..64])).GroupBy(file => file.Path).ToDictionary(file => file.Key, file => file.Last().Hash),
+            ReadOnly = log.Where(line => line.Kind == "read-only").Select(line => line.Text).ToHashSet(),
         };
 
         double? Time(string kind) => Number(log.Find(line => line.Kind == kind).Text);

@@ -17,10 +17,11 @@ internal static partial class StandIns
     private const UnixFileMode Readable = (UnixFileMode)0x1ed; // 755
 
     /// <summary>Makes the images of a project on these engines.</summary>
-    public static async Task MakeAsync(Project project, IReadOnlyList<string> engines)
+    public static async Task MakeAsync(Sample sample, IReadOnlyList<string> engines)
     {
+        var project = sample.Project;
         var tar = Image(project);
-        var images = project.Services.Values.GroupBy(service => service.Image!).Select(services => (Name: services.Key, Variables: VariablesOf(project, [.. services]))).ToList();
+        var images = project.Services.Values.GroupBy(service => service.Image!).Select(services => (Name: services.Key, Variables: VariablesOf(sample, [.. services]))).ToList();
         await Task.WhenAll(engines.Select(async engine =>
         {
             using var client = EngineHttp.Client(engine);
@@ -50,13 +51,14 @@ internal static partial class StandIns
         return name.LastIndexOf(':') > name.LastIndexOf('/') ? name : $"{name}:latest";
     }
 
-    private static string[] VariablesOf(Project project, IReadOnlyList<Service> services) =>
+    private static string[] VariablesOf(Sample sample, IReadOnlyList<Service> services) =>
     [
         "PATH=/usr/local/bin:/usr/bin:/bin:/box",
         // Ports stand in health checks too.
         $"STANDIN_PORTS={string.Join(' ', services.SelectMany(service => (service.Ports ?? []).Where(port => port.Protocol == "tcp").Select(port => port.Target)
             .Concat(Number().Matches(CheckOf(service)).Select(match => uint.Parse(match.Value, System.Globalization.CultureInfo.InvariantCulture)))).Distinct())}",
-        $"STANDIN_ENDS={string.Join(' ', project.Services.Where(service => services.Contains(service.Value) && Ends(project, service.Key)).Select(service => Hash(string.Join(' ', Arguments(service.Value)))))}",
+        $"STANDIN_ENDS={string.Join(' ', sample.Project.Services.Where(service => services.Contains(service.Value) && Ends(sample.Project, service.Key)).Select(service => Hash(string.Join(' ', Arguments(service.Value)))))}",
+        $"STANDIN_FOLDERS={string.Join(' ', services.SelectMany(sample.ProjectMounts).Select(mounted => mounted.Target.TrimEnd('/')))}",
     ];
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
@@ -109,7 +111,7 @@ internal static partial class StandIns
         return answer.IsSuccessStatusCode ? JsonNode.Parse(text.Split('\n')[0])! : throw new InvalidOperationException($"{path}: {text}");
     }
 
-    private static readonly string[] s_applets = ["base64", "cat", "cut", "date", "echo", "grep", "httpd", "ls", "mkdir", "sha256sum", "nc", "nslookup", "printf", "sleep", "test", "[", "true", "wget"];
+    private static readonly string[] s_applets = ["base64", "cat", "cut", "date", "echo", "find", "grep", "httpd", "ls", "mkdir", "sha256sum", "nc", "nslookup", "printf", "sleep", "test", "[", "true", "wget"];
 
     [GeneratedRegex(@"(?<![\w.])\d{2,5}(?![\w.]|\.\d)")]
     private static partial Regex Number();

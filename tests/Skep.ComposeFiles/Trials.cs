@@ -90,7 +90,7 @@ internal sealed class Trials(Lab lab, string path) : IDisposable
         Write("compose.yaml", Shop);
         (await DeployAsync()).OrFail();
         Write("page", "second\n");
-        using (var cut = Process.Start(new ProcessStartInfo(Skep, DeployArguments) { RedirectStandardOutput = true, Environment = { ["PATH"] = path } })!)
+        using (var cut = Process.Start(new ProcessStartInfo(Lab.Skep, DeployArguments) { RedirectStandardOutput = true, Environment = { ["PATH"] = path } })!)
         {
             while (await cut.StandardOutput.ReadLineAsync() is { } line && !line.StartsWith("updated ", StringComparison.Ordinal))
             {
@@ -141,11 +141,9 @@ internal sealed class Trials(Lab lab, string path) : IDisposable
         Check(before.Except(await AllTasksAsync()).Count() == 1, $"not one service changed: {one.Out}");
     }
 
-    private static string Skep => Path.Combine(Hosts.Repository, "artifacts/bin/skep");
-
     private string[] DeployArguments => ["-H", lab.Manager, "deploy", "--yes", "-f", Path.Combine(_folder.FullName, "compose.yaml")];
 
-    private Task<CommandResult> DeployAsync(params string[] options) => Command.Run(Skep, [.. DeployArguments, .. options], TimeSpan.FromMinutes(10), environment: new Dictionary<string, string> { ["PATH"] = path });
+    private Task<CommandResult> DeployAsync(params string[] options) => Command.Run(Lab.Skep, [.. DeployArguments, .. options], TimeSpan.FromMinutes(10), environment: new Dictionary<string, string> { ["PATH"] = path });
 
     private Task<CommandResult> DockerAsync(params string[] arguments) => Command.Run("/usr/bin/docker", ["-H", lab.Manager, .. arguments], TimeSpan.FromSeconds(60));
 

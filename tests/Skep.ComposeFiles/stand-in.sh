@@ -1,6 +1,7 @@
 #!/box/busybox sh
 # Stands in for every program of a project's images: the service itself, what its health check runs, and a job that ends.
 # STANDIN_PORTS: the ports to serve. STANDIN_ENDS: by which arguments it is a job, as the SHA-256 of each command line.
+# STANDIN_FOLDERS: where folders of the project are mounted, whose files it lists.
 # What it sees goes to the log, in lines that begin with "stand-in:".
 name=${0##*/}
 now() { read -r up _ </proc/uptime; echo "$up"; }
@@ -30,10 +31,16 @@ trap 'echo "stand-in: stopped $(now)"; exit 0' TERM INT QUIT USR1 WINCH
 echo "stand-in: started $(now)"
 echo "stand-in: environment $(base64 -w 0 /proc/$$/environ)"
 # Volumes, files and folders that were given to the container.
-while read -r _ _ _ _ at _; do
-    case $at in
-        / | /proc* | /sys* | /dev* | /etc/resolv.conf | /etc/hostname | /etc/hosts) ;;
-        *) if [ -f "$at" ]; then echo "stand-in: file $(sha256sum "$at")"; else echo "stand-in: folder $at"; fi ;;
+while read -r _ _ _ _ at options _; do
+    case $at in / | /proc* | /sys* | /dev* | /etc/resolv.conf | /etc/hostname | /etc/hosts) continue ;; esac
+    case $options in ro*) echo "stand-in: read-only $at" ;; esac
+    if [ -f "$at" ]; then
+        echo "stand-in: file $(sha256sum "$at")"
+        continue
+    fi
+    echo "stand-in: folder $at"
+    case " $STANDIN_FOLDERS " in
+        *" $at "*) find "$at" -type f -exec sha256sum {} + | while read -r file; do echo "stand-in: file $file"; done ;;
     esac
 done </proc/self/mountinfo
 case " $STANDIN_ENDS " in *" $(printf %s "$*" | sha256sum | cut -d ' ' -f 1) "*) sleep 1; echo "stand-in: ended $(now)"; exit 0 ;; esac
