@@ -36,6 +36,7 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
         await RunAsync(["init", "-q"], cancellation);
         await ContactAsync(["fetch", "-q", "--depth=1"], commit, cancellation);
         await RunAsync(["checkout", "-q", "FETCH_HEAD"], cancellation);
+        ResetModes(new(folder));
     }
 
     /// <summary>The paths of the submodules in the checkout.</summary>
@@ -45,6 +46,23 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
             : (await RunAsync(["ls-files", "--stage", "-z"], cancellation)).Split('\0')
                 .Where(entry => entry.StartsWith(SubmoduleMode, StringComparison.Ordinal))
                 .Select(entry => Path.Combine(folder, entry.Split('\t', 2)[1]));
+
+    /// <summary>
+    /// Gives a checkout the modes that Git records. Shipped files keep their modes, which would otherwise depend on the
+    /// umask of each leader.
+    /// </summary>
+    private static void ResetModes(DirectoryInfo directory)
+    {
+        const UnixFileMode Plain = (UnixFileMode)0b110_100_100, Executable = (UnixFileMode)0b111_101_101;
+        directory.UnixFileMode = Executable;
+        foreach (var entry in directory.EnumerateFileSystemInfos().Where(entry => entry is { LinkTarget: null, Name: not ".git" }))
+        {
+            if (entry is DirectoryInfo inner)
+                ResetModes(inner);
+            else
+                entry.UnixFileMode = entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? Executable : Plain;
+        }
+    }
 
     /// <summary>
     /// With a token, git follows no redirect, which could take the token elsewhere. GitLab redirects a URL without .git.
