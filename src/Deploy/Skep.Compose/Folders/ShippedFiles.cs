@@ -10,7 +10,7 @@ namespace Skep.Compose.Folders;
 internal sealed class ShippedFiles(ServiceContext context, ContainerSpec container)
 {
     /// <summary>Docker's limits.</summary>
-    internal const int MaxConfigBytes = 1000 * 1024;
+    internal const int MaxConfigBytes = 1000 * 1024 - 1;
     internal const int MaxSecretBytes = 500 * 1024 - 1;
 
     /// <summary>Every manager keeps each config in memory.</summary>
