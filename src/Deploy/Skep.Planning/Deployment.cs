@@ -75,6 +75,9 @@ public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictio
     /// <summary>The ID of the node on which docker compose has left data of it that no record can name.</summary>
     public string? Home { get; init; }
 
+    /// <summary>In a release: the ID of the node with its bind mounts, which have no record of their own.</summary>
+    public string? BindNode { get; init; }
+
     public IReadOnlyList<VolumeSeed> Seeds { get; init; } = [];
 
     /// <summary>Its image, if that is yet to be pushed.</summary>

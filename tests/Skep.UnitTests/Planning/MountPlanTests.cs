@@ -1,4 +1,5 @@
 using Skep.Planning;
+using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Xunit;
 
@@ -17,6 +18,24 @@ public sealed class MountPlanTests : PlanFixture
         Assert.EndsWith("--abandon-volume data", Refusal(Plan(renamed, sidecar)), StringComparison.Ordinal);
         Abandoned.Add("data");
         Assert.Empty(Plan(renamed, sidecar).Findings);
+    }
+
+    [Fact]
+    public void A_removed_service_returns_to_the_node_with_its_bind_mount()
+    {
+        Deploy(Bound("db", "/srv/pg") with { Home = "n2" });
+        var stored = new Docker.Types.ConfigSpec { Labels = Releases[0].ToLabels(), Data = ReleaseContent.Write(Releases[0].Content!) };
+        Releases[0] = Release.Parse(stored)!;
+        Assert.False(Plan(Bound("db", "/srv/pg")).HasRecords);
+
+        Remove("db");
+        Assert.Equal("n2", Plan(Bound("postgres", "/srv/pg")).Services[0].Node?.Id);
+        Assert.Equal("n2", PlanRollback(1).Services[0].Node?.Id);
+
+        Nodes[1].Status.State = "down";
+        Assert.EndsWith("--abandon-volume /srv/pg", Refusal(Plan(Bound("db", "/srv/pg"))), StringComparison.Ordinal);
+        Abandoned.Add("/srv/pg");
+        Assert.Equal("n1", Plan(Bound("db", "/srv/pg")).Services[0].Node?.Id);
     }
 
     [Fact]
@@ -66,4 +85,7 @@ public sealed class MountPlanTests : PlanFixture
         var refusal = Assert.Single(Plan(Placed(s_db, "node.hostname==w2")).Findings);
         Assert.Contains("w2 has another copy", refusal.Text, StringComparison.Ordinal);
     }
+
+    private static WantedService Bound(string name, string path) => With(Wanted(name) with { Data = [path] }, spec =>
+        spec.TaskTemplate.ContainerSpec!.Mounts = [new() { Type = "bind", Source = path, Target = "/data" }]);
 }

@@ -40,6 +40,7 @@ internal static class RecordedProject
             config.ConfigName = NameOf(config.ConfigName, step.Spec.ConfigNames());
         foreach (var secret in spec.TaskTemplate.ContainerSpec?.Secrets ?? [])
             secret.SecretName = NameOf(secret.SecretName, step.Spec.SecretNames());
-        return step.Wanted with { Spec = spec };
+        var hasBinds = step.Wanted.Data.Except(spec.TaskTemplate.LocalVolumes()).Any();
+        return step.Wanted with { Spec = spec, BindNode = hasBinds ? step.Node?.Id : null };
     }
 }

@@ -25,9 +25,13 @@ public static class ReleaseContent
     {
         ArgumentNullException.ThrowIfNull(deployment);
         var json = ToJson(deployment);
+        // Outside ToJson, because another node alone makes no new release.
+        json["bindNodes"] = new JsonObject(deployment.Services.Where(service => service.BindNode is not null)
+            .Select(service => KeyValuePair.Create(service.Key, (JsonNode?)service.BindNode)));
+        var withoutData = Pack(json);
         json["configData"] = new JsonObject(deployment.Configs.Where(config => config.Content.Length > 0)
             .Select(config => KeyValuePair.Create(config.Name, (JsonNode?)Convert.ToBase64String(config.Content))));
-        return Pack(json) is { Length: <= MaxBytesWithConfigs } packed ? packed : Pack(ToJson(deployment));
+        return Pack(json) is { Length: <= MaxBytesWithConfigs } packed ? packed : withoutData;
     }
 
     public static bool AreEqual(Deployment? first, Deployment second) =>
@@ -96,7 +100,10 @@ public static class ReleaseContent
             Deserialize<ServiceSpec>(service["spec"]),
             (service["after"]?.AsObject() ?? [])
                 .ToDictionary(after => after.Key, after => Enum.Parse<Readiness>(Text(after.Value))),
-            List(service["data"], Text))),
+            List(service["data"], Text))
+        {
+            BindNode = (string?)json["bindNodes"]?[Text(service["key"])],
+        }),
         Findings = [],
     };
 

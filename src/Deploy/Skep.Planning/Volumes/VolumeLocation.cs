@@ -53,6 +53,15 @@ internal sealed record VolumeLocation(string Source)
         { NeedsSearch = true };
     }
 
+    /// <summary>Where the last release that mounted a host folder had it, for when no service tells.</summary>
+    public static VolumeLocation OfReleases(string source, ClusterFacts cluster)
+    {
+        var last = cluster.Releases.All.Where(release => release.Outcome == Releases.Release.Succeeded)
+            .SelectMany(release => release.Content?.Services ?? [])
+            .LastOrDefault(service => service.Data.Contains(source));
+        return OfNodes(source, last?.BindNode is { } node ? [node] : [], cluster);
+    }
+
     public static string HostnamesOf(IEnumerable<string> ids, ClusterFacts cluster) =>
         string.Join(", ", ids.Select(id => cluster.FindNode(id)?.Description.Hostname ?? id).Order(StringComparer.Ordinal));
 

@@ -68,6 +68,8 @@ internal sealed class VolumePlacement
         }
 
         var anchors = locations.Where(location => Anchors(location, local.Contains(location.Source), group, place)).ToList();
+        if (anchors.Count == 0)
+            anchors.AddRange(ReleasedBinds(locations, local, group, place).Take(1));
         if (anchors.Exists(location => !_abandoned.Contains(location.Source)))
             anchors.RemoveAll(location => _abandoned.Contains(location.Source));
         else
@@ -86,6 +88,15 @@ internal sealed class VolumePlacement
             Volumes.Add(StepOf(location, node, group, place));
         NoteWriters(group);
     }
+
+    /// <summary>After skep down, only the releases know where the host folders are. Any other evidence is newer.</summary>
+    private IEnumerable<VolumeLocation> ReleasedBinds(
+        List<VolumeLocation> locations, HashSet<string> local, List<WantedService> group, string place) =>
+        group.Exists(service => service.Home is not null || service.Data.Any(_abandoned.Contains))
+            ? []
+            : locations.Where(location => location.Home is null && !local.Contains(location.Source))
+                .Select(location => VolumeLocation.OfReleases(location.Source, _cluster))
+                .Where(location => Anchors(location, isVolume: false, group, place));
 
     /// <summary>Whether the services must run where this data is. It refuses the plan if they cannot.</summary>
     private bool Anchors(VolumeLocation location, bool isVolume, List<WantedService> group, string place)
