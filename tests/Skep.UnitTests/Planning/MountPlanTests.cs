@@ -38,6 +38,29 @@ public sealed class MountPlanTests : PlanFixture
         Assert.Equal("n1", Plan(Bound("db", "/srv/pg")).Services[0].Node?.Id);
     }
 
+    [Theory]
+    [InlineData("db")]
+    [InlineData("postgres")]
+    public void A_new_volume_in_place_of_a_bind_mount_needs_the_flag_or_an_import(string name)
+    {
+        Deploy(Bound("db", "/srv/pg"));
+        Assert.Contains("skep volume import data /srv/pg", Refusal(Plan(Wanted(name, "data"))), StringComparison.Ordinal);
+        Abandoned.Add("/srv/pg");
+        Assert.Empty(Plan(Wanted(name, "data")).Findings);
+
+        Abandoned.Clear();
+        Records["data"] = new("data", "id", "n1", "w1");
+        Assert.Empty(Plan(Wanted(name, "data")).Findings);
+    }
+
+    [Fact]
+    public void Another_host_folder_at_the_same_path_gets_a_note()
+    {
+        Deploy(Bound("db", "/home/ann/pg"));
+        var note = Assert.Single(Plan(Bound("db", "/home/bob/pg")).Findings);
+        Assert.Equal(("/data would be /home/bob/pg instead of /home/ann/pg, whose data stays on w1", false), (note.Text, note.IsRefusal));
+    }
+
     [Fact]
     public void Swapped_volumes_get_notes()
     {

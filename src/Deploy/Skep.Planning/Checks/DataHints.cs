@@ -43,7 +43,8 @@ internal static class DataHints
 
     private static IEnumerable<Finding> UnknownVolumes(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
         options.AbandonedVolumes
-            .Except(plan.FinalSpecs.SelectMany(spec => spec.TaskTemplate.Sources()))
+            .Except(plan.FinalSpecs.Concat(cluster.Services.Select(service => service.Spec)).SelectMany(spec => spec.TaskTemplate.Sources()))
+            .Except(cluster.Releases.Current?.Content?.Services.SelectMany(service => service.Data) ?? [])
             .Except(cluster.Services.SelectMany(service => service.Spec.Mounts()).Where(VolumeLabels.IsUnprotected).Select(UnprotectedHome.NameOf))
             .Except(plan.Volumes.Select(volume => volume.Name).Concat(cluster.VolumeRecords.Keys))
             .Select(name => new Finding(

@@ -1,9 +1,10 @@
+using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
 using Skep.Planning.Volumes;
 
 namespace Skep.Planning.Checks;
 
-/// <summary>Finds volume mounts that would show a service other data than its file says, or than it had.</summary>
+/// <summary>Finds mounts that would show a service other data than its file says, or than it had.</summary>
 internal static class MountChecks
 {
     private const int FirstEngineWithSubpath = 26;
@@ -23,6 +24,35 @@ internal static class MountChecks
                 foreach (var (text, isRefusal) in found.OfType<(string, bool)>())
                     yield return new($"services.{step.Wanted.Key}.volumes", text, isRefusal);
             }
+            foreach (var finding in ReplacedBinds(step, plan, cluster, options))
+                yield return finding;
+        }
+    }
+
+    /// <summary>A bind mount has no record, so nothing else notices that its data is left behind.</summary>
+    private static IEnumerable<Finding> ReplacedBinds(ServiceStep step, DeployPlan plan, ClusterFacts cluster, PlanOptions options)
+    {
+        var running = step.Present?.Spec
+            ?? plan.Removed.Select(service => service.Spec).FirstOrDefault(spec => spec.Repository() == step.Spec.Repository());
+        if ((running ?? cluster.Releases.Current?.FindService(step.Name)?.Spec) is not { } former)
+            yield break;
+        var place = $"services.{step.Wanted.Key}.volumes";
+        var binds = DataMounts.Of(former.TaskTemplate, former)
+            .Where(old => old.Type == "bind" && !options.AbandonedVolumes.Contains(old.Source));
+        foreach (var old in binds)
+        {
+            var mount = DataMounts.Of(step.Spec.TaskTemplate, step.Spec).FirstOrDefault(mount => mount.Target == old.Target);
+            var volume = plan.Volumes.FirstOrDefault(volume => volume.Name == mount?.Source);
+            if (mount is null || mount.Source == old.Source || volume?.State == VolumeState.Existing)
+                continue;
+            var node = cluster.FindNode(former.PinnedNode())?.Description.Hostname ?? "its node";
+            var change = $"{old.Target} would be {(mount.Source.Length > 0 ? mount.Source : "empty")} instead of {old.Source}, "
+                + $"whose data stays on {node}";
+            yield return volume?.State == VolumeState.New
+                ? new(place,
+                    $"{change}. To keep the data, stop the service, and run there: skep volume import {volume.Name} {old.Source}. "
+                    + $"To start with an empty volume: {PlanOptions.AbandonOption} {old.Source}", IsRefusal: running is not null)
+                : new(place, change, IsRefusal: false);
         }
     }
 

@@ -43,8 +43,8 @@ internal static class DetachedVolumes
                 var now = service.Spec.Mounts().FirstOrDefault(mount => mount.Target == target)?.Source;
                 var problem = now is { Length: > 0 }
                     ? $"{target} would be {now} instead of the volume {name}. "
-                        + (options.Restores is null ? $"If you have only renamed it, give it 'name: {name}'. " : "")
-                    : $"{target} would be empty instead of the volume {name}. ";
+                        + (options.Restores is null ? $"To keep the data, mount a volume with 'name: {name}' there. " : "")
+                    : $"{target} would no longer be the volume {name}. ";
                 findings.Add(new($"services.{service.Key}.volumes", problem + remedy, IsRefusal: true));
             }
             else if (isOtherProject)
