@@ -22,7 +22,7 @@ public sealed record UndoResult(string Text, IReadOnlyList<string> Differences)
         var text = (current, others) switch
         {
             (null, _) when before.Services.Count > 0 => "Rolled back to what ran before",
-            (null, "") => $"Nothing of {project} is left running",
+            (null, "") => $"No service of {project} is left in the cluster",
             (null, _) => $"Still deployed: {others}",
             (_, "") => $"Rolled back to release {current.Number}",
             _ => $"Rolled back, but these services differ from release {current.Number}: {others}",

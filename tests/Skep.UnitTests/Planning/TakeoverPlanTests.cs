@@ -41,6 +41,16 @@ public sealed class TakeoverPlanTests : PlanFixture
         Assert.True(Assert.Single(Takeover(Mounted("volume", "data")).Check(Plan(Wanted("db", "data")))).IsRefusal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_container_that_no_service_replaces_is_named_and_refuses_a_deployment_of_some_services(bool isPartial)
+    {
+        var finding = Assert.Single(Takeover().Check(Plan(Project(Wanted("web")) with { IsPartial = isPartial })));
+        Assert.StartsWith("it also has db,", finding.Text, StringComparison.Ordinal);
+        Assert.Equal(isPartial, finding.IsRefusal);
+    }
+
     [Fact]
     public void A_network_with_another_projects_container_is_not_replaced()
     {

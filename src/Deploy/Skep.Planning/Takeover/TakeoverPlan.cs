@@ -42,7 +42,7 @@ public sealed record TakeoverPlan(string Project, IReadOnlyList<ComposeNode> Nod
     public IEnumerable<Finding> Check(DeployPlan plan) => IsDeployed
         ? [.. RunsTwice(), .. Silent.Select(Unasked)]
         : [.. Nodes.SelectMany(SharedNetworks), .. Nodes.SelectMany(node => Volumes(node, plan)), .. UnusedData(plan),
-            .. Silent.Select(Unasked)];
+            .. LeftOut(plan), .. Silent.Select(Unasked)];
 
     private static string Join(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
 
@@ -84,6 +84,22 @@ public sealed record TakeoverPlan(string Project, IReadOnlyList<ComposeNode> Nod
                         IsRefusal: false);
             }
         }
+    }
+
+    /// <summary>All containers are stopped, because their network is replaced, and a later deployment adopts no more.</summary>
+    private IEnumerable<Finding> LeftOut(DeployPlan plan)
+    {
+        var services = Nodes.SelectMany(node => node.Containers)
+            .Where(container => !container.IsOneOff && (container.IsRunning || Data.Any(data => data.Service == container.Service)))
+            .Select(container => container.Service)
+            .Except(plan.Services.Select(step => step.Wanted.Key))
+            .ToList();
+        if (services.Count == 0)
+            yield break;
+        var problem = $"it also has {Join(services)}, which would be stopped and not taken over";
+        yield return plan.Release.IsPartial
+            ? new(Place, $"{problem}. Deploy the whole project first, without service names", IsRefusal: true)
+            : new(Place, $"{problem}. If a profile has what you need, add --profile now", IsRefusal: false);
     }
 
     private IEnumerable<Finding> UnusedData(DeployPlan plan) =>
