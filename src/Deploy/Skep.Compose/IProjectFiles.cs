@@ -17,7 +17,7 @@ public interface IProjectFiles
 
     /// <summary>
     /// Whether a path outside of the project's folder belongs to the project and not to a node: a small text file such
-    /// as ../settings.py, or a folder of the same Git repository.
+    /// as ../settings.py, or any path in the same Git repository.
     /// </summary>
     bool IsBeside(string path);
 

@@ -53,7 +53,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             _mounts.Add(new() { Type = "tmpfs", Target = "/dev/shm", TmpfsOptions = new() { SizeBytes = shared, Mode = 0x3ff } }); // 1777
     }
 
-    private static IEnumerable<string> FileTargets(Model.Service service) =>
+    public static IEnumerable<string> FileTargets(Model.Service service) =>
         (service.Configs ?? []).Select(use => FileUses.PathOf(use, isSecret: false))
             .Concat((service.Secrets ?? []).Select(use => FileUses.PathOf(use, isSecret: true)));
 
@@ -94,7 +94,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             case (_, NodePath { Mount: var present } path):
                 _data.Add(present.Source);
                 context.Note("volumes", $"{path.Name} stays {present.Source} on the service's node, and local edits are not deployed"
-                    + (mounted.ReadOnly ? "" : ". To ship it as code instead, add :ro"));
+                    + (mounted.ReadOnly ? "" : ". If it is code, add :ro to ship it"));
                 _mounts.Add(new() { Type = "bind", Source = present.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly, BindOptions = present.BindOptions });
                 break;
             case ("bind", _):

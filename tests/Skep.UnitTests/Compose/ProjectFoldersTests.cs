@@ -177,6 +177,56 @@ public sealed class ProjectFoldersTests
     }
 
     [Fact]
+    public void A_folder_on_the_node_stays_there_when_another_checkout_renames_its_service_or_target()
+    {
+        Run("""{ "Mounts": [{ "Type": "bind", "Source": "/home/ann/shop/data", "Target": "/data" }] }""");
+        Assert.Equal(["bind /home/ann/shop/data /data"], MountsOf(_project.Translate(Service("app", "data:/data")).Services[0]));
+        Assert.Equal(["bind /home/ann/shop/data /var/data"], MountsOf(_project.Translate(Service("web", "data:/var/data")).Services[0]));
+
+        foreach (var kept in (string[])["/home/ann/shop/data:/data", "shop/data:/data"])
+            Assert.Contains("volume shop_data /new", MountsOf(_project.Translate(Service("web", kept, "data:/new")).Services[0]));
+    }
+
+    [Fact]
+    public void An_empty_folder_elsewhere_in_the_repository_is_a_volume_unless_it_is_on_the_node_already()
+    {
+        const string Mount = "../settings/uploads:/up";
+        Assert.Equal(["volume shop__settings_uploads /up"], MountsOf(_project.Translate(Service("web", Mount)).Services[0]));
+        Run("""{ "Mounts": [{ "Type": "bind", "Source": "/home/ann/settings/uploads", "Target": "/up" }] }""");
+        Assert.Equal(["bind /home/ann/settings/uploads /up"], MountsOf(_project.Translate(Service("web", Mount)).Services[0]));
+    }
+
+    [Theory]
+    [InlineData("dist/index.html", "dist:/www")]
+    [InlineData("dist/index.html", "dist:/www:ro")]
+    [InlineData(".env", ".env:/app/.env")]
+    public void A_checkout_that_lacks_deployed_code_is_refused(string file, string mount)
+    {
+        _project.Add(file).Deploy(Service("web", mount));
+        var colleague = new FakeProject { State = _project.State };
+        Assert.Contains(colleague.Translate(Service("web", mount)).Findings, finding => finding.IsRefusal);
+    }
+
+    [Fact]
+    public void A_missing_read_only_path_gets_a_note_at_every_deployment()
+    {
+        var web = Service("web", "conf:/conf:ro", "site.conf:/conf/site.conf:ro");
+        _project.Add("site.conf").Deploy(web);
+        var note = Assert.Single(_project.Translate(web).Findings);
+        Assert.Equal(("conf does not exist here, so /conf is an empty folder", false), (note.Text, note.IsRefusal));
+    }
+
+    [Fact]
+    public void Files_in_a_data_folder_get_a_note_until_it_is_listed()
+    {
+        var web = Service("web", "dist:/www");
+        _project.Deploy(web);
+        Assert.Empty(_project.Translate(web).Findings);
+        Assert.Contains("not deployed", Assert.Single(_project.Add("dist/app.js").Translate(web).Findings).Text, StringComparison.Ordinal);
+        Assert.Empty(_project.Translate(web, """, "x-data-folders": ["dist"]""").Findings);
+    }
+
+    [Fact]
     public void A_service_of_the_first_release_keeps_its_form_until_it_changes_and_then_its_update_order()
     {
         _project.Add("conf/site.conf", "one").Declare("web:1", "/cache");

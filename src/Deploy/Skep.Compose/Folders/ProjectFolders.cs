@@ -35,15 +35,16 @@ internal sealed class ProjectFolders
             from mounted in service.Value.Volumes ?? []
             where mounted.Type == "bind" && (IsInProject(mounted.Source) || files.IsBeside(mounted.Source))
             let adopted = state.FindFromCompose(service.Key, mounted.Target, DataKind.BindMount)
-            select new Use(service.Value, mounted, state.Last(ClusterName.Of(project.Name, service.Key)), adopted?.Source))
+            select new Use(service.Key, service.Value, mounted, state.Last(ClusterName.Of(project.Name, service.Key)), adopted?.Source))
             .ToLookup(use => use.Mounted.Source);
         _volumes = new(project, _uses.Select(uses => NameOf(uses.Key)), state);
         _declared = Declared(findings);
         // A folder's content does not include the data folders in it, so these come first.
         foreach (var uses in _uses.OrderByDescending(uses => uses.Key.Length))
         {
-            if (Choose(uses.Key, [.. uses]) is { } chosen)
-                _paths[uses.Key] = chosen;
+            _paths[uses.Key] = Choose(uses.Key, [.. uses]);
+            if (_paths[uses.Key] is not NodePath && !IsDeclared(uses.Key))
+                CheckMissing(_paths[uses.Key], uses, findings);
         }
         _volumes.Check(_paths.Values.OfType<DataFolder>(), findings);
     }
@@ -85,7 +86,29 @@ internal sealed class ProjectFolders
         return paths;
     }
 
-    private MountedPath? Choose(string source, List<Use> uses)
+    private bool IsDeclared(string source) => _declared.Any(folder => folder == source || IsBelow(source, folder));
+
+    private ProjectPath? Look(string source) => _files.Look(source, [.. DataBelow(source).Select(data => data.Path)]);
+
+    /// <summary>Compose mounts an empty folder for a missing path. Here, one checkout would do that to everybody's code.</summary>
+    private void CheckMissing(MountedPath path, IGrouping<string, Use> uses, Findings findings)
+    {
+        foreach (var use in uses.Where(use => (path is ShippedPath || use.HasShippedFiles) && Look(uses.Key) is null))
+        {
+            var (place, problem) = ($"services.{use.Key}.volumes", $"{path.Name} does not exist here");
+            if (use.HasShippedFiles)
+            {
+                findings.Refuse(place, $"{problem}, and an empty folder would replace the files at {use.Mounted.Target}. "
+                    + "Restore it, or remove the mount. To deploy an empty folder, create it");
+            }
+            else
+            {
+                findings.Note(place, $"{problem}, so {use.Mounted.Target} is an empty folder");
+            }
+        }
+    }
+
+    private MountedPath Choose(string source, List<Use> uses)
     {
         var name = NameOf(source);
         var isWritable = uses.Exists(use => !use.Mounted.ReadOnly);
@@ -95,19 +118,25 @@ internal sealed class ProjectFolders
 
         var (volume, exists) = _volumes.Of(name, mounts);
         var isMounted = _state.Running.Values.Any(spec => spec.TaskTemplate.Sources().Contains(volume));
-        var isDeclared = _declared.Any(folder => folder == source || IsBelow(source, folder));
-        if (isMounted && (isWritable || isDeclared))
+        var isDeclared = IsDeclared(source);
+        if (isMounted && isDeclared)
             return new DataFolder(name, volume, Note: null, Seed: null);
 
-        var found = _files.Look(source, [.. DataBelow(source).Select(data => data.Path)]);
+        var found = Look(source);
         var isEmpty = found is null
             || (found is { IsFolder: true, Problem: null } && found.Files.All(file => s_placeholders.Contains(file.Name)));
+        var isDatabase = found?.Entries.Any(entry => s_databaseFiles.Contains(entry.Name) && entry.Path.Count('/') <= 2) == true;
+        var notCopied = found?.Problem ?? (isDatabase ? "it holds a local database" : null);
+        DataFolder Data(string why, ProjectPath? seed) => new(name, volume, $"{name} is the volume {volume}: {why}", seed);
+        if (isMounted && isWritable)
+        {
+            return isEmpty || notCopied is not null
+                ? new DataFolder(name, volume, Note: null, Seed: null)
+                : Data($"its files here are not deployed. List it under {DataKey} to confirm that. If they are code, add :ro", null);
+        }
         if (found is { IsFolder: false })
             return new ShippedPath(name, found);
-        if (isEmpty && !isDeclared && !IsInProject(source))
-            return null;
 
-        DataFolder Data(string why, ProjectPath? seed) => new(name, volume, $"{name} is the volume {volume}: {why}", seed);
         var (owner, import) = (found is null ? null : new ProjectPath([found.Root]), $"skep volume import {volume} {name}");
         if (isDeclared)
         {
@@ -115,8 +144,6 @@ internal sealed class ProjectFolders
                 ? Data($"a new one starts empty, because {problem}. To copy the folder: {import}", owner)
                 : Data("a new one starts with the folder's files, and later edits are not deployed", isEmpty ? owner : found);
         }
-        var isDatabase = found?.Entries.Any(entry => s_databaseFiles.Contains(entry.Name) && entry.Path.Count('/') <= 2) == true;
-        var notCopied = found?.Problem ?? (isDatabase ? "it holds a local database" : null);
         // A failed first deployment leaves the record of a volume that is still to get its files.
         if (exists && !isEmpty && notCopied is null && uses.Exists(IsImageVolume))
             return Data("it gets the folder's files only if it is empty", found);
@@ -126,7 +153,7 @@ internal sealed class ProjectFolders
         {
             return Data(uses.Exists(use => use.WasShipped)
                 ? $"it starts empty. To keep what the running task has written there, first copy it with skep service cp, then run: {import}"
-                : "the folder is empty, so it is taken for data", owner);
+                : $"{(found is null ? "it does not exist here" : "the folder is empty")}, so it is taken for data", owner);
         }
         if (!isWritable || uses.Exists(use => use.WasShipped))
             return new ShippedPath(name, found ?? s_empty);
@@ -142,11 +169,22 @@ internal sealed class ProjectFolders
     /// <summary>docker stack deploy mounts the project's paths from the node, and so did release 0.2.0 for those outside.</summary>
     private Mount? FindOnNode(string source, List<Mount> mounts, bool isWritable)
     {
-        var samePath = _state.Running.Values.Concat(_state.Released.Values)
-            .SelectMany(spec => spec.Mounts()).Where(mount => mount.Source == source);
-        return mounts.Concat(isWritable ? samePath : [])
+        var binds = _state.Running.Values.Concat(_state.Released.Values).SelectMany(spec => spec.Mounts())
+            .Concat(_state.FromCompose.Where(data => data.Kind == DataKind.BindMount)
+                .Select(data => new Mount { Type = "bind", Source = data.Source }));
+        var sameFolder = binds.Where(mount => mount.Type == "bind" && IsSameFolder(source, mount.Source));
+        return mounts.Concat(isWritable ? sameFolder : [])
             .FirstOrDefault(mount => mount.Type == "bind" && ((isWritable && !mount.ReadOnly) || !IsInProject(source)));
     }
+
+    /// <summary>
+    /// The node's checkout is seldom at the same path as this one. So its path need only end alike, if no other mount of
+    /// the file stands for it.
+    /// </summary>
+    private bool IsSameFolder(string source, string onNode) => onNode == source
+        || (onNode.EndsWith($"/{NameOf(source).Replace("../", "", StringComparison.Ordinal)}", StringComparison.Ordinal)
+            && !_project.Services.Values.Any(service => service.Volumes?.Any(mounted => mounted.Source == onNode) == true)
+            && !_uses.Any(uses => uses.Key != source && uses.Any(use => use.LastMount?.Source == onNode)));
 
     /// <summary>Whether another service may write to it through a folder above.</summary>
     private bool IsBelowWritable(string source) =>
@@ -157,7 +195,7 @@ internal sealed class ProjectFolders
 
     /// <param name="Last">The service in the cluster.</param>
     /// <param name="Adopted">The path on the node from which docker compose has mounted it.</param>
-    private sealed record Use(Model.Service Service, Mounted Mounted, ServiceSpec? Last, string? Adopted)
+    private sealed record Use(string Key, Model.Service Service, Mounted Mounted, ServiceSpec? Last, string? Adopted)
     {
         public string Target => Mounted.Target.TrimEnd('/');
 
@@ -167,5 +205,16 @@ internal sealed class ProjectFolders
         public bool WasShipped => LastMount is { } mount
             ? mount is { Type: "tmpfs", ReadOnly: true } || Docker.VolumeLabels.IsFiles(mount.Source)
             : Last?.TaskTemplate.ContainerSpec?.Configs?.Any(config => IsBelow(config.File?.Name ?? "", Target)) == true;
+
+        /// <summary>Whether the service has files there that none of its other mounts explains.</summary>
+        public bool HasShippedFiles => Last?.TaskTemplate.ContainerSpec is { } container
+            && (container.Configs ?? []).Select(config => config.File).Concat((container.Secrets ?? []).Select(secret => secret.File))
+                .Select(file => file?.Name ?? "")
+                .Except(MountTranslation.FileTargets(Service))
+                .Any(file => MountWith(file) == Mounted);
+
+        private Mounted? MountWith(string file) => Service.Volumes!
+            .Where(mounted => file == mounted.Target || IsBelow(file, mounted.Target))
+            .MaxBy(mounted => mounted.Target.Length);
     }
 }

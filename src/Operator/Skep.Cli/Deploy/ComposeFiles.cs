@@ -29,7 +29,7 @@ internal sealed class ComposeFiles(string folder, IReadOnlyDictionary<string, st
         .FirstOrDefault(parent => Path.Exists(Path.Combine(parent, ".git")));
 
     public bool IsBeside(string path) =>
-        (Repository is not null && $"{path}/".StartsWith($"{Repository}/", StringComparison.Ordinal) && Path.Exists(path))
+        (Repository is not null && $"{path}/".StartsWith($"{Repository}/", StringComparison.Ordinal))
         || (File.Exists(path) && !s_system.Any(system => path.StartsWith(system, StringComparison.Ordinal))
             && new FileInfo(path).Length is > 0 and <= MaxTextBytes
             && Look(path, []) is { Problem: null, Root.Content: [_, ..] content } && !content.Contains((byte)0));
