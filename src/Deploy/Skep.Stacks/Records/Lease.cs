@@ -40,13 +40,15 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         await ReadAsync(cancellation) is { } config && TokenOf(config).Length > 0 ? HolderOf(config) : null;
 
     /// <param name="activity">What the holder does, for those who wait: "skep deploy".</param>
+    /// <param name="seen">When this command first saw each version of a lease.</param>
     /// <param name="pause">Waits between two attempts.</param>
     /// <exception cref="LeaseBusyException">Somebody else still holds it after the timeout.</exception>
     public async Task AcquireAsync(
-        string activity, TimeSpan timeout, Func<CancellationToken, Task> pause, CancellationToken cancellation)
+        string activity, TimeSpan timeout, Dictionary<(string Id, ulong Version), long> seen,
+        Func<CancellationToken, Task> pause, CancellationToken cancellation)
     {
         var clock = context.Clock;
-        var (began, seen, seenSince) = (clock.GetTimestamp(), default((string, ulong)), 0L);
+        var began = clock.GetTimestamp();
         _holder = $"{activity} by {context.User}";
         for (; ; await pause(cancellation))
         {
@@ -56,9 +58,16 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
                 await context.Api.EnsureDeletedAsync($"/configs/{config.ID}", cancellation);
                 config = null;
             }
-            if (config is not null && seen != (config.ID, config.Version.Index))
-                (seen, seenSince) = ((config.ID, config.Version.Index), clock.GetTimestamp());
-            if ((config is null || clock.GetElapsedTime(seenSince) > Duration) && await TryWriteAsync(config, _token, cancellation))
+            if (config is not null && seen.TryAdd(VersionOf(config), clock.GetTimestamp()))
+            {
+                // A killed command leaves several leases. Watching them all from now lets them expire together.
+                var all = await context.Api.ListAsync<Types.Config>(
+                    "/configs", cancellation, ("label", $"{RecordLabels.Kind}={RecordLabels.Lease}"));
+                foreach (var other in all)
+                    seen.TryAdd(VersionOf(other), clock.GetTimestamp());
+            }
+            var isFree = config is null || clock.GetElapsedTime(seen[VersionOf(config)]) > Duration;
+            if (isFree && await TryWriteAsync(config, _token, cancellation))
                 return;
             if (clock.GetElapsedTime(began) > timeout + Duration)
                 throw new LeaseBusyException(
@@ -97,6 +106,8 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
             context.Progress.Report($"note: the lock on {Title} expires in {Duration.TotalSeconds:0} s: {e.Message}");
         }
     }
+
+    private static (string, ulong) VersionOf(Types.Config config) => (config.ID, config.Version.Index);
 
     private static string TokenOf(Types.Config config) => config.Spec.Labels?.GetValueOrDefault(TokenLabel) ?? "";
 

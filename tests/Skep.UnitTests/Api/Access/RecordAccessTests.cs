@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Docker.Access;
@@ -70,6 +71,31 @@ public sealed class RecordAccessTests : IAsyncLifetime
         Assert.Empty(await ListAsync(host, RecordLabels.Volume));
     }
 
+    [Theory]
+    [InlineData("admin")]
+    [InlineData("developer@red")]
+    public async Task The_leases_of_a_killed_command_expire_together(string permit)
+    {
+        var (clock, cancellation) = (new FakeTimeProvider(), TestContext.Current.CancellationToken);
+        using var api = DockerApi.Connect($"unix://{_teams.As(permit).SocketPath}", permit: Permit.Parse(permit));
+        var context = new DeployContext(api, clock, new LineProgress(_ => { }));
+        async Task LockAsync(Leases leases)
+        {
+            await leases.LockProjectAsync("shop", TimeSpan.FromHours(1), cancellation);
+            await leases.LockVolumesAsync(["shop_a", "shop_b"], TimeSpan.FromHours(1), cancellation);
+        }
+        await using var killed = new Leases(context, "killed");
+        await LockAsync(killed);
+
+        var waits = new Waits();
+        await using var next = new Leases(context with { Progress = waits }, "next");
+        var locking = LockAsync(next);
+        while (await Task.WhenAny(locking, Task.Delay(50, cancellation)) != locking)
+            clock.Advance(TimeSpan.FromSeconds(2));
+        await locking;
+        Assert.EndsWith("project shop", Assert.Single(waits), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_admin_who_moves_the_volume_of_a_namespace_changes_its_own_record()
     {
@@ -130,4 +156,15 @@ public sealed class RecordAccessTests : IAsyncLifetime
         ["Labels"] = new JsonObject { [RecordLabels.Kind] = kind, [RecordLabels.Project] = "shop", [$"{RecordLabels.Prefix}note"] = note },
         ["Data"] = "eA==",
     }.ToJsonString();
+
+    private sealed class Waits : HashSet<string>, IDeployProgress
+    {
+        public void Planned(Skep.Planning.DeployPlan plan)
+        {
+        }
+
+        public void Report(string line) => Add(line);
+
+        public void Waiting(string line) => Add(line);
+    }
 }
