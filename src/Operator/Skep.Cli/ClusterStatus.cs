@@ -11,7 +11,10 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
     public IReadOnlyList<Types.Node> Nodes { get; } = [.. nodes.OrderBy(node => node.Description.Hostname, StringComparer.Ordinal)];
 
     public IReadOnlyList<(string Name, ulong Running, ulong Desired)> Services { get; } =
-        [.. services.Select(service => (service.Spec.Name, service.ServiceStatus?.RunningTasks ?? 0, (RunsByTheClock(service) ? service.ServiceStatus?.RunningTasks : service.ServiceStatus?.DesiredTasks - Docker.RegistryReplicas.Spare(service, nodes)) ?? 0)).OrderBy(service => service.Name, StringComparer.Ordinal)];
+    [
+        .. services.Select(service => (service.Spec.Name, service.ServiceStatus?.RunningTasks ?? 0, DesiredOf(service, nodes)))
+            .OrderBy(service => service.Name, StringComparer.Ordinal),
+    ];
 
     public IReadOnlyList<ErrandStatus> Errands => errands;
 
@@ -64,4 +67,17 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
     /// <summary>Such a service lacks nothing between its runs.</summary>
     private static bool RunsByTheClock(Types.Service service) => (service.JobStatus is not null || service.Spec.TaskTemplate.RestartPolicy?.Condition is "none" or "on-failure")
         && Wire.AutomationLabels.HasSchedule(new() { Labels = { service.Spec.Labels ?? [] } });
+
+    /// <summary>The tasks that should run now. Managers go on counting those of a job that have completed.</summary>
+    private static ulong DesiredOf(Types.Service service, IEnumerable<Types.Node> nodes)
+    {
+        if (service.ServiceStatus is not { } status)
+            return 0;
+        if (RunsByTheClock(service))
+            return status.RunningTasks;
+        if (service.Spec.Mode is { ReplicatedJob: null, GlobalJob: null })
+            return status.DesiredTasks - Docker.RegistryReplicas.Spare(service, nodes);
+        var total = service.Spec.Mode.ReplicatedJob?.TotalCompletions ?? status.DesiredTasks;
+        return Math.Min(status.DesiredTasks, total - Math.Min(total, status.CompletedTasks));
+    }
 }

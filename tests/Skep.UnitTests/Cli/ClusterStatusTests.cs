@@ -38,4 +38,16 @@ public sealed class ClusterStatusTests
     {
         Assert.True(new ClusterStatus(Nodes, [], [], Addresses.None).IsWhole);
     }
+
+    [Theory]
+    [InlineData("""{"ReplicatedJob":{"MaxConcurrent":1,"TotalCompletions":1}}""", 1, true)]
+    [InlineData("""{"ReplicatedJob":{"MaxConcurrent":1,"TotalCompletions":1}}""", 0, false)]
+    [InlineData("""{"ReplicatedJob":{"MaxConcurrent":1,"TotalCompletions":3}}""", 2, false)]
+    [InlineData("""{"GlobalJob":{}}""", 1, true)]
+    public void A_completed_job_misses_no_tasks(string mode, int completed, bool isWhole)
+    {
+        var services = DockerObject.List<Service>(
+            $$"""[{"Spec":{"Name":"job","Mode":{{mode}} },"ServiceStatus":{"DesiredTasks":1,"CompletedTasks":{{completed}} } }]""");
+        Assert.Equal(isWhole ? 0ul : 1ul, new ClusterStatus(Nodes, services, [], Addresses.None).Services[0].Desired);
+    }
 }
