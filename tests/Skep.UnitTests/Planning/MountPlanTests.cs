@@ -62,6 +62,18 @@ public sealed class MountPlanTests : PlanFixture
     }
 
     [Fact]
+    public void An_unprotected_volume_that_a_rename_or_a_removal_leaves_behind_is_named()
+    {
+        static WantedService Cache(string name) => With(Wanted(name, $"{name}-1") with { Data = [] }, spec =>
+            (spec.Mounts()[0].Target, spec.Mounts()[0].VolumeOptions!.Labels![Docker.VolumeLabels.Unprotected]) = ("/data", "true"));
+        Deploy(Cache("cache"));
+        Assert.Empty(Plan(WithVariable(Cache("cache"), "2")).Findings);
+        Assert.Contains("'name: cache-1'", Assert.Single(Plan(Cache("redis")).Findings).Text, StringComparison.Ordinal);
+        Remove("cache");
+        Assert.Contains("former node", Assert.Single(Plan(Cache("cache")).Findings).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Swapped_volumes_get_notes()
     {
         static WantedService Mounting(string name, string volume) =>

@@ -7,7 +7,32 @@ namespace Skep.Planning.Checks;
 internal static class DataHints
 {
     public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
-        [.. FormerVolumes(plan, cluster), .. RenamedProject(plan, cluster), .. UnknownVolumes(plan, cluster, options)];
+    [
+        .. FormerVolumes(plan, cluster), .. UnprotectedVolumes(plan, cluster), .. RenamedProject(plan, cluster),
+        .. UnknownVolumes(plan, cluster, options),
+    ];
+
+    /// <summary>They have no record and are named after their service, so they survive neither a rename nor skep down.</summary>
+    private static IEnumerable<Finding> UnprotectedVolumes(DeployPlan plan, ClusterFacts cluster)
+    {
+        static IEnumerable<Mount> MountsOf(ServiceSpec? spec) => (spec?.Mounts() ?? []).Where(VolumeLabels.IsUnprotected);
+        foreach (var step in plan.Services.Where(step => step is { Action: ServiceAction.Create, Wanted.Home: null }))
+        {
+            var targets = MountsOf(step.Spec).Select(mount => mount.Target).ToHashSet();
+            var renamed = plan.Removed.Select(service => service.Spec).Where(spec => spec.Repository() == step.Spec.Repository());
+            var place = $"services.{step.Wanted.Key}.volumes";
+            foreach (var mount in renamed.SelectMany(MountsOf).Where(mount => targets.Contains(mount.Target)))
+            {
+                yield return new(place, $"{mount.Target} starts empty. To keep the data of the removed service, mount a volume "
+                    + $"with 'name: {UnprotectedHome.NameOf(mount)}' there", IsRefusal: false);
+            }
+            foreach (var mount in MountsOf(cluster.Releases.Current?.FindService(step.Name)?.Spec).Where(mount => targets.Contains(mount.Target)))
+            {
+                yield return new(place, $"{mount.Target} is empty unless the task starts on its former node. To keep the data, "
+                    + $"mount a volume with 'name: {UnprotectedHome.NameOf(mount)}' there", IsRefusal: false);
+            }
+        }
+    }
 
     /// <summary>A service that was removed by hand comes back with another volume at the same path.</summary>
     private static IEnumerable<Finding> FormerVolumes(DeployPlan plan, ClusterFacts cluster) =>
