@@ -24,8 +24,8 @@ public sealed class CopyTests : IDisposable
         near.Connect((IPEndPoint)_listener.LocalEndpoint);
         var far = _listener.AcceptTcpClient();
         _connections.AddRange([near, far]);
-        _ = Task.Factory.StartNew(new CopySource(From, Reader(far), Writer(far)).Run, TaskCreationOptions.LongRunning);
-        _target = new CopyTarget(To, Reader(near), Writer(near));
+        _ = Task.Factory.StartNew(new CopySource(Folders(From), Reader(far), Writer(far)).Run, TaskCreationOptions.LongRunning);
+        _target = new CopyTarget(Folders(To), Reader(near), Writer(near));
     }
 
     private string From => $"{_folder}/from";
@@ -134,14 +134,41 @@ public sealed class CopyTests : IDisposable
     }
 
     [Fact]
-    public void The_copy_is_marked_and_the_original_is_not()
+    public void Marks_are_neither_copied_nor_changed()
     {
-        _target.Turn(isCopyHere: true);
-        Assert.True(CopyMark.Has($"{To}/data"));
-        _target.Turn(isCopyHere: false);
+        Disk.SetAttribute($"{From}/data", CopyMark.Attribute, [1]);
         Pass();
-        Assert.False(CopyMark.Has($"{To}/data"));
-        Assert.True(CopyMark.Has($"{From}/data"));
+        Assert.Equal((true, false), (CopyMark.Has($"{From}/data"), CopyMark.Has($"{To}/data")));
+
+        Disk.RemoveAttribute($"{From}/data", CopyMark.Attribute);
+        Disk.SetAttribute($"{To}/data", CopyMark.Attribute, [1]);
+        Pass();
+        Assert.Equal((false, true), (CopyMark.Has($"{From}/data"), CopyMark.Has($"{To}/data")));
+    }
+
+    [Theory]
+    [InlineData(VolumeLayout.Incoming)]
+    [InlineData(VolumeLayout.Aside)]
+    public void Reserved_names_are_left_alone_only_at_the_top(string name)
+    {
+        Directory.CreateDirectory($"{From}/data/{name}/theirs");
+        Directory.CreateDirectory($"{From}/data/nested/{name}");
+        Directory.CreateDirectory($"{To}/data/{name}/ours");
+        Directory.CreateDirectory($"{To}/data/nested/{name}/stale");
+
+        Pass();
+
+        Assert.Equal(["ours"], Disk.Names($"{To}/data/{name}"));
+        Assert.Empty(Disk.Names($"{To}/data/nested/{name}"));
+    }
+
+    [Fact]
+    public void Free_space_and_birth_times_are_read()
+    {
+        var free = new DriveInfo(From).AvailableFreeSpace;
+        Assert.InRange(Disk.FreeSpace(From), free / 2, free * 2);
+        var facts = Disk.Look(From)!.Value;
+        Assert.True(facts.Birth == 0 || Math.Abs(facts.Changed - facts.Birth) < 60_000_000_000);
     }
 
     [Fact]
@@ -171,6 +198,8 @@ public sealed class CopyTests : IDisposable
                 Add($"{path}/{name}");
         }
     }
+
+    private static Dictionary<string, string> Folders(string root) => new() { ["volume"] = $"{root}/data" };
 
     private static BinaryReader Reader(TcpClient client) => new(new BufferedStream(client.GetStream()));
 

@@ -21,16 +21,6 @@ internal enum CopyMessage : byte
     Fault = 5,
 }
 
-/// <summary>What the side that gets the copy wants.</summary>
-internal enum CopyRequest : byte
-{
-    /// <summary>All files, and the contents that it then asks for.</summary>
-    Pass = 1,
-
-    /// <summary>That the data there is a copy from now on, or the original.</summary>
-    Mark = 2,
-}
-
 /// <summary>A file of the side with the data.</summary>
 /// <param name="Path">The volume, and what is below it.</param>
 /// <param name="Target">Where a link leads; empty for anything else.</param>
@@ -49,7 +39,8 @@ internal sealed record CopyEntry(string Path, FileFacts Facts, string Target, IR
         output.Write(f.Inode);
         output.Write(f.FileSystem);
         output.Write(f.Device);
-        output.Write(f.Modified);
+        output.Write((long)(f.Modified >> 64));
+        output.Write((ulong)f.Modified);
         output.Write(f.Changed);
         output.Write(Target);
         output.Write7BitEncodedInt(Attributes.Count);
@@ -64,7 +55,7 @@ internal sealed record CopyEntry(string Path, FileFacts Facts, string Target, IR
     public static CopyEntry Read(BinaryReader input)
     {
         var path = input.ReadString();
-        var facts = new FileFacts(input.ReadUInt32(), input.ReadUInt32(), input.ReadUInt32(), input.ReadInt64(), input.ReadInt64(), input.ReadUInt32(), input.ReadUInt64(), input.ReadUInt64(), input.ReadUInt64(), input.ReadInt64(), input.ReadInt64());
+        var facts = new FileFacts(input.ReadUInt32(), input.ReadUInt32(), input.ReadUInt32(), input.ReadInt64(), input.ReadInt64(), input.ReadUInt32(), input.ReadUInt64(), input.ReadUInt64(), input.ReadUInt64(), new Int128(input.ReadUInt64(), input.ReadUInt64()), input.ReadInt64(), 0);
         var target = input.ReadString();
         var attributes = new Dictionary<string, byte[]>();
         for (var left = input.Read7BitEncodedInt(); left > 0; left--)

@@ -3,29 +3,19 @@ using Skep.Volumes.Files;
 namespace Skep.Volumes.Copying;
 
 /// <summary>The side with the data: it tells what is there, and sends what the other side asks for.</summary>
-/// <param name="root">The folder with the volumes.</param>
-internal sealed class CopySource(string root, BinaryReader input, BinaryWriter output)
+/// <param name="folders">The directory of each volume.</param>
+internal sealed class CopySource(IReadOnlyDictionary<string, string> folders, BinaryReader input, BinaryWriter output)
 {
     private readonly byte[] _part = new byte[Blocks.InPart * Blocks.Size];
     private readonly byte[] _own = new byte[Blocks.InPart * Blocks.HashSize];
-
-    /// <summary>If set, the root is the content of this one volume. It is a user's folder, and is never changed.</summary>
-    public string? Volume { get; init; }
 
     /// <summary>Does what the other side asks for until it ends.</summary>
     public void Run()
     {
         try
         {
-            // Whatever it was before: what others are copied from is no copy.
-            Mark(isCopy: false);
             while (true)
-            {
-                if ((CopyRequest)input.ReadByte() == CopyRequest.Pass)
-                    Pass(seed: input.ReadInt64(), isLast: input.ReadBoolean());
-                else
-                    Mark(isCopy: input.ReadBoolean());
-            }
+                Pass(seed: input.ReadInt64(), isLast: input.ReadBoolean());
         }
         catch (EndOfStreamException)
         {
@@ -40,16 +30,10 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
         }
     }
 
-    private void Mark(bool isCopy)
-    {
-        if (Volume is null)
-            CopyMark.Set(root, isCopy);
-    }
-
     private void Pass(long seed, bool isLast)
     {
         // Programs may change mapped files without changing their times, until the changes have been written to the disk.
-        var volumes = Volume is null ? Disk.Names(root) : [Volume];
+        var volumes = folders.Keys.ToList();
         foreach (var volume in isLast ? [] : volumes)
             Disk.Flush(Full(volume));
         var began = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks * 100;
@@ -67,7 +51,11 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
     {
         var full = Full(path);
         if (Disk.Look(full) is not { } facts)
+        {
+            if (!path.Contains('/'))
+                Disk.Names(full);
             return;
+        }
         List<string> names;
         try
         {
@@ -81,7 +69,7 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
             // It has just been removed. The next pass knows.
             return;
         }
-        foreach (var name in names)
+        foreach (var name in names.Where(name => path.Contains('/') || !VolumeLayout.IsReserved(name)))
             Tell($"{path}/{name}");
     }
 
@@ -135,5 +123,5 @@ internal sealed class CopySource(string root, BinaryReader input, BinaryWriter o
         output.Write(bytes);
     }
 
-    private string Full(string path) => Volume is null ? $"{root}/{path}" : root + path[Volume.Length..];
+    private string Full(string path) => path.Split('/', 2) is [var volume, var rest] ? $"{folders[volume]}/{rest}" : $"{folders[path]}/.";
 }

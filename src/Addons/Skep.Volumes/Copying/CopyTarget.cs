@@ -13,8 +13,8 @@ public sealed record PassResult(long Files, long Size, long Sent);
 /// The side that gets a copy. Each pass makes it the same as the data was at some moment of the pass. While programs change the data, the next pass has only their changes to bring; the last
 /// one, when nobody changes it any more, gives a true copy.
 /// </summary>
-/// <param name="root">The folder with the volumes that become copies. What is only in them goes.</param>
-internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter output)
+/// <param name="folders">The directory of each volume that becomes a copy. What is only in them goes.</param>
+internal sealed class CopyTarget(IReadOnlyDictionary<string, string> folders, BinaryReader input, BinaryWriter output)
 {
     /// <summary>Some file systems note times only so exactly, in nanoseconds.</summary>
     private const long Inexact = 2_000_000_000;
@@ -34,7 +34,6 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
     public PassResult Pass(bool isLast, Action<long, long> progress, bool isLasting = true)
     {
         _pass++;
-        output.Write((byte)CopyRequest.Pass);
         output.Write(_hashes.Seed);
         output.Write(isLast);
         output.Flush();
@@ -42,7 +41,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
         while (Next() == CopyMessage.Entry)
             Take(CopyEntry.Read(input), list);
         var settled = input.ReadInt64() - Inexact;
-        var volumes = Disk.Names(root);
+        var volumes = folders.Keys.ToList();
         volumes.ForEach(RemoveOthers);
         var sent = ReadContents(list, progress);
         foreach (var (path, present) in list.Names)
@@ -54,15 +53,6 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
             volumes.ForEach(volume => Disk.Flush(Full(volume)));
         _settled = settled;
         return new PassResult(list.Files, list.Size, sent);
-    }
-
-    /// <summary>Says which side has the copy from now on. Only that one may be replaced later.</summary>
-    public void Turn(bool isCopyHere)
-    {
-        CopyMark.Set(root, isCopyHere);
-        output.Write((byte)CopyRequest.Mark);
-        output.Write(!isCopyHere);
-        output.Flush();
     }
 
     /// <summary>Makes what has no content, and notes whose content is needed.</summary>
@@ -110,7 +100,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
 
     private void RemoveOthers(string folder)
     {
-        foreach (var name in Disk.Names(Full(folder)))
+        foreach (var name in Disk.Names(Full(folder)).Where(name => folder.Contains('/') || !VolumeLayout.IsReserved(name)))
         {
             var path = $"{folder}/{name}";
             if (!_known.TryGetValue(path, out var known) || known.Pass != _pass)
@@ -231,7 +221,7 @@ internal sealed class CopyTarget(string root, BinaryReader input, BinaryWriter o
 
     private static long Whole(long size) => size / Blocks.Size * Blocks.Size;
 
-    private string Full(string path) => $"{root}/{path}";
+    private string Full(string path) => path.Split('/', 2) is [var volume, var rest] ? $"{folders[volume]}/{rest}" : $"{folders[path]}/.";
 
     /// <summary>What one pass has heard of.</summary>
     private sealed class CopyList

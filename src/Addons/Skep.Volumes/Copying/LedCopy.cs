@@ -25,11 +25,11 @@ internal sealed class LedCopy(CopyTarget target, Stream leader) : LedProgram(lea
             case Others:
                 return string.Join(' ', Disk.Names(HelperPrograms.Root).Where(volume => Disk.Names(HelperPrograms.Root + volume).Count > 0 && !CopyMark.Has(HelperPrograms.Root + volume)));
             case Pass or LastPass:
-                target.Turn(isCopyHere: true);
+                CopyMark.Set(HelperPrograms.Root, isCopy: true);
                 var result = target.Pass(task == LastPass, Tell);
                 return string.Create(CultureInfo.InvariantCulture, $"{result.Files} {result.Size} {result.Sent}");
             default:
-                target.Turn(task == IsCopy);
+                CopyMark.Set(HelperPrograms.Root, task == IsCopy);
                 return "";
         }
     }

@@ -9,9 +9,9 @@ internal sealed class LocalCopy : IDisposable
 
     private readonly List<IDisposable> _pipes = [];
 
-    /// <param name="from">The folder with the volumes.</param>
-    /// <param name="to">The folder with their copies.</param>
-    public LocalCopy(string from, string to)
+    /// <param name="from">The directory of each volume.</param>
+    /// <param name="to">The directory of each copy.</param>
+    public LocalCopy(IReadOnlyDictionary<string, string> from, IReadOnlyDictionary<string, string> to)
     {
         var (requests, asked) = Pipe();
         var (answers, told) = Pipe();

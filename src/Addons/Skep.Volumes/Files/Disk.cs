@@ -15,6 +15,7 @@ internal static partial class Disk
     private const int BesideLinks = 0x100;
     private const int AtWorkingFolder = -100;
     private const uint BasicFacts = 0x7FF;
+    private const uint BirthTime = 0x800;
     private const int NameInEntry = 19;
     private const int ReadWrite = 2;
     private const int Create = 0x40;
@@ -30,14 +31,14 @@ internal static partial class Disk
     public static unsafe FileFacts? Look(string path)
     {
         var facts = stackalloc byte[256];
-        if (statx(AtWorkingFolder, Bytes(path), BesideLinks, BasicFacts, facts) != 0)
+        if (statx(AtWorkingFolder, Bytes(path), BesideLinks, BasicFacts | BirthTime, facts) != 0)
             return Marshal.GetLastPInvokeError() is NotFound or 20 ? null : throw Failure(path);
         var fields = new ReadOnlySpan<byte>(facts, 256);
         uint Number(int at) => BinaryPrimitives.ReadUInt32LittleEndian(new ReadOnlySpan<byte>(facts + at, 4));
         ulong Long(int at) => BinaryPrimitives.ReadUInt64LittleEndian(new ReadOnlySpan<byte>(facts + at, 8));
         ulong Device(int at) => ((ulong)Number(at) << 32) | Number(at + 4);
-        long Time(int at) => ((long)Long(at) * 1_000_000_000) + Number(at + 8);
-        return new FileFacts(BinaryPrimitives.ReadUInt16LittleEndian(fields[28..]), Number(20), Number(24), (long)Long(40), (long)Long(48) * 512, Number(16), Long(32), Device(136), Device(128), Time(112), Time(96));
+        Int128 Time(int at) => ((Int128)(long)Long(at) * 1_000_000_000) + Number(at + 8);
+        return new FileFacts(BinaryPrimitives.ReadUInt16LittleEndian(fields[28..]), Number(20), Number(24), (long)Long(40), (long)Long(48) * 512, Number(16), Long(32), Device(136), Device(128), Time(112), (long)Time(96), (Number(0) & BirthTime) == 0 ? 0 : (long)Time(80));
     }
 
     /// <summary>The names of what is in a folder.</summary>
@@ -113,7 +114,7 @@ internal static partial class Disk
             Check(lremovexattr(bytes, Bytes(name)), path);
         foreach (var (name, value) in attributes.Where(wanted => !present.TryGetValue(wanted.Key, out var there) || !there.AsSpan().SequenceEqual(wanted.Value)))
             SetAttribute(path, name, value);
-        long[] times = [facts.Modified / 1_000_000_000, facts.Modified % 1_000_000_000, facts.Modified / 1_000_000_000, facts.Modified % 1_000_000_000];
+        long[] times = [(long)(facts.Modified / 1_000_000_000), (long)(facts.Modified % 1_000_000_000), (long)(facts.Modified / 1_000_000_000), (long)(facts.Modified % 1_000_000_000)];
         Check(utimensat(AtWorkingFolder, bytes, times, BesideLinks), path);
     }
 
@@ -171,6 +172,15 @@ internal static partial class Disk
     {
         using var opened = Open(path, WithoutWaiting);
         Check(opened.IsInvalid ? -1 : fsync(opened), path);
+    }
+
+    /// <summary>The bytes that are available on the file system of a path, without those reserved for root.</summary>
+    public static long FreeSpace(string path)
+    {
+        // struct statvfs: f_frsize is the second field, and f_bavail the fifth.
+        var fields = new long[16];
+        Check(statvfs(Bytes(path), fields), path);
+        return fields[1] * fields[4];
     }
 
     /// <summary>From now on this process sees nothing but a folder, wherever links in it lead.</summary>
@@ -267,6 +277,9 @@ internal static partial class Disk
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial long lseek(SafeFileHandle file, long offset, int whence);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int statvfs(byte[] path, [Out] long[] fields);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int syncfs(SafeFileHandle file);

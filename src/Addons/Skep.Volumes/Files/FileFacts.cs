@@ -15,8 +15,12 @@ internal enum FileKind
 /// <param name="Mode">The kind of the file, and who may do what with it.</param>
 /// <param name="Allocated">The bytes that it takes on the disk.</param>
 /// <param name="Links">Under how many names it is known.</param>
+/// <param name="Modified">Programs can set dates beyond the year 2262, where 64 bits end.</param>
 /// <param name="Changed">When its content, or anything else of it, was changed last. No program can set this.</param>
-internal readonly record struct FileFacts(uint Mode, uint Owner, uint Group, long Size, long Allocated, uint Links, ulong Inode, ulong FileSystem, ulong Device, long Modified, long Changed)
+/// <param name="Birth">When it was created; 0 if the file system does not record that.</param>
+internal readonly record struct FileFacts(
+    uint Mode, uint Owner, uint Group, long Size, long Allocated, uint Links,
+    ulong Inode, ulong FileSystem, ulong Device, Int128 Modified, long Changed, long Birth)
 {
     private const uint KindBits = 0xF000;
 

@@ -39,7 +39,7 @@ public static class HelperPrograms
         await connection.WriteAsync(new[] { Source }, cancellation);
         // Links in the volumes lead nowhere else from now on.
         Disk.StayIn(root);
-        await Task.Factory.StartNew(() => new CopySource(Root, Reader(connection), Writer(connection)).Run(), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Task.Factory.StartNew(() => new CopySource(FoldersIn(Root), Reader(connection), Writer(connection)).Run(), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     /// <summary>Runs where the copy comes to be.</summary>
@@ -58,7 +58,7 @@ public static class HelperPrograms
             return;
         await using var source = await accepting;
         Disk.StayIn(root);
-        await new LedCopy(new CopyTarget(Root, Reader(source), Writer(source)), leader).RunAsync(words, first, cancellation);
+        await new LedCopy(new CopyTarget(FoldersIn(Root), Reader(source), Writer(source)), leader).RunAsync(words, first, cancellation);
     }
 
     /// <summary>Runs beside volumes that are saved or restored.</summary>
@@ -157,6 +157,9 @@ public static class HelperPrograms
         client.Client.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
         return client;
     }
+
+    internal static Dictionary<string, string> FoldersIn(string root, string? under = null) =>
+        Disk.Names(root).ToDictionary(name => name, name => Directory.CreateDirectory($"{under ?? root}/{name}").FullName);
 
     private static BinaryReader Reader(Stream connection) => new(new BufferedStream(connection, BufferSize));
 

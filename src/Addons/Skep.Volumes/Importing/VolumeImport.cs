@@ -91,7 +91,7 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         {
             using var input = new BinaryReader(new BufferedStream(new BlockingStream(connection), BufferSize));
             using var output = new BinaryWriter(new BufferedStream(new BlockingStream(connection), BufferSize));
-            new CopySource(folder.DiskPath, input, output) { Volume = plan.Volume }.Run();
+            new CopySource(new Dictionary<string, string> { [plan.Volume] = folder.DiskPath }, input, output).Run();
         }, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
         var answer = await receiver.AskAsync(LedCopy.LastPass, cancellation, (done, total) =>

@@ -110,7 +110,7 @@ internal sealed class LedRestic(string root, string copies, Stream leader) : Led
                 DoLater();
                 break;
             case [Copy or CopyStill]:
-                (_copy ??= new LocalCopy(root, copies)).Target.Pass(isLast: task == CopyStill, Tell, isLasting: false);
+                (_copy ??= new LocalCopy(HelperPrograms.FoldersIn(root), HelperPrograms.FoldersIn(root, copies))).Target.Pass(isLast: task == CopyStill, Tell, isLasting: false);
                 break;
             case [(Save or SaveCopy) and var kind, var volume, var time, .. var excluded]:
                 return SaveFrom(kind == Save ? root : copies, volume, TimeOf(time), excluded);

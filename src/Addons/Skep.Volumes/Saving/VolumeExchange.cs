@@ -48,7 +48,7 @@ internal sealed class VolumeExchange(string root, string copies, string volume)
     {
         Disk.Remove(to);
         Directory.CreateDirectory(to);
-        using (var copy = new LocalCopy(from, to))
+        using (var copy = new LocalCopy(Helpers.HelperPrograms.FoldersIn(from), Helpers.HelperPrograms.FoldersIn(from, to)))
             copy.Target.Pass(isLast: true, (_, _) => { });
         Disk.Remove(from);
     }
