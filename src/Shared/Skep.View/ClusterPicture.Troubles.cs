@@ -61,6 +61,9 @@ public abstract partial class ClusterPicture
     /// <summary>How the last commit of each followed repository stands.</summary>
     protected virtual IReadOnlyList<Trouble> Repositories => [];
 
+    /// <summary>The services that never run, because their cron schedule cannot be used.</summary>
+    protected virtual IEnumerable<Trouble> InvalidSchedules => [];
+
     protected virtual ServiceNeeds NeedsOf(string serviceId) => ServiceNeeds.None;
 
     /// <summary>Since when tasks of a service have failed again and again; null if nobody has counted.</summary>
@@ -119,6 +122,7 @@ public abstract partial class ClusterPicture
             .. _addresses.Value.Troubles,
             .. Data.Troubles,
             .. Repositories.Where(repository => repository.Severity != "good"),
+            .. InvalidSchedules,
         ];
         long Tasks(Func<string, bool> state) => odd.Values.Sum(groups => groups.Where(group => state(group.State)).Sum(group => (long)group.Count));
         var worst = troubles.OrderByDescending(trouble => trouble.Severity == "critical").ToList();

@@ -1,20 +1,22 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cronos;
+using Skep.Cron;
 
 namespace Skep.Volumes.Saving;
 
 /// <summary>How a service wants its volumes saved: its labels skep.backup and skep.backup.KEY. They cannot say where, which is for the cluster's operator to decide.</summary>
 public sealed record BackupPolicy
 {
+    private static readonly CronTimes s_daily = new("@daily", zone: null);
+    private static readonly CronTimes s_weekly = new("@weekly", zone: null);
     private static readonly string[] s_periods = ["last", "hourly", "daily", "weekly", "monthly", "yearly"];
     private static readonly Dictionary<string, int> s_usuallyKept = new() { ["last"] = 3, ["daily"] = 7, ["weekly"] = 5, ["monthly"] = 12 };
 
     /// <summary>Null if backups are made by hand only.</summary>
-    public CronExpression? Schedule { get; private init; } = CronExpression.Daily;
+    public CronTimes? Schedule { get; private init; } = s_daily;
 
     /// <summary>When a restore is tried; null for never.</summary>
-    public CronExpression? Verify { get; private init; } = CronExpression.Weekly;
+    public CronTimes? Verify { get; private init; } = s_weekly;
 
     public bool Stops { get; private init; } = true;
 
@@ -69,8 +71,8 @@ public sealed record BackupPolicy
 
     private BackupPolicy With(string key, string value) => key.Split('.') switch
     {
-        ["" or "schedule"] => this with { Schedule = ScheduleOf(value, CronExpression.Daily) },
-        ["verify"] => this with { Verify = ScheduleOf(value, CronExpression.Weekly) },
+        ["" or "schedule"] => this with { Schedule = ScheduleOf(value, s_daily) },
+        ["verify"] => this with { Verify = ScheduleOf(value, s_weekly) },
         ["stop"] => this with { Stops = IsYes(value) || (VolumeLabels.IsNo(value) ? false : throw new FormatException($"'{value}' is neither true nor false")) },
         ["before"] => this with { Before = CommandOf(value) },
         ["after"] => this with { After = CommandOf(value) },
@@ -91,12 +93,22 @@ public sealed record BackupPolicy
 
     private static bool IsYes(string value) => value.ToUpperInvariant() is "TRUE" or "YES" or "ON";
 
-    private static CronExpression? ScheduleOf(string value, CronExpression usual)
+    private static CronTimes? ScheduleOf(string value, CronTimes usual)
     {
         if (IsYes(value) || VolumeLabels.IsNo(value))
             return IsYes(value) ? usual : null;
-        return CronExpression.TryParse(value.All(char.IsLetter) ? $"@{value}" : value, out var schedule) && schedule.GetNextOccurrence(DateTime.UnixEpoch) is not null ? schedule
-            : throw new FormatException($"'{value}' is no schedule: write hourly, daily, weekly, monthly, never, or the five fields of cron in UTC, such as \"0 3 * * *\"");
+        if (!value.All(char.IsLetter))
+            return new CronTimes(value, zone: null);
+        try
+        {
+            return new CronTimes($"@{value}", zone: null);
+        }
+        catch (FormatException)
+        {
+            throw new FormatException(
+                $"'{value}' is no schedule: write hourly, daily, weekly, monthly, never, or the five fields of cron "
+                + "in UTC, such as \"0 3 * * *\"");
+        }
     }
 
     private static List<string> CommandOf(string value) => ListOf(value) is { Count: > 0 } words ? words : ["sh", "-c", value];

@@ -1,4 +1,4 @@
-using Cronos;
+using Skep.Cron;
 using Skep.View;
 using Skep.Volumes.Saving;
 
@@ -18,6 +18,6 @@ internal static class BackupTimes
     public static DateTimeOffset? NextVerify(BackupRecord record, IReadOnlyList<BackupPolicy> policies) => record.State.Saved is null || policies.Any(policy => policy.Verify is null) ? null
         : policies.Min(policy => Next(policy.Verify, record.State.Verified ?? DateTimeOffset.UnixEpoch, record.State.VerifyFailure, VerifyRetry));
 
-    private static DateTimeOffset? Next(CronExpression? schedule, DateTimeOffset done, BackupFailure? failure, TimeSpan retry) =>
-        schedule is null ? null : new[] { schedule.GetNextOccurrence(failure?.At ?? done, TimeZoneInfo.Utc), failure?.At + retry }.Min();
+    private static DateTimeOffset? Next(CronTimes? schedule, DateTimeOffset done, BackupFailure? failure, TimeSpan retry) =>
+        schedule is null ? null : new[] { schedule.After(failure?.At ?? done), failure?.At + retry }.Min()?.ToUniversalTime();
 }

@@ -1,3 +1,4 @@
+using Skep.Cron;
 using Skep.Leader.Automation;
 using Skep.Leader.Orchestration;
 using Skep.Wire;
@@ -19,9 +20,13 @@ public sealed record Schedule(CronTimes Times, bool SkipsRunning, bool MakesUp, 
     {
         if (!spec.Annotations.HasSchedule())
             return null;
+        if (OwnOf(spec) is { } own)
+            return own;
+        // Its label registry-auth has no effect: tasks get the credentials of their service.
         var labels = new LabelGroup(spec.Annotations, AutomationLabels.Cronjob);
-        // Its label registry-auth asks for what is always so here: tasks get the credentials of their service.
-        return OwnOf(spec) ?? Read(spec, labels["schedule"] ?? throw labels.Wrong("schedule", "a cron expression"), labels.Flag("skip-running") ?? false, Math.Max(1, labels.Count("replicas", MostReplicas) ?? 1));
+        var cron = labels["schedule"] ?? throw labels.Wrong("schedule", "a cron expression");
+        var replicas = Math.Max(1, labels.Count("replicas", MostReplicas) ?? 1);
+        return Read(spec, cron, DayRule.Robfig, labels.Flag("skip-running") ?? false, replicas);
     }
 
     /// <summary>The schedule in Skep's own labels.</summary>
@@ -30,16 +35,16 @@ public sealed record Schedule(CronTimes Times, bool SkipsRunning, bool MakesUp, 
         var labels = new LabelGroup(spec.Annotations, AutomationLabels.Schedule);
         if (!labels.RequireOnly("", "cron", "timezone", "missed", "skip-running"))
             return null;
-        return (labels[""] ?? labels["cron"]) is { } cron ? Read(spec, cron, labels.Flag("skip-running") ?? true, replicas: null)
+        return (labels[""] ?? labels["cron"]) is { } cron ? Read(spec, cron, DayRule.Vixie, labels.Flag("skip-running") ?? true, replicas: null)
             : spec.Annotations.HasSchedule() ? null : throw labels.Wrong("cron", "a cron expression, such as \"30 2 * * *\"");
     }
 
     /// <summary>Whether a scheduled service that is no job is used like one. Others are restarted by their schedule.</summary>
     public static bool RunsToItsEnd(ServiceSpec spec) => ServiceDefaults.RestartConditionOf(spec.Task) != RestartPolicy.Types.RestartCondition.Any && spec.Annotations.HasSchedule();
 
-    private static Schedule Read(ServiceSpec spec, string cron, bool skipsRunning, int? replicas)
+    private static Schedule Read(ServiceSpec spec, string cron, DayRule dayRule, bool skipsRunning, int? replicas)
     {
         var labels = new LabelGroup(spec.Annotations, AutomationLabels.Schedule);
-        return new(new CronTimes(cron, labels["timezone"]), skipsRunning, labels["missed"] switch { "run" => true, "skip" or null => false, _ => throw labels.Wrong("missed", "run or skip") }, replicas);
+        return new(new CronTimes(cron, labels["timezone"], dayRule), skipsRunning, labels["missed"] switch { "run" => true, "skip" or null => false, _ => throw labels.Wrong("missed", "run or skip") }, replicas);
     }
 }

@@ -1,4 +1,7 @@
 using System.Globalization;
+using Skep.Api.Swarm;
+using Skep.Api.Swarm.View;
+using Skep.Cron;
 using Skep.Leader;
 using Skep.Leader.Schedules;
 using Skep.Manager;
@@ -46,6 +49,30 @@ public sealed class ScheduleTests
     [InlineData("skep.schedule=@daily;skep.schedule.zone=UTC", "timezone")]
     [InlineData("skep.schedule.missed=run", "skep.schedule.cron is missing")]
     public void Wrong_labels_are_refused(string labels, string says) => Assert.Contains(says, Assert.Throws<ControlException>(() => Job(labels)).Message);
+
+    [Theory]
+    [InlineData("skep.schedule=0 3 */2 * 1", 5)]
+    [InlineData("swarm.cronjob.enable=true;swarm.cronjob.schedule=0 3 */2 * 1", 1)]
+    public void Only_the_labels_of_swarm_cronjob_follow_its_rule_for_days(string labels, int day)
+    {
+        var schedule = Schedule.Of(Specs.Replicated("report", 0).Labelled(labels));
+        Assert.Equal(day, schedule?.Times.After(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero))?.Day);
+    }
+
+    [Theory]
+    [InlineData("*/60 * * * *", null)]
+    [InlineData("0 25 * * *", "old never runs: invalid schedule '0 25 * * *': bad hour '25'")]
+    public void An_unusable_schedule_of_swarm_cronjob_is_a_problem_of_the_cluster(string cron, string? problem)
+    {
+        _cluster.CreateService(Specs.Replicated("old", 0).Labelled($"swarm.cronjob.enable=true;swarm.cronjob.schedule={cron}"));
+        _cluster.Settle();
+        var overview = new StatePicture(_cluster.State.Clone(), SwarmStatus.Inactive, _cluster.Now).Overview;
+        var problems = overview.Troubles.Where(trouble => trouble.Name == "old");
+        if (problem is null)
+            Assert.Empty(problems);
+        else
+            Assert.StartsWith(problem, Assert.Single(problems).Text, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void A_job_runs_at_its_times_and_when_forced_and_at_no_other()

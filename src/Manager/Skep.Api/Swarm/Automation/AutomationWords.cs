@@ -20,21 +20,31 @@ internal static class AutomationWords
         if (notes.RebalanceFailure.Length > 0)
             Say("warning", $"{name} is not rebalanced, because {notes.RebalanceFailure}.",
                 $"fix that, then run `skep cluster rebalance {name}`");
-        try
-        {
-            if (Schedule.Of(service.Spec)?.Times is { } times && times.After(now) is { } next)
-                Say("good", $"Its next run is at {times.Show(next)}, by the schedule {times.Text}.");
-        }
-        catch (FormatException e)
-        {
-            Say("warning", $"{name} never runs: {e.Message}.");
-        }
+        if (ScheduleProblemOf(service) is { } problem)
+            words.Add(problem);
+        else if (Schedule.Of(service.Spec)?.Times is { } times && times.After(now) is { } next)
+            Say("good", $"Its next run is at {times.Show(next)}, by the schedule {times.Text}.");
         var decisions = Decisions.Of(service).Where(entry => task.Length == 0 || entry.Name == task).ToList();
         if (decisions.Count > 0)
             Say("good",
                 "Latest automatic "
                 + $"decisions:{string.Concat(decisions.Select(entry => $"\n  {entry.At:u}  {entry.Describe()}"))}");
         return words;
+    }
+
+    /// <returns>Null if the service has no schedule, or a valid one.</returns>
+    public static Trouble? ScheduleProblemOf(Service service)
+    {
+        try
+        {
+            Schedule.Of(service.Spec);
+            return null;
+        }
+        catch (FormatException e)
+        {
+            var name = service.Spec.Annotations.Name;
+            return new("warning", "service", service.Id, name, $"{name} never runs: {e.Message}.", "");
+        }
     }
 
     public static IReadOnlyList<Trouble> OfRepositories(ClusterState state)

@@ -114,6 +114,10 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override IReadOnlyList<Trouble> Repositories => field ??= Automation.AutomationWords.OfRepositories(_state);
 
+    protected override IEnumerable<Trouble> InvalidSchedules => _state.Services.Values
+        .Select(Automation.AutomationWords.ScheduleProblemOf).OfType<Trouble>()
+        .OrderBy(trouble => trouble.Name, StringComparer.Ordinal);
+
     protected override Addresses ReadAddresses()
     {
         var network = _state.Networks.Values.FirstOrDefault(network => network.Spec.Annotations?.Name == EdgeNames.Network)?.Id;

@@ -1,6 +1,6 @@
 using Cronos;
 
-namespace Skep.Leader.Schedules;
+namespace Skep.Cron;
 
 /// <summary>
 /// A cron expression in a time zone. A time that the clocks skip is due when they jump. In an hour that they repeat,

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Cronos;
-using Skep.Leader.Schedules;
+using Skep.Cron;
 using Xunit;
 
-namespace Skep.UnitTests.Leader.Automation;
+namespace Skep.UnitTests.Cron;
 
 /// <summary>Schedules across changes of the clocks, in every time zone of this system.</summary>
 public sealed class CronTimesTests
