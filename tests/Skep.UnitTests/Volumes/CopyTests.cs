@@ -1,5 +1,4 @@
-using System.Net;
-using System.Net.Sockets;
+using System.Globalization;
 using System.Text;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
@@ -11,21 +10,13 @@ namespace Skep.UnitTests.Volumes;
 public sealed class CopyTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-copy-");
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly List<IDisposable> _connections = [];
-    private readonly CopyTarget _target;
+    private readonly CopyPair _copy;
 
     public CopyTests()
     {
         Directory.CreateDirectory($"{From}/data");
         Directory.CreateDirectory($"{To}/data");
-        _listener.Start();
-        var near = new TcpClient();
-        near.Connect((IPEndPoint)_listener.LocalEndpoint);
-        var far = _listener.AcceptTcpClient();
-        _connections.AddRange([near, far]);
-        _ = Task.Factory.StartNew(new CopySource(Folders(From), Reader(far), Writer(far)).Run, TaskCreationOptions.LongRunning);
-        _target = new CopyTarget(Folders(To), Reader(near), Writer(near));
+        _copy = new CopyPair($"{From}/data", $"{To}/data");
     }
 
     private string From => $"{_folder}/from";
@@ -34,8 +25,7 @@ public sealed class CopyTests : IDisposable
 
     public void Dispose()
     {
-        _connections.ForEach(connection => connection.Dispose());
-        _listener.Dispose();
+        _copy.Dispose();
         Disk.Remove(_folder.FullName);
     }
 
@@ -85,8 +75,7 @@ public sealed class CopyTests : IDisposable
         File.Delete($"{From}/data/log");
         var second = Pass();
 
-        // One block, and what is behind the last whole one.
-        Assert.Equal(Blocks.Size + (content.Length % Blocks.Size), second.Sent);
+        Assert.Equal(Blocks.Size, second.Sent);
         Assert.Equal(List(From), List(To));
         Assert.Equal(File.ReadAllBytes($"{From}/data/table"), File.ReadAllBytes($"{To}/data/table"));
     }
@@ -104,7 +93,7 @@ public sealed class CopyTests : IDisposable
                 for (table.Position = 0; table.Position < table.Length; table.Position += 100_000)
                     table.WriteByte((byte)random.Next(2));
             }
-            _target.Pass(isLast: true, (_, _) => { }, isLasting: false);
+            Pass();
             Assert.True(File.ReadAllBytes($"{From}/data/table").AsSpan().SequenceEqual(File.ReadAllBytes($"{To}/data/table")), $"pass {pass}");
         }
     }
@@ -171,6 +160,151 @@ public sealed class CopyTests : IDisposable
         Assert.True(facts.Birth == 0 || Math.Abs(facts.Changed - facts.Birth) < 60_000_000_000);
     }
 
+    [Theory]
+    [InlineData("2300-01-01T00:00:00Z")]
+    [InlineData("1969-07-20T20:17:40.5Z")]
+    public void Odd_dates_arrive(string date)
+    {
+        File.WriteAllText($"{From}/data/file", "x");
+        File.SetLastWriteTimeUtc($"{From}/data/file", DateTimeOffset.Parse(date, CultureInfo.InvariantCulture).UtcDateTime);
+        Pass();
+        Assert.Equal(File.GetLastWriteTimeUtc($"{From}/data/file"), File.GetLastWriteTimeUtc($"{To}/data/file"));
+    }
+
+    [Fact]
+    public void Hard_links_between_fifos_arrive()
+    {
+        Disk.Make($"{From}/data/a", default(FileFacts) with { Mode = (uint)FileKind.Pipe | 0x180 });
+        Disk.MakeName($"{From}/data/b", $"{From}/data/a");
+        Pass();
+        Assert.Equal(Disk.Look($"{To}/data/a")?.Inode, Disk.Look($"{To}/data/b")?.Inode);
+    }
+
+    [Fact]
+    public void Trusted_attributes_arrive()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "trusted attributes need root");
+        Disk.SetAttribute($"{From}/data", "trusted.overlay.opaque", "y"u8.ToArray());
+        Pass();
+        Assert.Equal("y"u8.ToArray(), Disk.AttributeOf($"{To}/data", "trusted.overlay.opaque"));
+    }
+
+    [Fact]
+    public void A_default_acl_of_the_target_is_not_inherited()
+    {
+        Disk.SetAttribute($"{To}/data", "system.posix_acl_default", RandomTree.Acl(77));
+        Directory.CreateDirectory($"{From}/data/folder");
+        File.WriteAllText($"{From}/data/folder/file", "x");
+        File.WriteAllText($"{From}/data/empty", "");
+        Pass();
+        Assert.Equal("", Rsync.Differences($"{From}/data", $"{To}/data"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_change_that_keeps_size_and_date_arrives(bool isSameCopy)
+    {
+        Write("before");
+        CopyPair.Settle();
+        Pass(isLast: false);
+        Write("after!");
+
+        using var another = new CopyPair($"{From}/data", $"{To}/data");
+        (isSameCopy ? _copy : another).Pass();
+
+        Assert.Equal("after!", File.ReadAllText($"{To}/data/file"));
+
+        void Write(string text)
+        {
+            File.WriteAllText($"{From}/data/file", text);
+            File.SetLastWriteTimeUtc($"{From}/data/file", DateTime.UnixEpoch);
+        }
+    }
+
+    [Fact]
+    public void An_old_copy_costs_a_few_bytes_for_each_file_and_is_not_written()
+    {
+        for (var index = 0; index < 200; index++)
+            File.WriteAllText($"{From}/data/{index}", new string('x', index == 0 ? 20 << 20 : 20_000));
+        Disk.MakeName($"{From}/data/link", $"{From}/data/1");
+        Pass();
+        CopyPair.Settle();
+        var before = Disk.Look($"{To}/data/1");
+        using var again = new CopyPair($"{From}/data", $"{To}/data");
+
+        Assert.Equal(0, again.Pass(isLast: false).Sent);
+        var first = again.WireBytes;
+        var last = again.Pass();
+
+        Assert.InRange(first, 0, 200 * 60);
+        Assert.InRange(again.WireBytes - first, 0, 200 * 10);
+        Assert.Equal(new PassResult(202, (20 << 20) + (200 * 20_000), 0), last);
+        Assert.Equal(before, Disk.Look($"{To}/data/1"));
+    }
+
+    [Fact]
+    public void Only_the_new_end_of_a_log_travels()
+    {
+        File.WriteAllText($"{From}/data/log", new string('x', 20_000));
+        Pass();
+        File.AppendAllText($"{From}/data/log", "more");
+        Assert.Equal(4, Pass().Sent);
+    }
+
+    [Fact]
+    public void A_new_hole_arrives_as_a_hole()
+    {
+        File.WriteAllText($"{From}/data/image", new string('x', 8 << 20));
+        Pass();
+        using (var image = File.Create($"{From}/data/image"))
+            image.SetLength(8 << 20);
+
+        Assert.Equal(0, Pass().Sent);
+        Assert.InRange(Disk.Look($"{To}/data/image")!.Value.Allocated, 0, 1 << 20);
+        Assert.Equal("", Rsync.Differences($"{From}/data", $"{To}/data"));
+    }
+
+    [Fact]
+    public void A_file_with_a_hard_link_outside_the_copy_is_replaced_and_not_overwritten()
+    {
+        File.WriteAllText($"{From}/data/file", "new");
+        File.WriteAllText($"{To}/data/file", "old");
+        Directory.CreateDirectory($"{To}/data/{VolumeLayout.Aside}");
+        Disk.MakeName($"{To}/data/{VolumeLayout.Aside}/file", $"{To}/data/file");
+        Pass();
+        Assert.Equal("new", File.ReadAllText($"{To}/data/file"));
+        Assert.Equal("old", File.ReadAllText($"{To}/data/{VolumeLayout.Aside}/file"));
+    }
+
+    [Fact]
+    public void A_local_copy_takes_several_volumes_at_any_paths()
+    {
+        Dictionary<string, string> Folders(params string[] paths) => paths.Index().ToDictionary(
+            path => $"volume{path.Index}", path => Directory.CreateDirectory(path.Item).FullName);
+        var from = Folders($"{From}/data", $"{From}/other");
+        var to = Folders($"{From}/data/{VolumeLayout.Incoming}", $"{To}/some/where");
+        new RandomTree(1, from["volume0"]).Fill(10);
+        new RandomTree(2, from["volume1"]).Fill(10);
+        using var copy = new LocalCopy(from, to);
+        var (done, total) = (0L, 0L);
+
+        copy.Target.Pass(isLast: true, (bytes, of) => (done, total) = (bytes, of));
+
+        Assert.All(from.Keys, volume => Assert.Equal("", Rsync.Differences(from[volume], to[volume])));
+        Assert.InRange(done, 1, total);
+    }
+
+    [Fact]
+    public void Sides_with_different_volumes_change_nothing()
+    {
+        File.WriteAllText($"{To}/data/file", "stays");
+        using var copy = new LocalCopy(
+            new Dictionary<string, string> { ["a"] = $"{From}/data" }, new Dictionary<string, string> { ["b"] = $"{To}/data" });
+        Assert.Throws<IOException>(() => copy.Target.Pass(isLast: true, (_, _) => { }));
+        Assert.Equal(["file"], Disk.Names($"{To}/data"));
+    }
+
     [Fact]
     public void A_fault_of_the_other_side_is_told()
     {
@@ -178,7 +312,7 @@ public sealed class CopyTests : IDisposable
         Assert.Contains("No such file", Assert.Throws<IOException>(() => Pass()).Message, StringComparison.Ordinal);
     }
 
-    private PassResult Pass(bool isLast = true) => _target.Pass(isLast, (_, _) => { });
+    private PassResult Pass(bool isLast = true) => _copy.Pass(isLast);
 
     /// <summary>All that must be the same.</summary>
     private static string List(string root)
@@ -198,10 +332,4 @@ public sealed class CopyTests : IDisposable
                 Add($"{path}/{name}");
         }
     }
-
-    private static Dictionary<string, string> Folders(string root) => new() { ["volume"] = $"{root}/data" };
-
-    private static BinaryReader Reader(TcpClient client) => new(new BufferedStream(client.GetStream()));
-
-    private static BinaryWriter Writer(TcpClient client) => new(new BufferedStream(client.GetStream()));
 }

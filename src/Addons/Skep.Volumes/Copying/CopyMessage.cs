@@ -1,65 +1,53 @@
-using Skep.Volumes.Files;
-
 namespace Skep.Volumes.Copying;
 
-/// <summary>What the side with the data says.</summary>
+/// <summary>
+/// What the source says. The target begins a pass with its hash seed and whether the pass is the last one. Then:
+/// <list type="number">
+/// <item>The source sends its volumes and the listing of each directory.</item>
+/// <item>The target asks for the digests of the files that it seems to have.</item>
+/// <item>It asks for the content of all others, with the hashes of the blocks that it has.</item>
+/// </list>
+/// </summary>
 internal enum CopyMessage : byte
 {
-    /// <summary>A file that is there. Folders come before what is in them.</summary>
-    Entry = 1,
+    /// <summary>The number of volumes, and their names.</summary>
+    Volumes = 1,
 
-    /// <summary>There are no more files, or all that were asked for have been sent.</summary>
-    End = 2,
+    /// <summary>The path of a directory, the number of its entries, and each <see cref="CopyEntry"/>. Parents come first.</summary>
+    Folder,
 
-    /// <summary>A part of the file that was asked for.</summary>
-    Data = 3,
+    /// <summary>The listing has ended, with the size of all files; or all requests have been answered.</summary>
+    End,
 
-    /// <summary>That file is complete.</summary>
-    Complete = 4,
+    /// <summary>One digest for each file that was asked for.</summary>
+    Digests,
 
-    /// <summary>It cannot go on. The text says why.</summary>
-    Fault = 5,
+    /// <summary>A position in the requested file, a length, and the bytes.</summary>
+    Data,
+
+    /// <summary>A position in the requested file, and a length of zeros.</summary>
+    Hole,
+
+    /// <summary>The requested file is complete, with its size.</summary>
+    Complete,
+
+    /// <summary>The requested file is not there any more.</summary>
+    Gone,
+
+    /// <summary>The source cannot go on, with the reason.</summary>
+    Fault,
 }
 
-/// <summary>A file of the side with the data.</summary>
-/// <param name="Path">The volume, and what is below it.</param>
-/// <param name="Target">Where a link leads; empty for anything else.</param>
-internal sealed record CopyEntry(string Path, FileFacts Facts, string Target, IReadOnlyDictionary<string, byte[]> Attributes)
+internal static class CopyMessages
 {
-    public void Write(BinaryWriter output)
-    {
-        var f = Facts;
-        output.Write(Path);
-        output.Write(f.Mode);
-        output.Write(f.Owner);
-        output.Write(f.Group);
-        output.Write(f.Size);
-        output.Write(f.Allocated);
-        output.Write(f.Links);
-        output.Write(f.Inode);
-        output.Write(f.FileSystem);
-        output.Write(f.Device);
-        output.Write((long)(f.Modified >> 64));
-        output.Write((ulong)f.Modified);
-        output.Write(f.Changed);
-        output.Write(Target);
-        output.Write7BitEncodedInt(Attributes.Count);
-        foreach (var (name, value) in Attributes)
-        {
-            output.Write(name);
-            output.Write7BitEncodedInt(value.Length);
-            output.Write(value);
-        }
-    }
+    public static void Send(this BinaryWriter output, CopyMessage message) => output.Write((byte)message);
 
-    public static CopyEntry Read(BinaryReader input)
+    /// <exception cref="IOException">The source has failed, or has sent something else.</exception>
+    public static CopyMessage Receive(this BinaryReader input, params ReadOnlySpan<CopyMessage> expected)
     {
-        var path = input.ReadString();
-        var facts = new FileFacts(input.ReadUInt32(), input.ReadUInt32(), input.ReadUInt32(), input.ReadInt64(), input.ReadInt64(), input.ReadUInt32(), input.ReadUInt64(), input.ReadUInt64(), input.ReadUInt64(), new Int128(input.ReadUInt64(), input.ReadUInt64()), input.ReadInt64(), 0);
-        var target = input.ReadString();
-        var attributes = new Dictionary<string, byte[]>();
-        for (var left = input.Read7BitEncodedInt(); left > 0; left--)
-            attributes.Add(input.ReadString(), input.ReadBytes(input.Read7BitEncodedInt()));
-        return new CopyEntry(path, facts, target, attributes);
+        var message = (CopyMessage)input.ReadByte();
+        if (message == CopyMessage.Fault)
+            throw new IOException(input.ReadString());
+        return expected.Contains(message) ? message : throw new IOException($"unexpected message from the source: {message}");
     }
 }

@@ -1,55 +1,47 @@
-using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using Microsoft.Win32.SafeHandles;
-
 namespace Skep.Volumes.Copying;
 
-/// <summary>The hashes of a copy's large files, from pass to pass. Only passes change the copy, so while the services wait, it reads just the blocks that the pass before wrote.</summary>
+/// <summary>
+/// The block hashes of the target's large files, from pass to pass. Only passes change the target, so it need not
+/// read these files while the services are stopped.
+/// </summary>
 internal sealed class KnownHashes
 {
-    /// <summary>Enough for 128 GB of files that change. Further ones are read each time.</summary>
-    private const long MostBytes = 128 << 20;
+    /// <summary>128 MB of hashes, for 128 GB of files. Further files are read each time.</summary>
+    private const long MaxHashes = 8 << 20;
 
-    /// <summary>A hash of zeros stands for one that is not known.</summary>
-    private readonly ConcurrentDictionary<string, byte[]> _files = [];
-    private readonly byte[] _part = new byte[Blocks.InPart * Blocks.Size];
-    private readonly byte[] _hashes = new byte[Blocks.InPart * Blocks.HashSize];
-    private long _bytes;
+    private readonly Dictionary<string, UInt128[]> _files = [];
+    private long _count;
 
-    public long Seed { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
-
-    /// <summary>Says how long a file is now; 0 if it is a new one.</summary>
-    public void Resize(string path, long size)
+    /// <param name="present">The size that the file has now; 0 for a new one.</param>
+    /// <param name="expected">The size that it will have.</param>
+    /// <returns>One hash for each whole block, 0 if it is not known; null if none are kept for this file.</returns>
+    public UInt128[]? Of(string path, long present, long expected)
     {
-        _bytes -= _files.TryRemove(path, out var hashes) ? hashes.Length : 0;
-        var needed = PlaceOf(size);
-        if (size < _part.Length || _bytes + needed > MostBytes)
-            return;
-        Array.Resize(ref hashes, (int)needed);
-        (_files[path], _bytes) = (hashes, _bytes + needed);
-    }
-
-    /// <summary>The hashes of a part, which has only whole blocks. They are valid until the next call.</summary>
-    public ReadOnlySpan<byte> Of(string path, SafeFileHandle file, long at, int length)
-    {
-        var hashes = _files.TryGetValue(path, out var known) ? known.AsSpan((int)PlaceOf(at), (int)PlaceOf(length)) : _hashes.AsSpan(0, (int)PlaceOf(length));
-        var step = known is null || !hashes.ContainsAnyExcept((byte)0) ? length : Blocks.Size;
-        for (var done = 0; done < length; done += step)
-        {
-            var some = hashes.Slice((int)PlaceOf(done), (int)PlaceOf(step));
-            if (known is not null && some.ContainsAnyExcept((byte)0))
-                continue;
-            Blocks.Read(file, _part.AsSpan(0, step), at + done);
-            Blocks.Hash(_part.AsSpan(0, step), Seed, some);
-        }
+        var hashes = Forget(path);
+        var size = Math.Max(present, expected);
+        if (size < Blocks.PartSize || _count + (size / Blocks.Size) > MaxHashes)
+            return null;
+        Array.Resize(ref hashes, (int)(size / Blocks.Size));
+        hashes.AsSpan((int)(present / Blocks.Size)).Clear();
+        _files[path] = hashes;
+        _count += hashes.Length;
         return hashes;
     }
 
-    public void Written(string path, long at, int length)
+    public UInt128[]? Forget(string path)
     {
-        if (_files.TryGetValue(path, out var hashes) && PlaceOf(at) < hashes.Length)
-            hashes.AsSpan((int)PlaceOf(at)..(int)Math.Min(hashes.Length, PlaceOf(at + length + Blocks.Size - 1))).Clear();
+        _count -= _files.Remove(path, out var hashes) ? hashes.Length : 0;
+        return hashes;
     }
 
-    private static long PlaceOf(long at) => at / Blocks.Size * Blocks.HashSize;
+    /// <summary>Brings a file's hashes up to date after a write.</summary>
+    public static void Written(UInt128[]? hashes, long at, ReadOnlySpan<byte> bytes, Blocks blocks)
+    {
+        for (var index = at / Blocks.Size; index < hashes?.Length && index * Blocks.Size < at + bytes.Length; index++)
+        {
+            var offset = (int)((index * Blocks.Size) - at);
+            var isWhole = offset >= 0 && offset + Blocks.Size <= bytes.Length;
+            hashes[index] = isWhole ? blocks.Hash(bytes.Slice(offset, Blocks.Size)) : 0;
+        }
+    }
 }

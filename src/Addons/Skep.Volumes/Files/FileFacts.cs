@@ -22,9 +22,21 @@ internal readonly record struct FileFacts(
     uint Mode, uint Owner, uint Group, long Size, long Allocated, uint Links,
     ulong Inode, ulong FileSystem, ulong Device, Int128 Modified, long Changed, long Birth)
 {
+    public const long Second = 1_000_000_000;
+
     private const uint KindBits = 0xF000;
 
     public FileKind Kind => (FileKind)(Mode & KindBits);
 
     public uint Permissions => Mode & ~KindBits;
+
+    /// <summary><see cref="Modified"/> as in a timespec, whose nanoseconds are not negative before 1970 either.</summary>
+    public (long Seconds, long Nanoseconds) ModifiedParts
+    {
+        get
+        {
+            var (seconds, rest) = Int128.DivRem(Modified, Second);
+            return rest < 0 ? ((long)seconds - 1, (long)rest + Second) : ((long)seconds, (long)rest);
+        }
+    }
 }
