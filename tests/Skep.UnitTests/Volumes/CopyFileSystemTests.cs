@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.IO.MemoryMappedFiles;
+using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
 using Xunit;
 
@@ -32,6 +33,18 @@ public sealed class CopyFileSystemTests : IDisposable
         Assert.Equal($"{small}/large: No space left on device", Assert.Throws<IOException>(() => copy.Pass()).Message);
         Assert.Equal(0, Disk.FreeSpace(small));
         Assert.Contains("earlier pass", Assert.Throws<IOException>(() => copy.Pass()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_local_copy_onto_a_full_disk_ends()
+    {
+        File.WriteAllBytes($"{_disk}/large", new byte[40 << 20]);
+        using var copy = new LocalCopy(
+            new Dictionary<string, string> { ["data"] = _disk }, new Dictionary<string, string> { ["data"] = Mount("tmpfs", "size=1m") });
+
+        var failure = Assert.Throws<IOException>(() => copy.Target.Pass(isLast: true, (_, _) => { }));
+
+        Assert.EndsWith("No space left on device", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]
