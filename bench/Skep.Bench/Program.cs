@@ -5,6 +5,7 @@ using Skep.Bench.Log;
 using Skep.Bench.Scheduling;
 using Skep.Bench.Sizes;
 using Skep.Bench.State;
+using Skep.Bench.Volumes;
 
 // Parts of a manager measured alone, without engines. bench/parts starts it.
-return new RootCommand("Parts of a manager, measured alone.") { StateCommand.Create(), SchedulingCommand.Create(), LogCommand.Create(), EdgeCommand.Create(), SizesCommand.Create(), GrowthCommand.Create() }.Parse(args).Invoke();
+return new RootCommand("Parts of a manager, measured alone.") { StateCommand.Create(), SchedulingCommand.Create(), LogCommand.Create(), EdgeCommand.Create(), SizesCommand.Create(), GrowthCommand.Create(), CopyCommand.Create() }.Parse(args).Invoke();
