@@ -1,10 +1,12 @@
 using Skep.Volumes.Files;
+using Skep.Volumes.Restoring;
+using Skep.Volumes.Worker;
 
 namespace Skep.Volumes;
 
 /// <summary>What one node says of a volume.</summary>
 /// <param name="Size">The bytes that it takes on the disk.</param>
-/// <param name="IsCopy">Whether it was copied to another node, or from there, and is used there.</param>
+/// <param name="IsCopy">Whether a move has left it behind, and nothing has changed it since.</param>
 public sealed record VolumeFacts(string Volume, long Size, bool IsCopy)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Volume} {Size}{(IsCopy ? " copy" : "")}");
@@ -22,12 +24,17 @@ public sealed record VolumeFacts(string Volume, long Size, bool IsCopy)
 public sealed record NodeVolumes(long Free, IReadOnlyList<VolumeFacts> Volumes)
 {
     private const string FreeLine = "free:";
+    private const string KeptLine = "kept:";
+
+    public IReadOnlyList<KeptCopy> Kept { get; init; } = [];
 
     public void Write(TextWriter output)
     {
         ArgumentNullException.ThrowIfNull(output);
         foreach (var volume in Volumes)
             output.WriteLine(volume);
+        foreach (var copy in Kept)
+            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{KeptLine} {copy.Name} {copy.Volume} {copy.Size}"));
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{FreeLine} {Free}"));
     }
 
@@ -35,36 +42,28 @@ public sealed record NodeVolumes(long Free, IReadOnlyList<VolumeFacts> Volumes)
     public static NodeVolumes? Parse(IReadOnlyList<string> lines)
     {
         ArgumentNullException.ThrowIfNull(lines);
-        return lines.Count > 0 && lines[^1].Split(' ') is [FreeLine, var free] ? new(long.Parse(free, CultureInfo.InvariantCulture), [.. lines.Select(VolumeFacts.Parse).OfType<VolumeFacts>().Where(volume => volume.Volume != FreeLine)]) : null;
+        static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+        static KeptCopy? KeptIn(string line) => line.Split(' ') is [KeptLine, var name, var volume, var size] ? new(volume, name, Number(size)) : null;
+        return lines is [.., var last] && last.Split(' ') is [FreeLine, var free]
+            ? new(Number(free), [.. lines.SkipLast(1).Select(VolumeFacts.Parse).OfType<VolumeFacts>()]) { Kept = [.. lines.Select(KeptIn).OfType<KeptCopy>()] }
+            : null;
     }
 }
 
 /// <summary>The folder in which an engine has its volumes.</summary>
 public static class VolumeFolder
 {
-    private const string Data = "_data";
-
-    public static NodeVolumes Read(string folder) => new(new DriveInfo(folder).AvailableFreeSpace, [.. Disk.Names(folder).Order(StringComparer.Ordinal)
-        .Select(name => (Name: name, Data: $"{folder}/{name}/{Data}")).Where(volume => Disk.Look(volume.Data) is not null)
-        .Where(volume => !volume.Name.StartsWith(Saving.RestoreTrial.Prefix, StringComparison.Ordinal) || Disk.Names(volume.Data).Count > 0)
-        .Select(volume => new VolumeFacts(volume.Name, SizeOf(volume.Data, []), CopyMark.Has(volume.Data)))]);
-
-    /// <param name="seen">Files with several names count once.</param>
-    internal static long SizeOf(string path, HashSet<(ulong, ulong)> seen)
+    public static NodeVolumes Read(string folder)
     {
-        if (Disk.Look(path) is not { } facts || (facts.Kind != FileKind.Folder && facts.Links > 1 && !seen.Add((facts.FileSystem, facts.Inode))))
-            return 0;
-        var size = facts.Allocated;
-        if (facts.Kind != FileKind.Folder)
-            return size;
-        try
-        {
-            return size + Disk.Names(path).Sum(name => SizeOf($"{path}/{name}", seen));
-        }
-        catch (IOException) when (Disk.Look(path) is null)
-        {
-            // It has just been removed.
-            return 0;
-        }
+        string DataOf(string volume) => $"{folder}/{volume}/_data";
+        var names = Disk.Names(folder).Order(StringComparer.Ordinal).Where(name => Disk.Look(DataOf(name)) is not null).ToList();
+        using var kept = new KeptCopies(DataOf(VolumeLabels.KeptVolume));
+        var volumes =
+            from name in names
+            where name is not (VolumeLabels.KeptVolume or VolumeProgram.CacheVolume)
+            let volume = new VolumeDirectory(name, DataOf(name)).Inspect()
+            where !volume.IsEmpty || !name.StartsWith(RestoreTrial.Prefix, StringComparison.Ordinal)
+            select new VolumeFacts(name, volume.Allocated + volume.Incoming, volume.IsOldCopy);
+        return new(new DriveInfo(folder).AvailableFreeSpace, [.. volumes]) { Kept = names.Contains(VolumeLabels.KeptVolume) ? [.. kept.List()] : [] };
     }
 }

@@ -15,6 +15,13 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>Where they have copies of them.</summary>
     public const string Copies = "/copies";
 
+    /// <summary>Where they have <see cref="VolumeLabels.KeptVolume"/>.</summary>
+    internal const string Kept = "/kept";
+
+    /// <summary>The volume of each node with restic's cache, and where they have it.</summary>
+    internal const string CacheVolume = $"{Stack}_cache";
+    internal const string Cache = "/cache";
+
     /// <summary>Where they may write, in memory.</summary>
     public const string Home = "/tmp";
 
@@ -29,7 +36,7 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>What it may do beside reading and writing as the user root does.</summary>
-    private static readonly string[] s_rights = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD", "SETFCAP", "SYS_CHROOT"];
+    private static readonly string[] s_rights = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD", "SETFCAP"];
 
     /// <summary>Where nodes have their Docker API.</summary>
     public string Socket { get; init; } = UsualSocket;

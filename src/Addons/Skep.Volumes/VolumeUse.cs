@@ -1,10 +1,12 @@
+using System.IO.Enumeration;
+using System.Text.RegularExpressions;
 using Skep.Planning.Projects;
 
 namespace Skep.Volumes;
 
 /// <summary>A volume of one node, as far as managers know it: they hear of volumes only from services.</summary>
 /// <param name="Node">The node's id; empty while no task has made the volume.</param>
-public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.Service> Services)
+public sealed partial record VolumeUse(string Volume, string Node, IReadOnlyList<Types.Service> Services)
 {
     /// <param name="records">By volume. A record counts where no task runs.</param>
     public static IReadOnlyList<VolumeUse> Of(
@@ -28,6 +30,34 @@ public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.S
             : (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(VolumeLabels.IsNamed);
     }
 
+    /// <summary>The volumes whose services ask for scheduled backups.</summary>
+    public static IEnumerable<string> Scheduled(IEnumerable<Types.Service> services) =>
+        services.Where(service => VolumeLabels.HasSchedule(service.Spec.Labels)).SelectMany(Volumes).Select(mount => mount.Source).Distinct();
+
+    /// <summary>The services that use a volume, and those that share another volume with one of them.</summary>
+    internal static List<Types.Service> Together(string volume, IReadOnlyList<Types.Service> services)
+    {
+        var (volumes, users) = (new HashSet<string> { volume }, new List<Types.Service>());
+        for (var known = -1; known < users.Count;)
+        {
+            known = users.Count;
+            users = [.. services.Where(service => Volumes(service).Any(mount => volumes.Contains(mount.Source)))];
+            volumes.UnionWith(users.SelectMany(Volumes).Select(mount => mount.Source));
+        }
+        return users;
+    }
+
+    /// <summary>Whether each task gets a volume of its own, such as data-{{.Task.Slot}}.</summary>
+    public static bool IsTemplate(string source) => source?.Contains("{{", StringComparison.Ordinal) == true;
+
+    /// <summary>Whether a mount's source, which may be a template, can mean this volume.</summary>
+    public static bool Matches(string source, string volume) => IsTemplate(source)
+        ? FileSystemName.MatchesSimpleExpression(Placeholder().Replace(source, "?*"), volume, ignoreCase: false)
+        : source == volume;
+
+    /// <summary>Stands for a volume that no service mounts.</summary>
+    internal static Types.Mount Plain(string volume) => new() { Type = "volume", Source = volume };
+
     /// <summary>
     /// Where its tasks are; while it has none, the recorded node, the one to which it is pinned, or that on which it
     /// ran last.
@@ -39,4 +69,7 @@ public sealed record VolumeUse(string Volume, string Node, IReadOnlyList<Types.S
                 ? nodes.FirstOrDefault(
                     node => node.Description.Hostname.Equals(tie, StringComparison.OrdinalIgnoreCase))?.ID ?? tie
                 : tasks.MaxBy(task => task.CreatedAt)?.NodeID ?? ""));
+
+    [GeneratedRegex(@"\{\{.*?\}\}")]
+    private static partial Regex Placeholder();
 }

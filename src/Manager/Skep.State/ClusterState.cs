@@ -28,6 +28,9 @@ public sealed class ClusterState
     /// <summary>True for what one namespace sees of the cluster.</summary>
     public bool IsPart { get; internal init; }
 
+    /// <summary>For a part: what it may know of its volumes' backups, whose secrets and scheduler are outside it.</summary>
+    public Namespaces.NamespaceBackups? BackupsOfPart { get; internal init; }
+
     /// <summary>The one cluster object; null before swarm init.</summary>
     public Wire.Cluster? Cluster { get; private set; }
 
@@ -137,7 +140,7 @@ public sealed class ClusterState
     /// <summary>Creates a second state that shares the frozen objects. This takes milliseconds for 100,000 tasks.</summary>
     public ClusterState Clone()
     {
-        var copy = new ClusterState { Version = Version, Time = Time, IsPart = IsPart, Cluster = Cluster, Tasks = Tasks.Clone() };
+        var copy = new ClusterState { Version = Version, Time = Time, IsPart = IsPart, BackupsOfPart = BackupsOfPart, Cluster = Cluster, Tasks = Tasks.Clone() };
         foreach (var record in Records)
             copy.TryRestore(record);
         foreach (var service in Services.Keys)

@@ -33,6 +33,22 @@ public static class VolumeLabels
     /// <summary>Of such a secret: the repository has been made, with its password.</summary>
     public const string Opened = "skep.backup.opened";
 
+    /// <summary>Of such a secret: restic's ID of the repository.</summary>
+    public const string RepositoryId = "skep.backup.repository-id";
+
+    /// <summary>Of such a secret: the directories on the nodes whose data continues that of the backups.</summary>
+    public const string Sources = "skep.backup.sources";
+
+    /// <summary>Of such a secret: the volume has got other data than that of its newest backup.</summary>
+    public const string Diverged = "skep.backup.diverged";
+
+    /// <summary>Of such a secret: when the storage was last freed of expired backups, and why that has failed.</summary>
+    public const string Pruned = "skep.backup.pruned";
+    public const string PruneFailure = "skep.backup.prune-failure";
+
+    /// <summary>Of such a secret: when the volume lost most of its size, and how much.</summary>
+    public const string SizeDrop = "skep.backup.size-drop";
+
     /// <summary>Of a service that fills another one's shipped folders: the name of that one.</summary>
     public const string FilesFor = "skep.files.for";
 
@@ -53,6 +69,9 @@ public static class VolumeLabels
 
     /// <summary>The volume with the repositories, on a node that is a storage of backups.</summary>
     public const string StorageVolume = "skep-backups";
+
+    /// <summary>The volume of each node with the data that restores and moves have replaced there.</summary>
+    public const string KeptVolume = $"{Stack}_kept";
 
     /// <summary>Begins the names of the jobs that ask the nodes for a volume. Their tasks are rejected on purpose.</summary>
     public const string ProbePrefix = $"{Stack}_probe-";

@@ -12,6 +12,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string HostnameLabel = $"{VolumeLabel}.hostname";
     private const string HeldLabel = $"{VolumeLabel}.held";
     private const string ImportingLabel = $"{VolumeLabel}.importing";
+    private const string RestoringLabel = $"{VolumeLabel}.restoring";
+    private const string LineageLabel = $"{VolumeLabel}.lineage";
 
     /// <summary>Managers accept no empty config. The record itself is in the labels, because only those can change.</summary>
     public static ReadOnlySpan<byte> Content => "The labels say where a volume's data is. See: skep volume ls\n"u8;
@@ -25,6 +27,12 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// <summary>Whether skep volume import has begun and not finished. Such a record is stored as held.</summary>
     public bool IsImporting { get; init; }
 
+    /// <summary>Whether the data may be half restored. Such a record is stored as held.</summary>
+    public bool IsRestoring { get; init; }
+
+    /// <summary>Lets a move recognise the copies that earlier moves have left behind; null if none is known.</summary>
+    public string? Lineage { get; init; }
+
     public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
 
     /// <returns>Null if the labels are those of another config.</returns>
@@ -33,7 +41,12 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
         && labels.TryGetValue(VolumeLabel, out var volume)
         && labels.TryGetValue(NodeLabel, out var node)
             ? new(volume, labels.GetValueOrDefault(IdLabel, ""), node, labels.GetValueOrDefault(HostnameLabel, node))
-            { IsHeld = labels.ContainsKey(HeldLabel), IsImporting = labels.ContainsKey(ImportingLabel) }
+            {
+                IsHeld = labels.ContainsKey(HeldLabel),
+                IsImporting = labels.ContainsKey(ImportingLabel),
+                IsRestoring = labels.ContainsKey(RestoringLabel),
+                Lineage = labels.GetValueOrDefault(LineageLabel),
+            }
             : null;
 
     /// <summary>Whether a mount can have a record: a named volume on the node's own disk, shared by all tasks.</summary>
@@ -55,10 +68,14 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             [NodeLabel] = NodeId,
             [HostnameLabel] = Hostname,
         };
-        if (IsHeld || IsImporting)
+        if (IsHeld || IsImporting || IsRestoring)
             labels[HeldLabel] = "true";
         if (IsImporting)
             labels[ImportingLabel] = "true";
+        if (IsRestoring)
+            labels[RestoringLabel] = "true";
+        if (Lineage is not null)
+            labels[LineageLabel] = Lineage;
         return labels;
     }
 }

@@ -10,7 +10,7 @@ public sealed record BackupState(string Volume, string Repository)
     /// <summary>Backups without a schedule of the cluster are made daily or weekly.</summary>
     public static readonly TimeSpan Old = TimeSpan.FromDays(8);
 
-    /// <summary>Backups are made one after the other, so one may wait for others.</summary>
+    /// <summary>A backup may wait for others.</summary>
     private static readonly TimeSpan Late = TimeSpan.FromHours(6);
 
     /// <summary>The moment that the newest backup shows.</summary>
@@ -37,6 +37,15 @@ public sealed record BackupState(string Volume, string Repository)
     /// <summary>Of the last restore that was tried.</summary>
     public BackupFailure? VerifyFailure { get; init; }
 
+    /// <summary>When the storage was last freed of expired backups.</summary>
+    public DateTimeOffset? Pruned { get; init; }
+
+    /// <summary>Of the last attempt to remove expired backups.</summary>
+    public BackupFailure? PruneFailure { get; init; }
+
+    /// <summary>The last time that the volume lost most of its size.</summary>
+    public BackupFailure? SizeDrop { get; init; }
+
     /// <returns>Null for other secrets.</returns>
     public static BackupState? Of(IReadOnlyDictionary<string, string>? labels)
     {
@@ -50,6 +59,9 @@ public sealed record BackupState(string Volume, string Repository)
             Verified = TimeOf(Text(VolumeLabels.Verified)),
             Failure = FailureOf(VolumeLabels.Failure),
             VerifyFailure = FailureOf(VolumeLabels.VerifyFailure),
+            Pruned = TimeOf(Text(VolumeLabels.Pruned)),
+            PruneFailure = FailureOf(VolumeLabels.PruneFailure),
+            SizeDrop = FailureOf(VolumeLabels.SizeDrop),
         };
 
         string Text(string label) => labels.GetValueOrDefault(label) ?? "";
@@ -71,6 +83,13 @@ public sealed record BackupState(string Volume, string Repository)
             yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", $"docker service logs {VolumeLabels.Scheduler}");
         if (VerifyFailure is not null)
             yield return ($"the restore test of {Volume} failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
+        if (PruneFailure is not null)
+        {
+            yield return ($"old backups of {Volume} are not removed: {PruneFailure.Reason.TrimEnd('.')}. For append-only storage, set keep: all",
+                $"skep volume snapshots {Volume}");
+        }
+        if (now - SizeDrop?.At < Old)
+            yield return ($"the volume {SizeDrop!.Reason}", $"skep volume snapshots {Volume}");
         if (Repository.StartsWith($"node:{node}/", StringComparison.Ordinal))
             yield return ($"the volume {Volume} and its backups are both on {node}, and would be lost together", $"skep volume move {Volume} NODE");
         if (Disk >= DataTroubles.FullDisk)

@@ -22,7 +22,9 @@ public abstract partial class ClusterPicture
 
     public Overview Overview => _overview.Value;
 
-    private DataTroubles Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, Services.Any(service => service.Name == VolumeLabels.Scheduler), Time);
+    private DataTroubles Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time);
+
+    protected virtual bool HasBackupScheduler => Services.Any(service => service.Name == VolumeLabels.Scheduler);
 
     /// <summary>Completes the overview, before anybody sees the picture.</summary>
     internal async Task AddLastWordsAsync(LastWords words, TimeSpan patience, CancellationToken cancellation)

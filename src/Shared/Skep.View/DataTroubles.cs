@@ -78,7 +78,7 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
         {
             return new("critical", "service", service.Id, service.Name,
                 $"{service.Name} cannot start: its data is on {node.Name}, which has rejoined the cluster under a new node ID.",
-                "deploy its project again with `skep deploy`, which checks that the host still has the data")
+                $"`skep node recover {node.Name}`, which uses the data if the host still has it")
             { Cause = "its data's node is lost" };
         }
         var (name, isSaved) = (node?.Name ?? tie, !saved.Contains(null));
@@ -105,6 +105,11 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
         if (!hasScheduler && VolumeLabels.HasSchedule(service.Labels))
             yield return About(service, "warning",
                 $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", $"`{VolumeLabels.UpCommand}`");
+        if (VolumeLabels.HasSchedule(service.Labels) && service.Volumes.FirstOrDefault(volume => volume.Contains("{{", StringComparison.Ordinal)) is { } template)
+        {
+            yield return About(service, "warning", $"{service.Name} has a backup schedule, but its volume for each task ({template}) cannot be backed up.",
+                "make each replica a service with a volume of its own");
+        }
         foreach (var backup in service.Volumes.Select(backups.GetValueOrDefault).OfType<BackupState>())
         {
             foreach (var (text, command) in backup.Faults(NodeOf(service)?.Name, now))

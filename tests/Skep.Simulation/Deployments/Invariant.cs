@@ -18,6 +18,12 @@ internal static class Invariant
     public const string ListedDrain = "the dry run lists every drain and removal that then happens";
     public const string StartFirst = "a drain stops a start-first task only when its successor runs";
     public const string NoLeftovers = "a node command without data at risk succeeds, and leaves specs as they were";
+
+    public const string KeptWrites = "an acknowledged write stays in some copy, unless its disk was destroyed or the user deleted it by name";
+    public const string SameData = "a service gets other data only if the user asks for that, and never half restored data";
+    public const string KeptSnapshot = "the last good snapshot is never pruned";
+    public const string SafeAdvice = "following Skep's advice never loses data";
+    public const string RunsAgain = "following Skep's advice gets the services running again";
 }
 
 /// <summary>Ends a sequence at its first violation.</summary>

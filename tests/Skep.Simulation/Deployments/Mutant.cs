@@ -3,6 +3,7 @@ using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Deployments.Users;
+using Skep.Simulation.Deployments.Volumes;
 
 namespace Skep.Simulation.Deployments;
 
@@ -25,6 +26,11 @@ internal class Mutant
         [nameof(NodeMutant.HidesActiveManager)] = () => new NodeMutant.HidesActiveManager(),
         [nameof(NodeMutant.HidesUpdateOrder)] = () => new NodeMutant.HidesUpdateOrder(),
         [nameof(NodeMutant.KeepsConstraints)] = () => new NodeMutant.KeepsConstraints(),
+        [nameof(VolumeMutant.KeepsNothing)] = () => new VolumeMutant.KeepsNothing(),
+        [nameof(VolumeMutant.DropsSeries)] = () => new VolumeMutant.DropsSeries(),
+        [nameof(VolumeMutant.SkipsLastPass)] = () => new VolumeMutant.SkipsLastPass(),
+        [nameof(VolumeMutant.HidesRejoinedData)] = () => new VolumeMutant.HidesRejoinedData(),
+        [nameof(VolumeMutant.HidesPauses)] = () => new VolumeMutant.HidesPauses(),
     };
 
     /// <summary>The invariant that must catch it; null for no mutant.</summary>

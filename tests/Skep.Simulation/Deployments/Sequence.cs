@@ -8,7 +8,8 @@ namespace Skep.Simulation.Deployments;
 /// <param name="Counts">How often each kind of step and outcome occurred.</param>
 internal sealed record SequenceResult(int Seed, Violation? Failure, TimeSpan Simulated, ulong TraceHash, FaultCount Counts)
 {
-    public bool IsOfNodes { get; init; }
+    /// <summary>The option that chooses its kind; null for deployments.</summary>
+    public string? Option { get; init; }
 }
 
 /// <summary>One application's life: a random sequence of edits, deploys, rollbacks, docker commands and faults.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Skep.Simulation.Deployments.Nodes;
+using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
 
 namespace Skep.Simulation.Deployments;
@@ -10,13 +11,14 @@ internal static class SimulateDeployments
     private const string Usage = """
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
-          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--nodes] [--keep-going]
+          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--nodes|--volumes] [--keep-going]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
           --trace FILE   write every command, write and container (with --seeds 1)
           --mutant NAME  inject a bug (Deployments/Mutant.cs), which must be found
           --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
+          --volumes      run backups, restores, moves and recoveries, instead of deployments
           --keep-going   report every sequence that fails, not only the first
 
         Exit code 0: no violation; 1: a violation, printed with the command that repeats it; 2: wrong usage.
@@ -26,7 +28,8 @@ internal static class SimulateDeployments
     {
         int seeds = 100, first = Environment.TickCount & 0xFFFFFF;
         string? trace = null, mutant = null;
-        var (keepsGoing, ofNodes) = (false, false);
+        var keepsGoing = false;
+        var kind = "";
         for (var i = 0; i < args.Length; i++)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
@@ -37,7 +40,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" => ofNodes = true,
+                "--nodes" or "--volumes" => (kind = args[i]).Length > 0,
                 _ => false,
             };
             if (!isValid)
@@ -49,18 +52,23 @@ internal static class SimulateDeployments
             }
         }
         using var text = trace is null ? null : new StreamWriter(trace);
-        return Run(first, seeds, keepsGoing,
-            seed => RunOne(seed, mutant is null ? ofNodes ? new NodeMutant() : null : Mutant.All[mutant](), text));
+        Mutant? Create() => mutant is not null ? Mutant.All[mutant]()
+            : kind switch { "--nodes" => new NodeMutant(), "--volumes" => new VolumeMutant(), _ => null };
+        return Run(first, seeds, keepsGoing, seed => RunOne(seed, Create(), text));
     }
 
     /// <param name="mutant">Its kind chooses the kind of sequence.</param>
-    public static SequenceResult RunOne(int seed, Mutant? mutant, TextWriter? trace = null) =>
-        mutant is NodeMutant ofNodes ? new NodeSequence(seed, ofNodes, trace).Run() : new Sequence(seed, mutant, trace).Run();
+    public static SequenceResult RunOne(int seed, Mutant? mutant, TextWriter? trace = null) => mutant switch
+    {
+        NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
+        VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
+        _ => new Sequence(seed, mutant, trace).Run(),
+    };
 
     public static string Describe(SequenceResult result) => result.Failure is not { } failure ? "" : $"""
         VIOLATED: {failure.Invariant}
           at {failure.At.TotalSeconds:0.000} s of seed {result.Seed}: {failure.Message}
-          repeat: ./test simulate deployments --seed {result.Seed} --seeds 1 --trace /tmp/run.txt{(result.IsOfNodes ? " --nodes" : "")}
+          repeat: ./test simulate deployments --seed {result.Seed} --seeds 1 --trace /tmp/run.txt {result.Option}
         """;
 
     private static int Run(int first, int seeds, bool keepsGoing, Func<int, SequenceResult> run)

@@ -1,5 +1,6 @@
 using Skep.Simulation.Deployments;
 using Skep.Simulation.Deployments.Nodes;
+using Skep.Simulation.Deployments.Volumes;
 using Xunit;
 
 namespace Skep.Simulation.Tests;
@@ -30,18 +31,25 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void Fresh_sequences_hold() => Hold(Environment.TickCount & 0xFFFFFF, 50);
 
     [Fact]
-    public void A_few_sequences_of_node_commands_hold() => Hold(1, 10, ofNodes: true);
+    public void A_few_sequences_of_node_commands_hold() => Hold(1, 10, () => new NodeMutant());
 
     [Fact]
     [Trait("Category", "slow")]
-    public void Fixed_sequences_of_node_commands_hold() => Hold(11, 90, ofNodes: true);
+    public void Fixed_sequences_of_node_commands_hold() => Hold(11, 90, () => new NodeMutant());
 
     [Theory]
     [InlineData(44)] // The engine of a drained node is upgraded.
     [InlineData(94)] // A removal is killed while a start-first task moves.
     [InlineData(275)] // A waiting task starts on a new host that is to be drained.
     [InlineData(545)] // A new machine has the name that a volume record has.
-    public void A_rare_sequence_of_node_commands_holds(int seed) => Hold(seed, 1, ofNodes: true);
+    public void A_rare_sequence_of_node_commands_holds(int seed) => Hold(seed, 1, () => new NodeMutant());
+
+    [Fact]
+    public void A_few_sequences_of_volume_commands_hold() => Hold(1, 6, () => new VolumeMutant());
+
+    [Fact]
+    [Trait("Category", "slow")]
+    public void Fixed_sequences_of_volume_commands_hold() => Hold(7, 44, () => new VolumeMutant());
 
     [Fact]
     public void A_sequence_repeats_exactly()
@@ -68,9 +76,9 @@ public sealed class DeploymentTests(ITestOutputHelper output)
         typeof(Invariant).GetFields().Select(invariant => (string?)invariant.GetValue(null)).Order(),
         Mutant.All.Values.Select(create => create().Breaks).Distinct().Order());
 
-    private static void Hold(int first, int seeds, bool ofNodes = false)
+    private static void Hold(int first, int seeds, Func<Mutant>? kind = null)
     {
-        foreach (var result in Enumerable.Range(first, seeds).Select(seed => SimulateDeployments.RunOne(seed, ofNodes ? new NodeMutant() : null)))
+        foreach (var result in Enumerable.Range(first, seeds).Select(seed => SimulateDeployments.RunOne(seed, kind?.Invoke())))
             Assert.True(result.Failure is null, SimulateDeployments.Describe(result));
     }
 }

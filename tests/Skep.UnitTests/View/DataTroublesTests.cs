@@ -23,6 +23,9 @@ public sealed class DataTroublesTests
         Assert.Equal("The restore test of data failed: unhealthy.", Text(Good with { VerifyFailure = new(Now, "unhealthy") }));
         Assert.Equal("The backup of data is 9 h overdue.", Text(Good with { Due = Now.AddHours(-9) }));
         Assert.Equal("The disk with data was 95 % full at its last backup.", Text(Good with { Disk = 0.95 }));
+        Assert.StartsWith("Old backups of data are not removed: denied.", Text(Good with { PruneFailure = new(Now, "denied") }), StringComparison.Ordinal);
+        Assert.Equal("The volume data has shrunk.", Text(Good with { SizeDrop = new(Now.AddDays(-7), "data has shrunk") }));
+        Assert.Empty(Of(Good with { SizeDrop = new(Now.AddDays(-9), "data has shrunk") }).Troubles);
         Assert.Contains("both on w1", Text(Good with { Repository = "node:w1/data" }), StringComparison.Ordinal);
         Assert.Equal("db has a backup schedule, but scheduled backups are not enabled.", Assert.Single(Of(null, hasScheduler: false).Troubles).Text);
 
@@ -38,12 +41,12 @@ public sealed class DataTroublesTests
     }
 
     [Fact]
-    public void A_host_that_has_rejoined_is_not_to_be_recovered()
+    public void A_host_that_has_rejoined_is_recovered_with_its_own_data()
     {
         static NodeRow Node(string id, string state) => new(id, "w1", state, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "");
         DataService service = new("s", "db", new Dictionary<string, string>(), ["data"], ["node.hostname==w1", "node.id==n1"]);
         var troubles = new DataTroubles([service], new Dictionary<string, BackupState> { ["data"] = Good }, [Node("n1", "down"), Node("n2", "ready")], hasScheduler: true, Now);
-        Assert.StartsWith("deploy its project again", troubles.LostNode("s")!.Remedy, StringComparison.Ordinal);
+        Assert.StartsWith("`skep node recover w1`, which uses the data", troubles.LostNode("s")!.Remedy, StringComparison.Ordinal);
     }
 
     private static DataTroubles Of(BackupState? backup, string node = "ready", bool hasScheduler = true) => new(

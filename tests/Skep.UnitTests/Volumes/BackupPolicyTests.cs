@@ -69,6 +69,8 @@ public sealed class BackupPolicyTests
     [InlineData("=0 24 * * *", "bad hour '24'")]
     [InlineData(".keep=0", "no number of backups")]
     [InlineData(".keep.days=7", "daily")]
+    [InlineData(".timeout=soon", "no duration")]
+    [InlineData(".timeout=0s", "no duration")]
     [InlineData(".stop=maybe", "neither true nor false")]
     [InlineData(".to=/etc", "skep volume enable-backups")]
     [InlineData(".befor=x", "no such key")]
@@ -82,7 +84,15 @@ public sealed class BackupPolicyTests
     }
 
     [Fact]
-    public void What_one_service_wants_kept_is_kept() => Assert.Equal(["--keep-last=9", "--keep-daily=4"], BackupPolicy.Kept([Policy(".keep=2|.keep.daily=4"), Policy(".keep=9")]));
+    public void What_one_service_wants_kept_is_kept()
+    {
+        Assert.Equal(new() { ["last"] = 9, ["daily"] = 4 }, BackupPolicy.Kept([Policy(".keep=2|.keep.daily=4"), Policy(".keep=9")]));
+        Assert.Null(BackupPolicy.Kept([Policy(".keep=2"), Policy(".keep=all")]));
+    }
+
+    [Fact]
+    public void Hooks_have_a_timeout() =>
+        Assert.Equal((TimeSpan.FromHours(2), TimeSpan.FromSeconds(90)), (Policy("=daily").Timeout, Policy(".timeout=1m30s").Timeout));
 
     private static string? Text(DateTimeOffset? time) => time?.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture);
 

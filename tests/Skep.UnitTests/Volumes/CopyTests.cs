@@ -125,14 +125,15 @@ public sealed class CopyTests : IDisposable
     [Fact]
     public void Marks_are_neither_copied_nor_changed()
     {
+        static bool IsMarked(string root) => Disk.AttributeOf($"{root}/data", CopyMark.Attribute) is not null;
         Disk.SetAttribute($"{From}/data", CopyMark.Attribute, [1]);
         Pass();
-        Assert.Equal((true, false), (CopyMark.Has($"{From}/data"), CopyMark.Has($"{To}/data")));
+        Assert.Equal((true, false), (IsMarked(From), IsMarked(To)));
 
         Disk.RemoveAttribute($"{From}/data", CopyMark.Attribute);
         Disk.SetAttribute($"{To}/data", CopyMark.Attribute, [1]);
         Pass();
-        Assert.Equal((false, true), (CopyMark.Has($"{From}/data"), CopyMark.Has($"{To}/data")));
+        Assert.Equal((false, true), (IsMarked(From), IsMarked(To)));
     }
 
     [Theory]

@@ -3,6 +3,7 @@ using Skep.Docker;
 using Skep.Docker.Types;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
 using Xunit;
 
@@ -79,7 +80,7 @@ public sealed class MovePlanTests
     {
         Add("db", "n1", ["node.id==n1"], Volume("data"));
         _nodes[0].Status.State = "down";
-        Assert.Contains("skep volume restore data --to NODE", Assert.Throws<CommandException>(() => Plan("data", "w2")).Message, StringComparison.Ordinal);
+        Assert.Contains("skep node recover w1", Assert.Throws<CommandException>(() => Plan("data", "w2")).Message, StringComparison.Ordinal);
         Assert.True(MovePlan.Of("data", "w2", _services, _tasks, _nodes, isSaved: true).IsSourceLost);
         Assert.Throws<CommandException>(() => MovePlan.Of("data", null, _services, _tasks, _nodes, isSaved: true));
     }
@@ -189,11 +190,12 @@ public sealed class MovePlanTests
     public void Nodes_say_all_of_their_volumes_or_nothing()
     {
         var said = new StringWriter();
-        new NodeVolumes(123, [new("data", 4096, IsCopy: false), new("old", 0, IsCopy: true)]).Write(said);
+        new NodeVolumes(123, [new("data", 4096, IsCopy: false), new("old", 0, IsCopy: true)]) { Kept = [new("data", "kept-1", 7)] }.Write(said);
         var lines = said.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var read = NodeVolumes.Parse(lines)!;
         Assert.Equal(123, read.Free);
         Assert.Equal([new("data", 4096, false), new("old", 0, true)], read.Volumes);
+        Assert.Equal([new("data", "kept-1", 7)], read.Kept);
         Assert.Null(NodeVolumes.Parse(lines[..^1]));
     }
 
@@ -204,6 +206,56 @@ public sealed class MovePlanTests
         Add("db@a", "n1", ["node.id==n1"], Volume("ns.a.data"));
         Assert.Contains("different namespaces", Assert.Throws<CommandException>(() => Plan("ns.a.data", "w2")).Message);
         Assert.Equal("n3", Assert.Single(NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false).Plans).To.ID);
+    }
+
+    [Fact]
+    public void A_host_that_has_rejoined_is_found_by_its_name()
+    {
+        Add("db", "", ["node.id==n1"], Volume("data"));
+        Add("web", "n4", ["node.hostname==w1"], Volume("data"));
+        _nodes[0].Status.State = "down";
+        _nodes.Add(Node("n4", "w1"));
+        Assert.EndsWith("skep node recover w1", Assert.Throws<CommandException>(() => Plan("data", "w2")).Message, StringComparison.Ordinal);
+        var all = NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: true);
+        Assert.Equal(("n1", "n4", "n1"), (all.Node.ID, all.Rejoined?.ID, Assert.Single(all.Plans).From.ID));
+    }
+
+    [Fact]
+    public void A_volume_without_services_can_be_restored_to_a_node()
+    {
+        var plan = MovePlan.Of("data", "w2", _services, _tasks, _nodes, isSaved: true);
+        Assert.Equal(("n2", true, "data"), (plan.To.ID, plan.Stays, plan.VolumeNames));
+        Assert.Contains("--to", Assert.Throws<CommandException>(() => MovePlan.Of("data", null, _services, _tasks, _nodes, isSaved: true)).Message);
+    }
+
+    [Fact]
+    public void A_stop_names_the_anonymous_volumes_that_it_empties()
+    {
+        Add("db", "n1", ["node.id==n1"], Volume("data"), new Mount { Type = "volume", Target = "/anon" });
+        Assert.Contains("anonymous volume at /anon", Assert.Single(Plan("data", "w1").Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_service_that_backs_up_live_does_not_speak_for_the_data_of_another()
+    {
+        Add("web", "n1", [], Volume("uploads"), Volume("socket"));
+        _services[0].Spec.Labels = new() { ["skep.backup.stop"] = "false" };
+        Add("proxy", "n1", [], Volume("socket"));
+        Assert.False(VolumeBackup.Stops(Plan("uploads", "w1")));
+        Add("db", "n1", [], Volume("data"), Volume("socket"));
+        Assert.True(VolumeBackup.Stops(Plan("uploads", "w1")));
+    }
+
+    [Fact]
+    public void Only_a_copy_that_no_service_uses_is_removed()
+    {
+        Add("db", "n1", [], Volume("data"));
+        Add("shards", "n2", [], Volume("shard_{{.Task.Slot}}"));
+        var map = new VolumeMap(_services, _tasks, _nodes, new Dictionary<string, VolumeRecord> { ["left"] = new("left", "1", "n3", "w3") });
+        Assert.Equal((_nodes[1], false), CopyRemoval.Locate("data", "w2", map));
+        Assert.Equal((_nodes[2], true), CopyRemoval.Locate("left", null, map));
+        Assert.StartsWith("db uses data on w1", Assert.Throws<CommandException>(() => CopyRemoval.Locate("data", null, map)).Message);
+        Assert.StartsWith("shards uses", Assert.Throws<CommandException>(() => CopyRemoval.Locate("shard_2", "w2", map)).Message);
     }
 
     private MovePlan Plan(string volume, string to) => MovePlan.Of(volume, to, _services, _tasks, _nodes);

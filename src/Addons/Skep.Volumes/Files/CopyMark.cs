@@ -1,21 +1,19 @@
 namespace Skep.Volumes.Files;
 
-/// <summary>Marks volumes whose content is a copy of one on another node. Only those may be replaced without asking.</summary>
-internal static class CopyMark
+/// <summary>Says that a volume's directory holds a copy that no service should use. It is an extended attribute.</summary>
+/// <param name="Lineage">See <see cref="Moving.Lineage"/>. Empty if the copy is no earlier state of the current data.</param>
+/// <param name="Fingerprint">Of the content when it was marked. The mark holds only while that is unchanged.</param>
+internal sealed record CopyMark(string Lineage, string Fingerprint)
 {
     public const string Attribute = "user.skep.copy";
 
-    public static bool Has(string volume) => Disk.AttributeOf(volume, Attribute) is not null;
+    /// <summary>Release 0.2.0 set a mark that says nothing about the content.</summary>
+    public static CopyMark Legacy { get; } = new("", "");
 
-    /// <param name="root">The folder with the volumes.</param>
-    public static void Set(string root, bool isCopy)
-    {
-        foreach (var volume in Disk.Names(root).Select(name => $"{root}/{name}").Where(volume => Has(volume) != isCopy))
-        {
-            if (isCopy)
-                Disk.SetAttribute(volume, Attribute, [1]);
-            else
-                Disk.RemoveAttribute(volume, Attribute);
-        }
-    }
+    public static CopyMark Parse(byte[] value) =>
+        Encoding.ASCII.GetString(value).Split(' ') is [var lineage, var fingerprint, _] ? new(lineage, fingerprint) : Legacy;
+
+    /// <param name="now">For scripts, which cannot compute the fingerprint.</param>
+    public byte[] ToBytes(DateTimeOffset now) =>
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Lineage} {Fingerprint} @{now.ToUnixTimeSeconds() + 1}"));
 }

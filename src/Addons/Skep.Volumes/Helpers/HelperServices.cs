@@ -1,118 +1,184 @@
 using Skep.Stacks;
+using Skep.Stacks.Engine;
+using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Helpers;
 
-/// <summary>A task of this program beside volumes.</summary>
-/// <param name="Name">The end of its service's name.</param>
-/// <param name="Secrets">What it needs beside the key, which all helpers have.</param>
-internal sealed record Helper(string Name, Types.Node Node, IReadOnlyList<string> Arguments, IEnumerable<Types.Mount> Mounts, params IReadOnlyList<Types.SecretReference> Secrets)
-{
-    /// <summary>Gives a helper a volume as it would be made for the service that uses it.</summary>
-    public static Types.Mount MountOf(Types.Mount volume) => new()
-    {
-        Type = "volume",
-        Source = volume.Source,
-        Target = $"{VolumeProgram.Folder}/{volume.Source}",
-        VolumeOptions = new() { NoCopy = true, Labels = volume.VolumeOptions?.Labels, DriverConfig = volume.VolumeOptions?.DriverConfig },
-    };
-}
-
-/// <summary>The services of this program beside volumes, the network on which they meet, and the way to them. The cluster has one set of them at a time.</summary>
+/// <summary>Runs each helper as a service with a key of its own, on a network that all of them share.</summary>
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-internal sealed class HelperServices(DockerApi api, string? host, VolumeProgram program) : IAsyncDisposable
+internal sealed class HelperServices(DeployContext context, string? host, Func<CancellationToken, Task<VolumeProgram>> findProgram)
+    : IHelperHost
 {
     public const string Network = "helpers";
-    private const string Label = "skep.volume.helper";
+    public const string NamePrefix = "helper-";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private const int MaxAttempts = 3;
 
-    private readonly StackObjects _objects = VolumeProgram.Objects(api);
-    private readonly HelperLock _lock = new(api);
+    private static readonly TimeSpan TeardownTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    private static Task<string> NeedNetworkAsync(DockerApi api, CancellationToken cancellation) =>
-        VolumeProgram.Objects(api).NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
+    private readonly DockerApi _api = context.Api;
+    private readonly StackObjects _objects = VolumeProgram.Objects(context.Api);
+    private readonly HelperLeftovers _leftovers = new(context);
+    private readonly Lock _gate = new();
+    private Task<VolumeProgram>? _program;
 
-    /// <summary>Starts the helper that does what it is told, and then the one that it needs.</summary>
-    /// <param name="led">Its name is an argument of the other one.</param>
-    /// <exception cref="CommandException">Others use helpers now, or these do not start.</exception>
-    public async Task<Leader> StartAsync(Helper led, Helper? other, CancellationToken cancellation)
+    public async Task<IHelperConnection> StartAsync(HelperSpec spec, CancellationToken cancellation)
     {
-        using var key = HelperKey.Make();
-        return await StartAsync(key, led, other, cancellation);
+        var program = await ProgramAsync(cancellation);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await StartAsync(program, spec, cancellation);
+            }
+            catch (CommandException e) when (attempt < MaxAttempts && IsRace(e))
+            {
+                context.Progress.Waiting($"starting the helper again: {e.Message}");
+            }
+        }
     }
 
-    /// <summary>Starts a helper that receives data, with a second connection over which this process sends it.</summary>
-    /// <exception cref="CommandException">Others use helpers now, or this one does not start.</exception>
-    public async Task<(Leader Receiver, Stream Upload)> StartUploadAsync(Helper receiver, CancellationToken cancellation)
+    public async Task RemoveAsync(IReadOnlyCollection<string> volumes, CancellationToken cancellation)
+    {
+        await new LegacyLock(context).WaitAsync(cancellation);
+        await _leftovers.RemoveAsync(volumes, cancellation);
+    }
+
+    /// <summary>Connects this process to a helper as the sending side of a copy.</summary>
+    public async Task<Stream> ConnectAsSourceAsync(HelperAddress address, CancellationToken cancellation)
+    {
+        using var key = HelperKey.Read(address.Key);
+        return await ConnectAsync(await ProgramAsync(cancellation), address.Hostname, key, HelperSockets.Source, cancellation);
+    }
+
+    /// <summary>
+    /// The last helper of another command takes the shared secret with it, and an engine removes a network with its last
+    /// container, even while another one is joining.
+    /// </summary>
+    private static bool IsRace(CommandException error) => error.Message.Contains(LegacyLock.SecretName, StringComparison.Ordinal)
+        || error.Message.Contains("network", StringComparison.Ordinal);
+
+    private Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+            return _program is { IsFaulted: false, IsCanceled: false } ? _program : _program = findProgram(cancellation);
+    }
+
+    private async Task<IHelperConnection> StartAsync(VolumeProgram program, HelperSpec helper, CancellationToken cancellation)
     {
         using var key = HelperKey.Make();
-        var leader = await StartAsync(key, receiver, other: null, cancellation);
+        var name = NamePrefix + context.NewId();
+        var fullName = _objects.FullName(name);
+        var spec = SpecOf(program, helper);
+        var secrets = new List<Types.SecretReference>();
+        async Task RemoveAsync()
+        {
+            try
+            {
+                await _objects.RemoveServiceAsync(name, CancellationToken.None);
+                foreach (var secret in secrets)
+                    await _leftovers.RemoveUnusedSecretAsync(secret.SecretID);
+            }
+            catch (CommandException e)
+            {
+                context.Progress.Report($"note: the next volume command removes {fullName}: {e.Message}");
+            }
+        }
+
         try
         {
-            var connection = await ConnectAsync(_objects.FullName(receiver.Name), cancellation);
-            return (leader, await HelperPrograms.UploadAsync(key, connection, cancellation));
+            var network = await EnsureNetworkAsync(cancellation);
+            var keySpec = new Types.SecretSpec { Name = fullName, Data = Encoding.ASCII.GetBytes(key.Text) };
+            secrets.Add(StackObjects.Secret(await _api.CreateAsync("/secrets/create", keySpec, cancellation), fullName, HelperKey.Path));
+            secrets.Add(await new LegacyLock(context).JoinAsync(cancellation));
+            spec.TaskTemplate.ContainerSpec!.Secrets!.AddRange(secrets);
+            spec.TaskTemplate.Networks = [new() { Target = network }];
+            await program.StartAsync(_api, name, spec, cancellation);
+            var stream = await ConnectAsync(program, fullName, key, HelperSockets.Client, cancellation);
+            var connection = new HelperConnection(stream, new(fullName, key.Text), RemoveAsync);
+            foreach (var location in helper.Repositories.Where(location => location.Record is null))
+                await connection.AskAsync(new HelperRequest.AddRepository(location.Volume, location.Settings), new(), cancellation);
+            return connection;
         }
         catch
         {
-            await leader.DisposeAsync();
+            await RemoveAsync();
             throw;
         }
     }
 
-    private async Task<Leader> StartAsync(HelperKey key, Helper led, Helper? other, CancellationToken cancellation)
+    private static Types.ServiceSpec SpecOf(VolumeProgram program, HelperSpec helper)
     {
-        if (!program.IsInside)
-            await AwaitFormerAsync(cancellation);
-        var secret = await _lock.TakeAsync(key, cancellation);
-        var network = await NeedNetworkAsync(api, cancellation);
-        var name = _objects.FullName(led.Name);
-        await PutAsync(led, secret, network, cancellation);
-        var leader = await LeadAsync(key, name, mayRepeat: true, cancellation);
-        if (other is not null)
-            await PutAsync(other with { Arguments = [.. other.Arguments, "--to", name] }, secret, network, cancellation);
-        return leader;
+        static Types.Mount Volume(string name, string target) =>
+            new() { Type = "volume", Source = name, Target = target, VolumeOptions = new() { NoCopy = true } };
+        var folders = helper.Repositories.Select(location => location.Place).Where(Path.IsPathRooted)
+            .Select(place => Path.GetDirectoryName(place)!).Distinct();
+        List<Types.Mount> mounts =
+        [
+            .. helper.Volumes,
+            new() { Type = "tmpfs", Target = VolumeProgram.Home },
+            // A volume without a name goes with its container.
+            new() { Type = "volume", Target = VolumeProgram.Copies },
+            .. folders.Select(folder => new Types.Mount { Type = "bind", Source = folder, Target = folder }),
+        ];
+        if (helper.HasKeptCopies)
+            mounts.Add(Volume(VolumeLabels.KeptVolume, VolumeProgram.Kept));
+        if (helper.Repositories.Count > 0)
+            mounts.Add(Volume(VolumeProgram.CacheVolume, VolumeProgram.Cache));
+        if (helper.HasEngine)
+            mounts.Add(program.SocketMount);
+
+        var spec = program.Once(["volume", "keep"], mounts, new() { Replicated = new() { Replicas = 1 } }, [$"node.id=={helper.Node.ID}"]);
+        spec.Labels![HelperLeftovers.Label] = string.Join(' ', helper.Volumes.Select(mount => Path.GetFileName(mount.Target)));
+        var container = spec.TaskTemplate.ContainerSpec!;
+        container.Labels = new() { [HelperLeftovers.Label] = "true" };
+        container.Secrets = [.. helper.Secrets, .. helper.Repositories.Select(location => location.Record).OfType<BackupRecord>().Select(record => record.Secret)];
+        return spec;
     }
 
-    public async ValueTask DisposeAsync() => await _lock.DisposeAsync();
-
-    /// <summary>An engine removes a helper's container seconds after its end, and the network with it, even while another container is joining that.</summary>
-    private async Task AwaitFormerAsync(CancellationToken cancellation)
+    private async Task<string> EnsureNetworkAsync(CancellationToken cancellation)
     {
-        var began = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(began) < Patience && (await api.ListAsync<Types.IdResponse>("/containers/json?all=1", cancellation, ("label", Label))).Count > 0)
-            await Task.Delay(Pause, cancellation);
-    }
-
-    /// <param name="mayRepeat">An engine gives up on a network after 20 s, and the helper waits long enough for one more try.</param>
-    private async Task<Leader> LeadAsync(HelperKey key, string name, bool mayRepeat, CancellationToken cancellation)
-    {
-        var way = await ConnectAsync(name, cancellation);
         try
         {
-            return await HelperPrograms.LeadAsync(key, way, cancellation);
+            return await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
         }
-        catch (IOException e) when (e.InnerException is CommandException reason)
+        catch (CommandException e) when (e.IsNameTaken)
         {
-            return mayRepeat ? await LeadAsync(key, name, mayRepeat: false, cancellation) : throw reason;
+            return await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
         }
     }
 
-    /// <summary>
-    /// From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.
-    /// </summary>
-    private async Task<Stream> ConnectAsync(string name, CancellationToken cancellation) => program.IsInside
-        ? await HelperPrograms.ReachAsync(name, cancellation)
-        : DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none",
-            "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
-
-    /// <summary>Starts a helper, and waits until it runs.</summary>
-    private async Task PutAsync(Helper helper, string key, string network, CancellationToken cancellation)
+    /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>
+    private async Task<Stream> ConnectAsync(VolumeProgram program, string name, HelperKey key, byte role, CancellationToken cancellation)
     {
-        var spec = program.Once(helper.Arguments, [.. helper.Mounts], new() { Replicated = new() { Replicas = 1 } }, [$"node.id=={helper.Node.ID}"]);
-        spec.TaskTemplate.ContainerSpec!.Secrets = [StackObjects.Secret(key, HelperLock.KeyName, HelperKey.Path), .. helper.Secrets];
-        spec.TaskTemplate.ContainerSpec.Labels = new() { [Label] = "true" };
-        spec.TaskTemplate.Networks = [new() { Target = network }];
-        await program.StartAsync(api, helper.Name, spec, cancellation);
+        if (program.IsInside)
+            return await HelperSockets.GreetAsync(key, await HelperSockets.ReachAsync(name, cancellation), role, cancellation);
+        await AwaitTeardownAsync(cancellation);
+        var tunnel = DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none",
+            "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
+        try
+        {
+            return await HelperSockets.GreetAsync(key, tunnel, role, cancellation);
+        }
+        catch (Exception e)
+        {
+            await tunnel.DisposeAsync();
+            if (e is IOException { InnerException: CommandException reason })
+                throw reason;
+            throw;
+        }
+    }
+
+    /// <summary>An engine removes a helper's container seconds after its end. See <see cref="IsRace"/>.</summary>
+    private async Task AwaitTeardownAsync(CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); context.Clock.GetElapsedTime(began) < TeardownTimeout;)
+        {
+            var helpers = await _api.ListAsync<Types.ContainerSummary>("/containers/json?all=1", cancellation, ("label", HelperLeftovers.Label));
+            if (helpers.Count == 0 || helpers.Any(container => container.State == "running"))
+                return;
+            await Task.Delay(PollInterval, context.Clock, cancellation);
+        }
     }
 }

@@ -1,47 +1,55 @@
+using Skep.Stacks;
+
 namespace Skep.Volumes.Helpers;
 
-/// <summary>Ends what waits for nodes when one of them is lost. A node that is lost says nothing, so everything that waits for it would wait for ever.</summary>
+internal sealed class NodeLostException(string node) : CommandException($"{node} is down");
+
+/// <summary>Cancels work when a node that it needs is lost. Such a node sends nothing, so the work would wait for ever.</summary>
 internal static class NodeWatch
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     /// <param name="work">Gets a token that is cancelled when a node is lost.</param>
-    /// <exception cref="CommandException">A node was lost.</exception>
-    public static async Task<T> DuringAsync<T>(DockerApi api, IReadOnlyList<Types.Node> nodes, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
+    /// <exception cref="NodeLostException">A node was lost.</exception>
+    public static async Task<T> DuringAsync<T>(
+        VolumeContext context, IReadOnlyList<Types.Node> nodes, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var working = work(end.Token);
-        var watching = LostAsync(api, nodes, end.Token);
-        var lost = await Task.WhenAny((Task)working, watching) == watching && watching.IsCompletedSuccessfully ? await watching : null;
-        await end.CancelAsync();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var done = new CancellationTokenSource();
+        var working = work(stop.Token);
+        var watching = FindLostAsync(context, nodes, done.Token);
+        var lost = await Task.WhenAny((Task)working, watching) == watching ? await watching : null;
+        (lost is null ? done : stop).CancelInline();
         try
         {
             return await working;
         }
         catch (Exception e) when (lost is not null && e is CommandException or IOException or OperationCanceledException)
         {
-            throw new CommandException($"{lost} was lost{(e is CommandException ? $". {e.Message}" : "")}");
+            throw new NodeLostException(lost);
         }
     }
 
-    /// <returns>The first node that is lost.</returns>
-    private static async Task<string> LostAsync(DockerApi api, IReadOnlyList<Types.Node> nodes, CancellationToken cancellation)
+    /// <returns>The first node that is lost; null if cancelled.</returns>
+    private static async Task<string?> FindLostAsync(VolumeContext context, IReadOnlyList<Types.Node> nodes, CancellationToken done)
     {
-        while (true)
+        while (!done.IsCancellationRequested)
         {
-            await Task.Delay(Pause, cancellation);
             try
             {
+                await Task.Delay(PollInterval, context.Clock, done);
                 foreach (var node in nodes)
                 {
-                    if ((await api.ReadAsync<Types.Node>($"/nodes/{node.ID}", cancellation)).Status.State != "ready")
+                    // A node is unknown for a moment after the leader has changed.
+                    if (await context.Api.FindAsync<Types.Node>($"/nodes/{node.ID}", done) is null or { Status.State: "down" })
                         return node.Description.Hostname;
                 }
             }
-            catch (CommandException)
+            catch (Exception e) when (e is CommandException or OperationCanceledException)
             {
-                // Without an answer of the managers, such as while their leader changes, no node counts as lost.
+                // While the managers do not answer, no node counts as lost.
             }
         }
+        return null;
     }
 }

@@ -1,7 +1,6 @@
 using Skep.Planning;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
-using Skep.View;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Helpers;
 
@@ -32,25 +31,25 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
     }
 
     /// <exception cref="CommandException">It has failed. The message says whether the volume was changed.</exception>
-    public Task<PassResult> RunAsync(
+    public async Task<PassResult> RunAsync(
         ImportPlan plan, ImportFolder folder, VolumeProgram program, TimeSpan timeout, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        return NodeWatch.DuringAsync(_api, [plan.Node], async stop =>
+        var helpers = new HelperServices(context, host, _ => Task.FromResult(program));
+        await using var leases = new Leases(context, "skep volume import");
+        await leases.LockDataAsync([plan.Volume], timeout, cancellation);
+        await leases.LockVolumesAsync([plan.Volume], timeout, cancellation);
+        return await leases.KeepDuringAsync(async locked =>
         {
-            await using var helpers = new HelperServices(_api, host, program);
-            var (leader, upload) = await helpers.StartUploadAsync(
-                new("to", plan.Node, ["volume", "receive"], [Helper.MountOf(plan.Mount)]), stop);
-            await using var receiver = leader;
-            await using var connection = upload;
-            await using var leases = new Leases(context, "skep volume import");
-            await leases.LockVolumesAsync([plan.Volume], timeout, stop);
-            return await leases.KeepDuringAsync(locked => ImportAsync(plan, folder, receiver, connection, locked), stop);
+            await helpers.RemoveAsync([plan.Volume], locked);
+            await using var receiver = await Helper.StartAsync(
+                new(context, helpers), new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)] }, locked);
+            return await ImportAsync(plan, folder, receiver, helpers, locked);
         }, cancellation);
     }
 
     private async Task<PassResult> ImportAsync(
-        ImportPlan plan, ImportFolder folder, Leader receiver, Stream connection, CancellationToken cancellation)
+        ImportPlan plan, ImportFolder folder, Helper receiver, HelperServices helpers, CancellationToken cancellation)
     {
         var cluster = await ReadAsync(cancellation);
         ImportPlan.CheckStopped(plan.Volume, cluster);
@@ -59,7 +58,7 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
                 $"another command has changed {plan.Volume} meanwhile, so nothing was imported. Try again");
         // Some nodes cannot answer before a helper runs there.
         var isResumed = plan.Record is { IsImporting: true } && plan.Record.NodeId == plan.Node.ID;
-        if (await receiver.AskAsync(LedCopy.Others, cancellation) is [_, ..] && !replaces && !isResumed)
+        if (!(await receiver.AskAsync(new HelperRequest.Inspect(), cancellation)).Of(plan.Volume).IsEmpty && !replaces && !isResumed)
             throw new CommandException(
                 $"{plan.Volume} has data on {plan.Hostname}. To replace it, back it up and add --replace");
 
@@ -68,9 +67,9 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         await store.WriteAsync(plan.Volume, record with { IsImporting = true }, cancellation);
         try
         {
-            var result = await CopyAsync(plan, folder, receiver, connection, cancellation);
+            var result = await CopyAsync(plan, folder, receiver, helpers, cancellation);
             ImportPlan.CheckStopped(plan.Volume, await ReadAsync(cancellation));
-            await receiver.AskAsync(LedCopy.IsOriginal, cancellation);
+            await receiver.AskAsync(new HelperRequest.Mark(plan.Volume, null), cancellation);
             await store.WriteAsync(plan.Volume, record, cancellation);
             return result;
         }
@@ -82,10 +81,13 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         }
     }
 
-    private async Task<PassResult> CopyAsync(
-        ImportPlan plan, ImportFolder folder, Leader receiver, Stream connection, CancellationToken cancellation)
+    private static async Task<PassResult> CopyAsync(
+        ImportPlan plan, ImportFolder folder, Helper receiver, HelperServices helpers, CancellationToken cancellation)
     {
         var before = ImportFolder.Read(folder.Path, cancellation);
+        // The helper accepts the sender only during this request.
+        var receiving = receiver.AskAsync(new HelperRequest.Receive(IsLast: true, IsInPlace: true), cancellation, "copying");
+        await using var connection = await helpers.ConnectAsSourceAsync(receiver.Address, cancellation);
         // The sender ends with its connection, and reports its own failures through the receiver.
         _ = Task.Factory.StartNew(() =>
         {
@@ -94,11 +96,10 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
             new CopySource(new Dictionary<string, string> { [plan.Volume] = folder.DiskPath }, input, output).Run();
         }, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-        var answer = await receiver.AskAsync(LedCopy.LastPass, cancellation, (done, total) =>
-            context.Progress.Waiting($"copied {Quantities.Size(Math.Min(done, total))} of {Quantities.Size(total)}"));
+        var result = await receiving;
         if (ImportFolder.Read(folder.Path, cancellation) != before)
             throw new CommandException($"{folder.Path} has changed during the copy. Stop the program that writes to it");
-        return new(before.Files, Leader.Number(answer[1]), Leader.Number(answer[2]));
+        return result with { Files = before.Files };
     }
 
     private async Task<ClusterFacts> ReadAsync(CancellationToken cancellation) => new()

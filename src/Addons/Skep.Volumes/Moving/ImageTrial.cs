@@ -1,81 +1,94 @@
+using Skep.View;
+using Skep.Volumes.Helpers;
+
 namespace Skep.Volumes.Moving;
 
-/// <summary>A node does not take a service. Another one may.</summary>
+/// <summary>A node does not take a service or its data. Another one may.</summary>
 /// <param name="remedy">For when there is no other node.</param>
 public sealed class NodeRefusalException(string reason, string? remedy = null)
     : CommandException(remedy is null ? reason : $"{reason}. {remedy}")
 {
     public override string Reason => reason;
+
+    /// <summary>Whether the node only lacks an image.</summary>
+    internal bool LacksImage { get; init; }
 }
 
 /// <summary>
-/// Finds out whether a node would take a service, and has the node get its image, while the service still runs elsewhere. For this a task of the same image goes there, with the same needs; it
-/// has nothing to run, so it ends as soon as everything is there.
+/// Finds out whether a node would take a service, and has it pull the image, while the service still runs elsewhere. A
+/// task with the same image, resources and bind mounts goes there. It has nothing to run, so it ends at once.
 /// </summary>
-/// <param name="credentials">What opens an image's registry for the nodes; null if they need nothing.</param>
-public sealed class ImageTrial(DockerApi api, Func<string, CancellationToken, Task<RegistryCredentials?>> credentials)
+internal sealed class ImageTrial(VolumeContext context)
 {
-    private const string Name = "try";
-
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
     /// <summary>A node with enough room is found at once.</summary>
-    private static readonly TimeSpan PatienceForNode = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SchedulingTimeout = TimeSpan.FromSeconds(5);
 
-    /// <exception cref="NodeRefusalException">The node does not take a service, or does not get its image.</exception>
-    public async Task RunAsync(MovePlan plan, Action<string> show, CancellationToken cancellation)
+    /// <exception cref="NodeRefusalException">The node does not take a service, or cannot pull its image.</exception>
+    public async Task RunAsync(MovePlan plan, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(plan);
+        var objects = VolumeProgram.Objects(context.Api);
         foreach (var service in plan.Services)
-            await TryAsync(service, plan.To, show, cancellation);
+        {
+            var name = $"try-{context.Deploy.NewId()}";
+            var registry = ImageName.RegistryOf(service.Service.Spec.TaskTemplate.ContainerSpec!.Image);
+            try
+            {
+                await objects.PutServiceAsync(name, SpecOf(service, plan), cancellation, await context.Deploy.FindCredentials(registry, cancellation));
+                await WaitAsync(objects.FullName(name), service.Name, plan.To.Description.Hostname, cancellation);
+            }
+            finally
+            {
+                await objects.RemoveServiceAsync(name, CancellationToken.None);
+            }
+        }
     }
 
-    private async Task TryAsync(MovedService service, Types.Node node, Action<string> show, CancellationToken cancellation)
+    private static Types.ServiceSpec SpecOf(MovedService service, MovePlan plan)
     {
-        var objects = VolumeProgram.Objects(api);
         var task = service.Service.Spec.TaskTemplate;
-        var image = task.ContainerSpec!.Image;
-        await objects.RemoveServiceAsync(Name, cancellation);
-        await objects.PutServiceAsync(Name, new()
+        return new()
         {
-            Labels = new() { [DockerLabels.Everywhere] = "true" },
+            Labels = new() { [DockerLabels.Everywhere] = "true", [HelperLeftovers.Label] = string.Join(' ', plan.Names) },
             TaskTemplate = new()
             {
                 // A folder is no program.
-                ContainerSpec = new() { Image = image, Command = ["/"] },
+                ContainerSpec = new() { Image = task.ContainerSpec!.Image, Command = ["/"], Mounts = task.ContainerSpec.Mounts?.FindAll(mount => mount.Type == "bind") },
                 Resources = task.Resources,
                 RestartPolicy = new() { Condition = "none" },
                 Placement = new() { Constraints = [.. service.After], Platforms = task.Placement?.Platforms },
             },
             Mode = new() { Replicated = new() { Replicas = 1 } },
             EndpointSpec = new() { Mode = "dnsrr" },
-        }, cancellation, await credentials(image, cancellation));
-        try
+        };
+    }
+
+    private async Task WaitAsync(string trial, string service, string node, CancellationToken cancellation)
+    {
+        var id = (await context.Api.ReadAsync<Types.Service>($"/services/{trial}", cancellation)).ID;
+        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            var id = (await objects.ServicesAsync(cancellation)).First(one => one.Spec.Name == objects.FullName(Name)).ID;
-            for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
+            if (await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id)) is not [{ Status: var status, DesiredState: var wanted }, ..])
             {
-                if (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id)) is not [{ Status: var status, DesiredState: var wanted }, ..])
-                    continue;
-                switch (status.State)
-                {
-                    case "rejected":
-                        throw new NodeRefusalException($"{node.Description.Hostname} cannot run {service.Name}: {status.Err}");
-                    case "pending" when TimeProvider.System.GetElapsedTime(began) > PatienceForNode:
-                        throw new NodeRefusalException($"{node.Description.Hostname} does not take {service.Name}: {status.Err}");
-                    case "preparing":
-                        show($"{node.Description.Hostname} gets the image of {service.Name}");
-                        break;
-                    case "ready" or "starting" or "running" or "failed" or "complete":
-                        return;
-                }
-                if (wanted == "shutdown")
-                    throw new NodeRefusalException($"{node.Description.Hostname} was lost or drained");
+                // This fails if another command has removed it.
+                await context.Api.ReadAsync<Types.Service>($"/services/{id}", cancellation);
+                continue;
             }
-        }
-        finally
-        {
-            await objects.RemoveServiceAsync(Name, CancellationToken.None);
+            switch (status.State)
+            {
+                case "rejected":
+                    throw new NodeRefusalException($"{node} cannot run {service}: {status.Err}") { LacksImage = MissingImageException.IsCause(status.Err) };
+                case "pending" when context.Clock.GetElapsedTime(began) > SchedulingTimeout:
+                    throw new NodeRefusalException($"{node} does not take {service}: {status.Err}");
+                case "preparing":
+                    context.Show($"{node} pulls the image of {service}");
+                    break;
+                case "ready" or "starting" or "running" or "failed" or "complete":
+                    return;
+            }
+            if (wanted == "shutdown")
+                throw new NodeRefusalException($"{node} was lost or drained");
         }
     }
 }

@@ -9,14 +9,14 @@ public sealed record MovedService(Types.Service Service, IReadOnlyList<string> B
 
     public ulong Replicas => PauseNote.Of(Service)?.Replicas ?? Service.Spec.Mode.Replicated!.Replicas ?? 1;
 
+    internal IReadOnlyList<string> Constraints => Service.Spec.TaskTemplate.Placement?.Constraints ?? [];
+
     /// <summary>The same with the replicas that it has now.</summary>
-    /// <exception cref="CommandException">It has other volumes now, or another place.</exception>
-    internal MovedService Again(Types.Service now)
-    {
-        var constraints = now.Spec.TaskTemplate.Placement?.Constraints ?? [];
-        return (constraints.SequenceEqual(Before) || constraints.SequenceEqual(Service.Spec.TaskTemplate.Placement?.Constraints ?? [])) && VolumeUse.Volumes(now).Select(mount => mount.Source).ToHashSet().SetEquals(VolumeUse.Volumes(Service).Select(mount => mount.Source))
-            ? this with { Service = now } : throw new CommandException($"{Name} got other volumes or another place meanwhile, so it was not stopped: try again");
-    }
+    /// <exception cref="CommandException">It has another place now.</exception>
+    internal MovedService Again(Types.Service now) =>
+        this with { Service = now } is var again && (again.Constraints.SequenceEqual(Before) || again.Constraints.SequenceEqual(Constraints))
+            ? again
+            : throw new CommandException($"{Name} got another place meanwhile, so it was not stopped: try again");
 }
 
 /// <summary>What moves together. It is found before anything is changed.</summary>
@@ -27,12 +27,17 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>The services, and the jobs with the same volumes. Jobs are not stopped, and must not run meanwhile.</summary>
     public required IReadOnlyList<Types.Service> Users { get; init; }
 
+    /// <summary>Those of the volumes that had one when the plan was made.</summary>
+    internal IReadOnlyDictionary<string, VolumeRecord> Records { get; init; } = new Dictionary<string, VolumeRecord>();
+
+    public IEnumerable<string> Names => Volumes.Select(volume => volume.Source);
+
     public bool Stays => From.ID == To.ID;
 
     /// <summary>Whether a restore was cut off while it exchanged the data.</summary>
-    public bool IsMixed => Users.Any(PauseNote.IsMixed);
+    public bool IsMixed => Users.Any(PauseNote.IsMixed) || Records.Values.Any(record => record.IsRestoring);
 
-    public string VolumeNames => string.Join(", ", Volumes.Select(volume => volume.Source));
+    public string VolumeNames => string.Join(", ", Names);
 
     public string ServiceNames => string.Join(", ", Services.Count > 0 ? Services.Select(service => service.Name) : Users.Select(job => job.Spec.Name));
 
@@ -40,13 +45,24 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     public bool IsSourceLost => From.Status.State != "ready";
 
     /// <summary>Asks the managers, and finds out what moves together.</summary>
-    public static async Task<MovePlan> ReadAsync(DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation)
+    public static async Task<MovePlan> ReadAsync(DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation) =>
+        (await VolumeMap.ReadAsync(api, cancellation)).Plan(volume, to, isSaved);
+
+    /// <summary>The same plan, with the services as they are now.</summary>
+    /// <exception cref="CommandException">Another command has changed where the volumes are, or who uses them.</exception>
+    internal async Task<MovePlan> RefreshAsync(DockerApi api, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(api);
-        return Of(volume, to, await api.ListAsync<Types.Service>("/services", cancellation),
-            await api.ListAsync<Types.Task>("/tasks", cancellation), await api.ListAsync<Types.Node>(
-                "/nodes", cancellation), isSaved,
-            await MoveRecords.ReadAsync(api, cancellation));
+        var records = await MoveRecords.ReadAsync(api, cancellation);
+        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var users = Names.SelectMany(volume => VolumeUse.Together(volume, services)).Distinct().ToDictionary(service => service.ID);
+        if (!users.Keys.ToHashSet().SetEquals(Users.Select(service => service.ID))
+            || (Users.Count > 0 && !users.Values.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source).ToHashSet().SetEquals(Names)))
+            throw new CommandException($"the services of {VolumeNames} have changed meanwhile, so none was stopped: try again");
+        bool IsAsPlanned(VolumeRecord now) => now.NodeId == From.ID || now.NodeId == Records.GetValueOrDefault(now.Volume)?.NodeId;
+        var present = Names.Select(records.GetValueOrDefault).OfType<VolumeRecord>().ToList();
+        if (!present.TrueForAll(IsAsPlanned) || (!IsMixed && (present.Exists(record => record.IsRestoring) || users.Values.Any(PauseNote.IsMixed))))
+            throw new CommandException($"another command has moved or restored {VolumeNames} meanwhile: try again");
+        return this with { Users = [.. users.Values], Services = [.. Services.Select(service => service.Again(users[service.Service.ID]))] };
     }
 
     /// <param name="volume">The volume's name.</param>
@@ -59,31 +75,46 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         IReadOnlyDictionary<string, VolumeRecord>? records = null, bool activatesSource = false)
     {
         var uses = VolumeUse.Of(services, tasks, nodes, records);
-        var moved = Together(volume, uses);
-        if (moved.Count == 0)
-            throw new CommandException($"no service uses a volume {volume}. See: skep volume ls");
+        var (moved, record) = (VolumeUse.Together(volume, services), records?.GetValueOrDefault(volume));
+        if (moved.Count == 0 && (!isSaved || (record is null && to is null)))
+            throw new CommandException($"no service uses a volume {volume}. {(isSaved ? "Name the node for it with --to" : "See: skep volume ls")}");
         var places = moved.SelectMany(service => uses.Where(use => use.Services.Contains(service))).Select(use => use.Node).Distinct().ToList();
+        // A restore can give a volume its first place.
+        if (isSaved && places is [] or [""] && (record is not null || to is not null))
+            places = [record?.NodeId ?? Find(to!, nodes).ID];
+        Types.Node NodeOf(string id) => nodes.FirstOrDefault(node => node.ID == id) ?? Removed(id, record);
+        // A constraint on the hostname lets some services start on a host that has rejoined, while others wait.
+        places = [.. places.Except(places.Select(id => Rejoined(NodeOf(id), nodes)?.ID).OfType<string>())];
         if (places.Count > 1)
-            throw new CommandException($"{volume} is on several nodes ({string.Join(", ", places.Select(NameOf))}), each with data of its own, so there is no one place to move it from");
+            throw new CommandException($"{volume} is on several nodes ({string.Join(", ", places.Select(id => NodeOf(id).Description.Hostname))}), each with data of its own, and cannot be moved or backed up as one");
         if (places[0].Length == 0)
             throw new CommandException($"no node is known to have {volume}: {moved[0].Spec.Name} runs nowhere. See: skep why {moved[0].Spec.Name}");
-        var source = nodes.FirstOrDefault(node => node.ID == places[0]) ?? Removed(places[0], records?.GetValueOrDefault(volume));
+        var source = NodeOf(places[0]);
         var target = to is null ? source : Find(to, nodes);
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != "ready" && !(isSaved && node != target)) is { } lost)
-            throw new CommandException($"{lost.Description.Hostname} is {lost.Status.State}, and {volume} needs it. {(lost == source ? $"If it is lost for good: skep volume restore {volume} --to NODE" : "See: docker node ls")}");
+        {
+            var name = lost.Description.Hostname;
+            throw new CommandException(lost == source && Rejoined(source, nodes) is not null
+                ? $"{name} has rejoined the cluster under a new node ID. To use its data again: skep node recover {name}"
+                : $"{name} is {lost.Status.State}, and {volume} needs it. {(lost == source ? $"If it is lost for good: skep node recover {name}" : "See: docker node ls")}");
+        }
         if ((isSaved || activatesSource ? [target] : new[] { target, source }).FirstOrDefault(node => node.Spec.Availability != "active") is { Description.Hostname: var resting })
             throw new CommandException($"{resting} takes no tasks, and skep needs one beside the data: docker node update --availability active {resting}");
         if (!MayFollow(source, target, nodes))
             throw new CommandException($"{source.Description.Hostname} and {target.Description.Hostname} are in different namespaces, and the services of {volume} run only in their own. See: skep namespace ls");
-        if (!isSaved && moved.Exists(PauseNote.IsMixed))
-            throw new CommandException($"a restore of {volume} has not ended. If it was cut off, repeat it: skep volume restore {volume}");
         moved.ForEach(service => Refuse(service, source, stays: source.ID == target.ID));
         if (source.ID != target.ID)
             moved.ForEach(service => RefuseMisfit(service, target));
-        var mounts = moved.SelectMany(VolumeUse.Volumes).DistinctBy(mount => mount.Source).OrderBy(mount => mount.Source, StringComparer.Ordinal).ToList();
-        return new(source, target, mounts, [.. moved.Where(service => service.Spec.Mode.Replicated is not null).Select(service => Place(service, source, target))], [.. moved.SelectMany(service => NotesOf(service, source, target))]) { Users = moved };
-
-        string NameOf(string id) => nodes.FirstOrDefault(node => node.ID == id)?.Description.Hostname ?? id;
+        var mounts = moved.SelectMany(VolumeUse.Volumes).DefaultIfEmpty(VolumeUse.Plain(volume))
+            .DistinctBy(mount => mount.Source).OrderBy(mount => mount.Source, StringComparer.Ordinal).ToList();
+        var placed = moved.Where(service => service.Spec.Mode.Replicated is not null).Select(service => Place(service, source, target));
+        var plan = new MovePlan(source, target, mounts, [.. placed], [.. moved.SelectMany(service => NotesOf(service, source, target))])
+        {
+            Users = moved,
+            Records = mounts.Select(mount => records?.GetValueOrDefault(mount.Source)).OfType<VolumeRecord>().ToDictionary(found => found.Volume),
+        };
+        return isSaved || !plan.IsMixed ? plan
+            : throw new CommandException($"a restore of {volume} has not ended. If it was interrupted, repeat it: skep volume restore {volume}");
     }
 
     /// <summary>Whether services of one node may run on another. Of a removed node that is not known.</summary>
@@ -93,36 +124,32 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     internal static Types.Node Removed(string name, VolumeRecord? record = null) =>
         new() { ID = name, Description = new() { Hostname = record?.NodeId == name ? record.Hostname : name }, Status = new() { State = "no longer in the cluster" } };
 
+    /// <summary>A host that leaves the cluster and joins again has a new node ID.</summary>
+    /// <returns>Null if the host of a lost node has not.</returns>
+    internal static Types.Node? Rejoined(Types.Node lost, IEnumerable<Types.Node> nodes) =>
+        lost.Status.State != "ready" && nodes.Where(node => node.Description.Hostname == lost.Description.Hostname && node.Status.State == "ready").ToList() is [var only]
+            ? only
+            : null;
+
+    /// <summary>Of several nodes with one hostname, the one that is ready is meant.</summary>
     /// <exception cref="CommandException">No node has this name or id, or several.</exception>
     public static Types.Node Find(string name, IReadOnlyList<Types.Node> nodes) => nodes.Where(node => node.ID == name || node.Description.Hostname == name).ToList() switch
     {
         [var node] => node,
         [] => throw new CommandException($"there is no node {name}. See: docker node ls"),
+        var several when several.FindAll(node => node.Status.State == "ready") is [var ready] => ready,
         _ => throw new CommandException($"several nodes are called {name}: give the id instead. See: docker node ls"),
     };
-
-    /// <summary>Services with a volume in common can only be on one node.</summary>
-    private static List<Types.Service> Together(string volume, IReadOnlyList<VolumeUse> uses)
-    {
-        var (volumes, services) = (new HashSet<string> { volume }, new List<Types.Service>());
-        for (var known = -1; known < services.Count;)
-        {
-            known = services.Count;
-            services = [.. uses.Where(use => volumes.Contains(use.Volume)).SelectMany(use => use.Services).Distinct()];
-            volumes.UnionWith(services.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source));
-        }
-        return services;
-    }
 
     private static void Refuse(Types.Service service, Types.Node source, bool stays)
     {
         var name = service.Spec.Name;
         if (service.Spec.Mode is { Replicated: null, ReplicatedJob: null })
-            throw new CommandException($"{name} is no service with replicas, so it cannot be stopped and started again elsewhere");
+            throw new CommandException($"{name} is no service with replicas, so it cannot be stopped and started again");
         if (!stays && VolumeUse.Volumes(service).FirstOrDefault(IsElsewhere) is { } elsewhere)
             throw new CommandException($"the data of {elsewhere.Source} is not on {source.Description.Hostname} itself, but where its driver keeps it: nothing needs to be copied");
         if (VolumeUse.Volumes(service).FirstOrDefault(mount => mount.Source.Contains("{{", StringComparison.Ordinal)) is { } template)
-            throw new CommandException($"{name} has a volume for each task ({template.Source}), which cannot move together");
+            throw new CommandException($"{name} has a volume for each task ({template.Source}), which cannot be moved or backed up");
         if (!stays && WrittenFolder(service) is { } folder)
             throw new CommandException($"{name} also writes to the folder {folder.Source} of {source.Description.Hostname}, which is no volume and would stay there");
     }
@@ -155,6 +182,13 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     private static IEnumerable<string> NotesOf(Types.Service service, Types.Node source, Types.Node target)
     {
         var (name, here, there) = (service.Spec.Name, source.Description.Hostname, target.Description.Hostname);
+        foreach (var mount in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "volume" && !mount.ReadOnly))
+        {
+            if (mount.Source.Length == 0)
+                yield return $"{name} has an anonymous volume at {mount.Target}, which is in no backup, and empty after each stop";
+            else if (VolumeLabels.IsUnprotected(mount))
+                yield return $"{name} has an unprotected volume at {mount.Target}, which is in no backup{(source.ID == target.ID ? "" : $", and stays on {here}")}";
+        }
         if (source.ID == target.ID)
         {
             if (service.Spec.TaskTemplate.Placement?.Constraints?.Exists(IsOwn) != true && service.Spec.Mode.Replicated is not null && !IsFree(service))

@@ -6,6 +6,9 @@ namespace Skep.Volumes.Moving;
 /// <param name="HasBackups">Whether the node is a storage of backups.</param>
 public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others, IReadOnlyList<MovePlan> Plans, IReadOnlyList<string> Faults, bool HasBackups)
 {
+    /// <summary>The node that the same host is now, after it has left the cluster and joined again.</summary>
+    public Types.Node? Rejoined { get; init; }
+
     /// <summary>Whether the node is drained or paused, and must take a helper beside its data.</summary>
     public bool NeedsActivation => Plans.Count > 0 && Node.Spec.Availability != "active";
 
@@ -36,10 +39,31 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
     /// <param name="isSaved">Whether the data comes from backups, so that the node is not needed.</param>
     public static async Task<NodePlan> ReadAsync(DockerApi api, string from, string? to, bool isSaved, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(api);
-        return Of(from, to, await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>(
-            "/tasks", cancellation), await api.ListAsync<Types.Node>("/nodes", cancellation), isSaved,
-            await MoveRecords.ReadAsync(api, cancellation));
+        var map = await VolumeMap.ReadAsync(api, cancellation);
+        return Of(from, to, map.Services, map.Tasks, map.Nodes, isSaved, map.Records);
+    }
+
+    /// <summary>Only the managers know whether a node takes a service. If the planned one does not, the next is tried.</summary>
+    /// <param name="carry">Gets a plan, and whether its node is the last one to try.</param>
+    public async Task PlaceAsync(VolumeContext context, MovePlan plan, Func<MovePlan, bool, Task> carry, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(plan);
+        ArgumentNullException.ThrowIfNull(carry);
+        var others = new Queue<Types.Node>(Others.Where(node => node.ID != plan.To.ID));
+        for (Types.Node? next = null; ;)
+        {
+            try
+            {
+                var placed = next is null ? plan : await MovePlan.ReadAsync(context.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation);
+                await carry(placed, others.Count == 0);
+                return;
+            }
+            catch (NodeRefusalException e) when (others.TryDequeue(out next))
+            {
+                context.Report($"{e.Reason}. {next.Description.Hostname} is tried instead");
+            }
+        }
     }
 
     internal static NodePlan Of(string from, string? to, IReadOnlyList<Types.Service> services,
@@ -50,8 +74,12 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         var uses = VolumeUse.Of(
             [.. services.Where(service => service.Spec.Mode is { Global: null, GlobalJob: null } && !VolumeLabels.IsSkeps(service.Spec.Labels) && !MovePlan.IsFree(service))], tasks, nodes, records);
         var removed = uses.Select(use => use.Node).Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();
-        if (!nodes.Any(node => node.Description.Hostname == from))
-            from = records?.Values.FirstOrDefault(record => record.Hostname == from && removed.Contains(record.NodeId))?.NodeId ?? from;
+        // A host that has rejoined has two nodes, and a recovery is about the one for which services still wait.
+        bool IsLost(string id) => nodes.All(node => node.ID != id || node.Status.State != "ready");
+        string? HostnameOf(VolumeUse use) =>
+            nodes.FirstOrDefault(node => node.ID == use.Node)?.Description.Hostname ?? records?.GetValueOrDefault(use.Volume)?.Hostname;
+        if (isSaved || !nodes.Any(node => node.Description.Hostname == from))
+            from = uses.FirstOrDefault(use => IsLost(use.Node) && HostnameOf(use) == from)?.Node ?? from;
         if (removed.Count > 0 && !removed.Contains(from) && !nodes.Any(node => node.ID == from || node.Description.Hostname == from))
             throw new CommandException($"there is no node {from}. The name of a removed node is forgotten; services wait for {string.Join(", ", removed)}: give that instead");
         var source =
@@ -75,7 +103,7 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
             else
                 faults.Add($"{use.Volume}: {fault}");
         }
-        return new(source, others, plans, faults, HasBackups(source));
+        return new(source, others, plans, faults, HasBackups(source)) { Rejoined = MovePlan.Rejoined(source, nodes) };
 
         (MovePlan?, string) PlanFor(string volume, List<Types.Node> targets)
         {

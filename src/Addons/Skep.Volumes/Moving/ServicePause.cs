@@ -1,92 +1,173 @@
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
+using Skep.Stacks.Records;
 using Skep.Volumes.Helpers;
 
 namespace Skep.Volumes.Moving;
 
+/// <summary>A pause whose work is done, and whose services have been started.</summary>
+/// <param name="Away">How long the services did not run.</param>
+/// <param name="WereRunning">Whether all of them ran before.</param>
+/// <param name="Failure">Why one does not run now; null if all do.</param>
+internal sealed record PauseResult(TimeSpan Away, bool WereRunning, CommandException? Failure);
+
 /// <summary>
-/// Stops services that share data, has something done with it, and starts them again, there or on another node. If anything fails, they run where they were. Each step leaves a note on the
-/// services that says how to go on, so whoever is cut off can begin again.
+/// Stops services, has something done with their data, and starts them where their plans lead. Writing that node into a
+/// volume's record is the point of no return, because from then on a service may acknowledge writes there. Before and
+/// after it, <see cref="PauseRecovery"/> can end the pause from what the records and the services' labels say.
 /// </summary>
-/// <param name="tell">Says what is done.</param>
-public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string> tell)
+internal sealed class ServicePause(VolumeContext context)
 {
-    private readonly ServicePlaces _places = new(api);
-    private readonly MoveRecords _records = new(api, tell);
+    private readonly DockerApi _api = context.Api;
+    private readonly ServicePlaces _places = new(context);
+    private readonly MoveRecords _records = new(context);
 
-    public TimeSpan Patience => patience;
+    /// <inheritdoc cref="ServicePlaces.WaitUntilRunningAsync" path="/param[@name='monitor']"/>
+    public TimeSpan Monitor { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <param name="work">What is done while they are stopped.</param>
-    /// <param name="undo">What is done if they do not run afterwards, while they are stopped again.</param>
-    /// <returns>How long they did not run.</returns>
-    /// <exception cref="CommandException">It failed, and they run where they were.</exception>
-    public Task<TimeSpan> RunAsync(MovePlan plan, Func<Task> work, Func<Task> undo, CancellationToken cancellation)
+    /// <param name="work">Runs while the services are stopped.</param>
+    /// <exception cref="CommandException">It has failed or was interrupted. The message says where the services are.</exception>
+    public async Task<PauseResult> RunAsync(IReadOnlyList<MovePlan> plans, Func<CancellationToken, Task> work, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(plan);
-        ArgumentNullException.ThrowIfNull(work);
-        ArgumentNullException.ThrowIfNull(undo);
-        return _records.LockAsync(plan.Volumes, patience, locked => RunLockedAsync(plan, work, undo, locked), cancellation);
+        await using var leases = new Leases(context.Deploy, "skep volume");
+        await leases.LockVolumesAsync(plans.SelectMany(plan => plan.Names), context.Timeout, cancellation);
+        return await leases.KeepDuringAsync(locked => RunLockedAsync(plans, work, leases, locked), cancellation);
     }
 
-    private async Task<TimeSpan> RunLockedAsync(MovePlan plan, Func<Task> work, Func<Task> undo, CancellationToken cancellation)
+    /// <summary>Pins services that could run anywhere to the node with their data. Their tasks go on.</summary>
+    public async Task PinAsync(MovePlan plan, CancellationToken cancellation)
     {
-        await RefuseOneOffsAsync(plan, cancellation);
+        var unpinned = plan.Services.Where(service => !service.Before.SequenceEqual(service.Constraints)).ToList();
+        if (unpinned.Count == 0 && plan.Volumes.Where(VolumeRecord.AppliesTo).All(mount => plan.Records.ContainsKey(mount.Source)))
+            return;
+        await using var leases = new Leases(context.Deploy, "skep volume");
+        await leases.LockVolumesAsync(plan.Names, context.Timeout, cancellation);
+        await plan.RefreshAsync(_api, cancellation);
+        await _records.PlaceAsync(plan.Volumes.Where(mount => !plan.Records.ContainsKey(mount.Source)), plan.From);
+        foreach (var service in unpinned)
+            await _places.PlaceAsync(service.Service.ID, service.Before, cancellation);
+    }
+
+    /// <summary>While the data may be half restored, only a complete restore starts the services.</summary>
+    public async Task SetRestoringAsync(MovePlan plan, bool isRestoring)
+    {
+        await _records.UpdateAsync(plan.Names, record => record with { IsRestoring = isRestoring });
+        foreach (var service in plan.Services)
+        {
+            await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
+            {
+                if (isRestoring)
+                    (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Volumes[0].Source;
+                else
+                    spec.Labels?.Remove(VolumeLabels.Restoring);
+            }, CancellationToken.None);
+        }
+    }
+
+    /// <exception cref="CommandException">Something writes to the data after all.</exception>
+    public async Task CheckStoppedAsync(IEnumerable<MovePlan> plans, CancellationToken cancellation)
+    {
+        foreach (var service in plans.SelectMany(plan => plan.Users))
+        {
+            if (await _places.HasTaskOnNodeAsync(service.ID, cancellation))
+                throw new CommandException($"{service.Spec.Name} was started meanwhile, and uses the data");
+        }
+    }
+
+    private async Task<PauseResult> RunLockedAsync(
+        IReadOnlyList<MovePlan> planned, Func<CancellationToken, Task> work, Leases leases, CancellationToken cancellation)
+    {
         // The data may have been copied for hours.
-        var services = await Task.WhenAll(plan.Services.Select(async service => service.Again(await ReadAsync(service.Service, cancellation))));
-        var pauses = services.Select(service => (service.Service, Note: new PauseNote(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before))).ToList();
-        await _records.HoldAsync(plan);
-        var began = TimeProvider.System.GetTimestamp();
-        var hasStarted = false;
-        long ready;
+        var plans = new List<MovePlan>();
+        foreach (var plan in planned)
+            plans.Add(await plan.RefreshAsync(_api, cancellation));
+        await RefuseOneOffsAsync(plans, cancellation);
+        var services = plans.SelectMany(plan => plan.Services).ToList();
+        var wereRunning = await _places.AreRunningAsync(services, cancellation);
+        var began = context.Clock.GetTimestamp();
+        long stopped, worked;
+        ulong[] replicas;
         try
         {
-            await Task.WhenAll(pauses.Select(pause => StopAsync(pause.Service, pause.Note, cancellation)));
-            var stopped = TimeProvider.System.GetTimestamp();
-            await StillAsync(plan, cancellation);
-            await work();
-            await StillAsync(plan, cancellation);
-            var worked = TimeProvider.System.GetTimestamp();
-            await _records.WriteAsync(plan.Volumes, plan.To, replaces: !plan.Stays);
-            var replicas = await Task.WhenAll(services.Select(
-                service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
-            await _records.ReleaseAsync(plan);
-            hasStarted = true;
-            ready = (await Task.WhenAll(services.Zip(replicas,
-                (service, count) => _places.RunAsync(service.Service.ID, service.Name, count, patience, cancellation))))
-                .Append(worked).Max();
-            if (services.Length > 0)
-                tell($"{plan.ServiceNames}: {Seconds(began, stopped)} to stop, {Seconds(stopped, worked)} for the data, {Seconds(worked, ready)} to start");
+            foreach (var plan in plans)
+                await _records.PlaceAsync(plan.Volumes, plan.From, record => record with { IsHeld = true });
+            await Task.WhenAll(plans.SelectMany(plan => plan.Services, (plan, service) =>
+                _places.StopAsync(service, new(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before), cancellation)));
+            stopped = context.Clock.GetTimestamp();
+            await CheckStoppedAsync(plans, cancellation);
+            await work(cancellation);
+            await CheckStoppedAsync(plans, cancellation);
+            await leases.KeepAsync(cancellation);
+            worked = context.Clock.GetTimestamp();
+            replicas = await StartAsync(plans);
         }
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
         {
-            var (names, place) = (plan.ServiceNames, plan.From.Description.Hostname);
-            // They may have acknowledged writes already, which the former data lacks.
-            if (hasStarted && e is OperationCanceledException && (await api.ReadAsync<Types.Node>($"/nodes/{plan.To.ID}", CancellationToken.None)).Status.State != "down")
-            {
-                await FinishAsync(plan);
-                throw new CommandException($"{names} had been started on {plan.To.Description.Hostname} already, and stays there");
-            }
-            tell($"{names}: back to how it was, on {place}");
-            var reason = e is OperationCanceledException ? "" : $", because this failed: {e.Message}";
-            throw new CommandException(
-                await GiveBackAsync(
-                    plan, pauses, undo) ? $"{names} {(plan.IsSourceLost ? "wait" : "run")}{(plan.Services.Count == 1 ? "s" : "")} {(plan.IsSourceLost ? "for" : "on")} {place} as before{reason}"
-                : $"{names} stays stopped, and its data may be half restored{reason}. Repeat the restore");
+            throw await RecoverAsync(plans, e, leases);
         }
-        await FinishAsync(plan);
-        return TimeProvider.System.GetElapsedTime(began, ready);
 
-        static string Seconds(long from, long to) => TimeProvider.System.GetElapsedTime(from, to).TotalSeconds.ToString("0.0 s", CultureInfo.InvariantCulture);
+        var failure = default(CommandException);
+        var ready = worked;
+        try
+        {
+            ready = await NodeWatch.DuringAsync(context, [.. plans.Select(plan => plan.To)], async stop =>
+                (await Task.WhenAll(services.Zip(replicas, (service, count) =>
+                    _places.WaitUntilRunningAsync(service.Service.ID, service.Name, count, Monitor, stop)))).Append(worked).Max(), cancellation);
+        }
+        catch (CommandException e)
+        {
+            failure = e;
+        }
+        catch (OperationCanceledException e)
+        {
+            throw await RecoverAsync(plans, e, leases);
+        }
+        foreach (var service in services)
+            await _places.FinishAsync(service.Service.ID, CancellationToken.None);
+        if (services.Count > 0 && failure is null)
+        {
+            context.Report($"{string.Join(", ", services.Select(service => service.Name))}: {Seconds(began, stopped)} to stop, "
+                + $"{Seconds(stopped, worked)} for the data, {Seconds(worked, ready)} to start");
+        }
+        return new(context.Clock.GetElapsedTime(began, ready), wereRunning, failure);
+    }
+
+    /// <returns>The replicas of each service.</returns>
+    private async Task<ulong[]> StartAsync(List<MovePlan> plans)
+    {
+        foreach (var plan in plans)
+            await _records.PlaceAsync(plan.Volumes, plan.To);
+        var replicas = await Task.WhenAll(plans.SelectMany(plan => plan.Services)
+            .Select(service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
+        foreach (var plan in plans.Where(plan => !plan.Stays))
+            await _places.PlaceJobsAsync(plan.Users, plan.To.ID);
+        await _records.UpdateAsync(plans.SelectMany(plan => plan.Names), record => record with { IsHeld = false });
+        return replicas;
+    }
+
+    /// <returns>The error for the user.</returns>
+    private async Task<CommandException> RecoverAsync(List<MovePlan> plans, Exception cause, Leases leases)
+    {
+        var reason = cause is OperationCanceledException ? "the command was interrupted" : cause.Message.TrimEnd('.');
+        try
+        {
+            var outcomes = await new PauseRecovery(context).ResumeAsync(plans.SelectMany(plan => plan.Names).ToHashSet(), leases);
+            return new(string.Join(". ", outcomes.Prepend(reason)));
+        }
+        catch (CommandException e)
+        {
+            return new($"{reason}. {string.Join(", ", plans.Select(plan => plan.ServiceNames))} may still be stopped ({e.Message}). Repeat the command");
+        }
     }
 
     /// <summary>A container of skep run cannot be stopped and started again.</summary>
-    private async Task RefuseOneOffsAsync(MovePlan plan, CancellationToken cancellation)
+    private async Task RefuseOneOffsAsync(List<MovePlan> plans, CancellationToken cancellation)
     {
-        var volumes = plan.Volumes.Select(mount => mount.Source).ToHashSet();
-        foreach (var service in await api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel)))
+        var volumes = plans.SelectMany(plan => plan.Names).ToHashSet();
+        foreach (var service in await _api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel)))
         {
             if (service.Spec.TaskTemplate.Sources().FirstOrDefault(volumes.Contains) is { } volume
-                && await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)) is var tasks
+                && await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)) is var tasks
                 && (tasks.Count == 0 || tasks.Any(task => !task.HasEnded())))
             {
                 throw new CommandException(
@@ -96,117 +177,6 @@ public sealed class ServicePause(DockerApi api, TimeSpan patience, Action<string
         }
     }
 
-    /// <summary>Ties services that could run anywhere to the node with their data. Their tasks go on.</summary>
-    internal async Task TieAsync(MovePlan plan, CancellationToken cancellation)
-    {
-        await _records.WriteAsync(plan.Volumes, plan.From, replaces: false);
-        await Task.WhenAll(
-            plan.Services
-            .Where(service => !service.Before.SequenceEqual(service.Service.Spec.TaskTemplate.Placement?.Constraints ?? []))
-            .Select(service => _places.PlaceAsync(service.Service.ID, service.Before, cancellation)));
-    }
-
-    /// <summary>See <see cref="VolumeLabels.Restoring"/>.</summary>
-    internal Task MarkAsync(MovePlan plan, bool isMixed) => Task.WhenAll(plan.Services.Select(service => api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
-    {
-        if (isMixed)
-            (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Volumes[0].Source;
-        else
-            spec.Labels?.Remove(VolumeLabels.Restoring);
-    }, CancellationToken.None)));
-
-    /// <summary>Ends pauses that were cut off. If one of the services has been started on another node, all go on there; else they start where they were.</summary>
-    public async Task ContinueAsync(CancellationToken cancellation)
-    {
-        if ((await PausedAsync(cancellation)).Count == 0 && (await HeldAsync(cancellation)).Count == 0)
-            return;
-        // Somebody may be working on them just now.
-        await using var helpers = new HelperLock(api);
-        await helpers.LockAsync(cancellation);
-        foreach (var together in await PausedAsync(cancellation))
-        {
-            var hasStarted = together.Any(pause => pause.Note.HasStarted(pause.Service));
-            tell($"skep was cut off while it worked on {together.Key.Volume}: {string.Join(", ", together.Select(pause => pause.Service.Spec.Name))} {(hasStarted ? "had been started on the other node, and stays there" : "starts again where it was")}");
-            if (together.Key.To.Length > 0
-                && (hasStarted ? together.Key.To : VolumeLabels.NodeIn(together.First().Note.Before)) is { } node)
-                await _records.WriteAsync(together.SelectMany(pause => VolumeUse.Volumes(pause.Service)), node);
-            foreach (var (service, note) in together.Where(pause => !pause.Note.HasStarted(pause.Service)))
-            {
-                // A task that is still ending must not meet its successor.
-                if (service.Spec.Mode.Replicated!.Replicas == 0)
-                    await _places.StoppedAsync(service.ID, service.Spec.Name, patience, cancellation);
-                await _places.StartAsync(service.ID, hasStarted ? MovePlan.ConstraintsOn(note.To, note.Before) : note.Before, note.Replicas, cancellation);
-            }
-            await FinishAsync([.. together.Select(pause => pause.Service)], together.SelectMany(pause => VolumeUse.Volumes(pause.Service)), hasStarted ? together.Key.To : null);
-        }
-        if (await HeldAsync(cancellation) is [_, ..] held)
-        {
-            tell($"an interrupted command held {string.Join(", ", held)}, on which services can now start again");
-            await _records.ReleaseAsync(held);
-        }
-    }
-
-    /// <summary>The volumes that are held, but not those that wait for a restore.</summary>
-    private async Task<IReadOnlyList<string>> HeldAsync(CancellationToken cancellation)
-    {
-        var held = (await MoveRecords.ReadAsync(api, cancellation)).Values
-            .Where(record => record is { IsHeld: true, IsImporting: false })
-            .ToList();
-        var mixed = held.Count == 0 ? []
-            : await api.ListAsync<Types.Service>("/services", cancellation, ("label", VolumeLabels.Restoring));
-        return [.. held.Select(record => record.Volume).Except(mixed.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source))];
-    }
-
-    /// <summary>The services that were stopped together, but not those that wait for a restore.</summary>
-    private async Task<IReadOnlyList<IGrouping<(string Volume, string To), (Types.Service Service, PauseNote Note)>>> PausedAsync(CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Service>("/services", cancellation, ("label", VolumeLabels.Pause))).Select(service => (Service: service, Note: PauseNote.Of(service)!)).Where(pause => pause.Note is not null && pause.Service.Spec.Mode.Replicated is not null)
-            .GroupBy(pause => (pause.Note.Volume, pause.Note.To)).Where(together => !together.Any(pause => PauseNote.IsMixed(pause.Service)))];
-
-    /// <exception cref="CommandException">Something writes to the data after all.</exception>
-    private async Task StillAsync(MovePlan plan, CancellationToken cancellation)
-    {
-        foreach (var service in plan.Users)
-        {
-            if (await _places.RunsAsync(service.ID, cancellation))
-                throw new CommandException($"{service.Spec.Name} was started meanwhile, and uses the data");
-        }
-    }
-
-    private Task FinishAsync(MovePlan plan) => FinishAsync([.. plan.Services.Select(service => service.Service)], plan.Volumes, plan.Stays ? null : plan.To.ID);
-
-    /// <param name="node">To where the volumes have moved, and their jobs follow; null if they stayed.</param>
-    private async Task FinishAsync(IReadOnlyList<Types.Service> services, IEnumerable<Types.Mount> volumes, string? node)
-    {
-        var moved = volumes.Select(volume => volume.Source).ToHashSet();
-        foreach (var job in node is null ? [] : (await api.ListAsync<Types.Service>("/services", CancellationToken.None)).Where(service => service.Spec.Mode.ReplicatedJob is not null && VolumeUse.Volumes(service).Any(volume => moved.Contains(volume.Source))))
-            await _places.PlaceAsync(job.ID, MovePlan.ConstraintsOn(node!, job.Spec.TaskTemplate.Placement?.Constraints ?? []), CancellationToken.None);
-        await Task.WhenAll(services.Select(service => _places.FinishAsync(service.ID, CancellationToken.None)));
-    }
-
-    private Task<Types.Service> ReadAsync(Types.Service service, CancellationToken cancellation) => api.ReadAsync<Types.Service>($"/services/{service.ID}", cancellation);
-
-    /// <summary>First all are stopped, wherever they run, and then all start where they were. So there are never two that write, or some on each node.</summary>
-    /// <returns>False if they stay stopped, since their data is not whole.</returns>
-    private async Task<bool> GiveBackAsync(
-        MovePlan plan, IReadOnlyList<(Types.Service Service, PauseNote Note)> pauses, Func<Task> undo)
-    {
-        await _records.HoldAsync(plan);
-        await Task.WhenAll(pauses.Select(pause => StopAsync(pause.Service, pause.Note, CancellationToken.None)));
-        await undo();
-        await _records.WriteAsync(plan.Volumes, plan.From, replaces: !plan.Stays);
-        if ((await Task.WhenAll(pauses.Select(pause => ReadAsync(pause.Service, CancellationToken.None)))).Any(PauseNote.IsMixed))
-            return false;
-        var started = new List<(Types.Service Service, ulong Replicas)>();
-        foreach (var (service, note) in pauses)
-        {
-            started.Add((service, await _places.StartAsync(service.ID, note.Before, note.Replicas, CancellationToken.None)));
-            await _places.FinishAsync(service.ID, CancellationToken.None);
-        }
-        await _records.ReleaseAsync(plan);
-        foreach (var (service, replicas) in plan.IsSourceLost ? [] : started)
-            await _places.RunAsync(service.ID, service.Spec.Name, replicas, patience, CancellationToken.None);
-        return true;
-    }
-
-    private Task StopAsync(Types.Service service, PauseNote note, CancellationToken cancellation) => _places.StopAsync(service.ID, service.Spec.Name, note, patience, cancellation);
+    private string Seconds(long from, long to) =>
+        context.Clock.GetElapsedTime(from, to).TotalSeconds.ToString("0.0 s", CultureInfo.InvariantCulture);
 }

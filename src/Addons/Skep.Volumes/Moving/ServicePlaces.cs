@@ -1,50 +1,70 @@
 using System.Collections.Concurrent;
+using Skep.Planning.Specs;
 
 namespace Skep.Volumes.Moving;
 
-/// <summary>Stops services, and starts them elsewhere. Each step is one change, after which the service's label says how to go on.</summary>
-internal sealed class ServicePlaces(DockerApi api)
+/// <summary>A node cannot pull a service's image, so no task has touched the data.</summary>
+internal sealed class MissingImageException(string message) : CommandException(message)
 {
-    private const int MostFailures = 3;
+    public static bool IsCause(string error) => error.Contains("No such image", StringComparison.OrdinalIgnoreCase);
+}
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+internal sealed class StopTimeoutException(string message) : CommandException(message);
 
-    /// <summary>Tasks of its former life, whose failures are over.</summary>
-    private readonly ConcurrentDictionary<string, bool> _over = [];
+/// <summary>Stops services, and starts them elsewhere. Each step is one change, after which the service's label says how to go on.</summary>
+internal sealed class ServicePlaces(VolumeContext context)
+{
+    private const int MaxFailures = 3;
 
-    /// <summary>A task that runs so long has begun well, if no health check says it better.</summary>
-    public TimeSpan BegunWell { get; init; } = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly DockerApi _api = context.Api;
+
+    /// <summary>Tasks from before the stop, whose failures are over.</summary>
+    private readonly ConcurrentDictionary<string, bool> _former = [];
 
     /// <summary>Stops a service, wherever it runs, and waits until no task of it is left. It then belongs to the node where it was.</summary>
     /// <exception cref="CommandException">It does not stop in time.</exception>
-    public async Task StopAsync(string service, string name, PauseNote note, TimeSpan patience, CancellationToken cancellation)
+    public async Task StopAsync(MovedService service, PauseNote note, CancellationToken cancellation)
     {
-        await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
+        await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
         {
             spec.Mode.Replicated!.Replicas = 0;
             (spec.TaskTemplate.Placement ??= new()).Constraints = [.. note.Before];
             (spec.Labels ??= [])[VolumeLabels.Pause] = note.ToString();
         }, cancellation);
-        await StoppedAsync(service, name, patience, cancellation);
+        await WaitUntilStoppedAsync(service.Service.ID, service.Name, cancellation);
     }
 
-    /// <summary>Waits until no task of a service is left.</summary>
-    /// <exception cref="CommandException">It does not stop in time.</exception>
-    public async Task StoppedAsync(string service, string name, TimeSpan patience, CancellationToken cancellation)
+    /// <exception cref="StopTimeoutException">It does not stop in time.</exception>
+    public async Task WaitUntilStoppedAsync(string service, string name, CancellationToken cancellation)
     {
-        var began = TimeProvider.System.GetTimestamp();
-        while (await TasksAsync(service, cancellation) is var tasks && await AnyRunsAsync(tasks, cancellation))
+        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            if (TimeProvider.System.GetElapsedTime(began) > patience)
-                throw new CommandException($"{name} does not stop within {patience.TotalSeconds:0} s");
+            var tasks = await TasksAsync(service, cancellation);
             foreach (var task in tasks)
-                _over[task.ID] = true;
-            await Task.Delay(Pause, cancellation);
+                _former[task.ID] = true;
+            if (!await AnyRunsAsync(tasks, cancellation))
+                return;
+            if (context.Clock.GetElapsedTime(began) > context.Timeout)
+                throw new StopTimeoutException($"{name} does not stop within {context.Timeout.TotalSeconds:0} s");
         }
     }
 
     /// <summary>Whether a node has a task of it that has not ended.</summary>
-    public async Task<bool> RunsAsync(string service, CancellationToken cancellation) => await AnyRunsAsync([.. (await TasksAsync(service, cancellation)).Where(task => task.NodeID.Length > 0)], cancellation);
+    public async Task<bool> HasTaskOnNodeAsync(string service, CancellationToken cancellation) =>
+        await AnyRunsAsync([.. (await TasksAsync(service, cancellation)).Where(task => task.NodeID.Length > 0)], cancellation);
+
+    /// <summary>Whether each service has a task that runs.</summary>
+    public async Task<bool> AreRunningAsync(IEnumerable<MovedService> services, CancellationToken cancellation)
+    {
+        foreach (var service in services.Where(service => service.Replicas > 0))
+        {
+            if (!(await TasksAsync(service.Service.ID, cancellation)).Any(IsRunning))
+                return false;
+        }
+        return true;
+    }
 
     /// <summary>Starts a service where the constraints let it run.</summary>
     /// <returns>Its replicas. If somebody has scaled it up meanwhile, it keeps that number.</returns>
@@ -52,7 +72,7 @@ internal sealed class ServicePlaces(DockerApi api)
         string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation)
     {
         var started = replicas;
-        await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
+        await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
         {
             started = spec.Mode.Replicated?.Replicas is ulong scaled and > 0 ? scaled : replicas;
             spec.Mode.Replicated!.Replicas = started;
@@ -62,45 +82,67 @@ internal sealed class ServicePlaces(DockerApi api)
     }
 
     public Task PlaceAsync(string service, IReadOnlyList<string> constraints, CancellationToken cancellation) =>
-        api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
+        _api.UpdateAsync<Types.ServiceSpec>(
+            $"/services/{service}", spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
+
+    /// <summary>Has the jobs among these services follow their volumes.</summary>
+    public async Task PlaceJobsAsync(IEnumerable<Types.Service> services, string node)
+    {
+        foreach (var job in services.Where(service => service.Spec.Mode.ReplicatedJob is not null))
+            await PlaceAsync(job.ID, MovePlan.ConstraintsOn(node, job.Spec.TaskTemplate.Placement?.Constraints ?? []), CancellationToken.None);
+    }
 
     /// <summary>Says that nothing is left to do.</summary>
     public async Task FinishAsync(string service, CancellationToken cancellation)
     {
-        await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec => spec.Labels?.Remove(VolumeLabels.Pause), cancellation);
-        // A rollback gives a service the settings before its last change. Those must not be of the pause, which may lead to the former node and to old data.
-        if ((await api.ReadAsync<Types.Service>($"/services/{service}", cancellation)).PreviousSpec?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
-            await api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", _ => { }, cancellation);
+        var path = $"/services/{service}";
+        await _api.UpdateAsync<Types.ServiceSpec>(path, spec => spec.Labels?.Remove(VolumeLabels.Pause), cancellation);
+        // A rollback returns to the previous spec. That must not be the pause's, which may lead to the former node and to old data.
+        if ((await _api.ReadAsync<Types.Service>(path, cancellation)).PreviousSpec?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
+            await _api.UpdateAsync<Types.ServiceSpec>(path, _ => { }, cancellation);
     }
 
     /// <summary>Waits until all tasks run well.</summary>
-    /// <returns>Since when they run.</returns>
+    /// <param name="monitor">How long a task without a health check must run.</param>
+    /// <returns>The timestamp since which they run.</returns>
     /// <exception cref="CommandException">They fail, or take too long.</exception>
-    public async Task<long> RunAsync(string service, string name, ulong replicas, TimeSpan patience, CancellationToken cancellation)
+    public async Task<long> WaitUntilRunningAsync(string service, string name, ulong replicas, TimeSpan monitor, CancellationToken cancellation)
     {
-        var began = TimeProvider.System.GetTimestamp();
-        long? running = null;
-        for (; ; await Task.Delay(Pause, cancellation))
+        var (clock, began) = (context.Clock, context.Clock.GetTimestamp());
+        for (var (seen, since) = ("", began); replicas > 0; await Task.Delay(PollInterval, clock, cancellation))
         {
             IReadOnlyList<Types.Task> tasks;
             try
             {
                 tasks = await TasksAsync(service, cancellation);
             }
-            catch (CommandException) when (TimeProvider.System.GetElapsedTime(began) < patience)
+            catch (CommandException) when (clock.GetElapsedTime(began) < context.Timeout)
             {
                 // Managers that are silent say nothing against the service, which may take writes already.
                 continue;
             }
-            var wanted = tasks.Where(task => task.DesiredState == "running").ToList();
-            running = wanted.Count(task => task.Status.State == "running") >= (int)replicas ? running ?? TimeProvider.System.GetTimestamp() : null;
-            if (running is { } since && (wanted.TrueForAll(task => task.Spec.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..]) || TimeProvider.System.GetElapsedTime(since) > BegunWell))
+            var running = tasks.Where(IsRunning).ToList();
+            if (string.Join(' ', running.Select(task => task.ID).Order(StringComparer.Ordinal)) is var ids && ids != seen)
+                (seen, since) = (ids, clock.GetTimestamp());
+            var hasHealthChecks = running.TrueForAll(task => task.Spec.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..]);
+            if (running.Count >= (int)replicas && (hasHealthChecks || clock.GetElapsedTime(since) > monitor))
                 return since;
-            var failed = tasks.Where(task => !_over.ContainsKey(task.ID) && task.Status.State is "failed" or "rejected").OrderByDescending(task => task.CreatedAt).ToList();
-            if (failed.Count >= MostFailures || TimeProvider.System.GetElapsedTime(began) > patience)
-                throw new CommandException($"{name} does not run: {failed.Select(task => task.Status.Err).Concat(wanted.Select(task => task.Status.Err)).FirstOrDefault(error => error.Length > 0) ?? $"it is not ready after {patience.TotalSeconds:0} s"}");
+
+            var failed = tasks.Where(task => !_former.ContainsKey(task.ID) && task.HasEnded() && task.Status.State != "shutdown")
+                .OrderByDescending(task => task.CreatedAt).ToList();
+            if (failed.Count > 0 && failed.TrueForAll(task => MissingImageException.IsCause(task.Status.Err)))
+                throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
+            if (failed.Count >= MaxFailures || clock.GetElapsedTime(began) > context.Timeout)
+            {
+                var error = failed.Concat(tasks.Where(task => task.IsWanted())).Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
+                throw new CommandException(
+                    $"{name} does not run: {error ?? (failed.Count > 0 ? "it exits" : $"it is not ready after {context.Timeout.TotalSeconds:0} s")}");
+            }
         }
+        return began;
     }
+
+    private static bool IsRunning(Types.Task task) => task is { DesiredState: "running", Status.State: "running" };
 
     /// <summary>Whether one has not ended. A node that is lost will not say it of its tasks, so they do not count. Nor do held ones.</summary>
     private async Task<bool> AnyRunsAsync(IReadOnlyList<Types.Task> tasks, CancellationToken cancellation)
@@ -109,9 +151,11 @@ internal sealed class ServicePlaces(DockerApi api)
             .Where(task => task.NodeID.Length > 0 || VolumeWait.Parse(task.Status.Err)?.Obstacle != VolumeWait.Held).ToList();
         if (running.Count == 0)
             return false;
-        var living = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Where(node => node.Status.State != "down").Select(node => node.ID).ToHashSet();
+        var nodes = await _api.ListAsync<Types.Node>("/nodes", cancellation);
+        var living = nodes.Where(node => node.Status.State != "down").Select(node => node.ID).ToHashSet();
         return running.Exists(task => task.NodeID.Length == 0 || living.Contains(task.NodeID));
     }
 
-    private Task<IReadOnlyList<Types.Task>> TasksAsync(string service, CancellationToken cancellation) => api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service));
+    private Task<IReadOnlyList<Types.Task>> TasksAsync(string service, CancellationToken cancellation) =>
+        _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service));
 }

@@ -1,6 +1,8 @@
 using Skep.View;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Helpers;
+using Skep.Volumes.Saving;
+using static Skep.Volumes.Helpers.HelperRequest;
 
 namespace Skep.Volumes.Moving;
 
@@ -8,78 +10,157 @@ namespace Skep.Volumes.Moving;
 /// <param name="Away">How long the services did not run.</param>
 public sealed record MoveResult(PassResult Copy, TimeSpan Away);
 
-/// <summary>Moves volumes and their services to another node. The data is copied while the services run; they are stopped for the difference only. Where it was, the data stays as it is.</summary>
-/// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-/// <param name="pause">Stops the services.</param>
-/// <param name="credentials">What opens an image's registry for the nodes; null if they need nothing.</param>
-/// <param name="tell">Says what is done.</param>
-/// <param name="show">Says how far something is.</param>
-public sealed class VolumeMove(DockerApi api, string? host, VolumeProgram program, ServicePause pause, Func<string, CancellationToken, Task<RegistryCredentials?>> credentials, Action<string> tell, Action<string> show)
+/// <summary>
+/// Moves volumes and their services to another node. The data is copied while the services run, and they stop only for
+/// the last changes. If they fail on the target, the data moves back, with whatever they have written there.
+/// </summary>
+/// <param name="replaces">Whether other data on the target may be replaced. It is kept all the same.</param>
+public sealed class VolumeMove(VolumeContext context, bool replaces)
 {
-    private const int MostPasses = 5;
+    private const int MaxPasses = 5;
 
     /// <summary>A pass that took no longer has left little to do.</summary>
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(3);
 
-    /// <summary>Whether other data in volumes of the same names on the other node may be lost.</summary>
-    public bool Replaces { get; init; }
-
-    /// <exception cref="CommandException">It is not done. The message says why, and where the services run.</exception>
+    /// <exception cref="CommandException">It is not done. The message says why, and where the services are.</exception>
     public Task<MoveResult> RunAsync(MovePlan plan, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        return NodeWatch.DuringAsync(api, [plan.From, plan.To], stop => MoveAsync(plan, stop), cancellation);
-    }
-
-    private async Task<MoveResult> MoveAsync(MovePlan plan, CancellationToken cancellation)
-    {
-        await using var services = new HelperServices(api, host, program);
-        var mounts = plan.Volumes.Select(Helper.MountOf).ToList();
-        await using var copy = await services.StartAsync(new("to", plan.To, ["volume", "receive"], mounts), new("from", plan.From, ["volume", "send"], mounts), cancellation);
-        if (await copy.AskAsync(LedCopy.Others, cancellation) is { Length: > 0 } others && !Replaces)
-            throw new NodeRefusalException($"{plan.To.Description.Hostname} has other data in a volume {string.Join(" and ", others)}",
-                "Choose another node, or check that copy and overwrite it with --replace");
-        await new ImageTrial(api, credentials).RunAsync(plan, show, cancellation);
-        await CopyAsync(copy, cancellation);
-        PassResult? result = null;
-        var away = await pause.RunAsync(plan, async () =>
+        return DataLock.RunAsync(context, "skep volume move", [plan], async locked =>
         {
-            result = await PassAsync(copy, LedCopy.LastPass, "the last changes", cancellation);
-            await copy.AskAsync(LedCopy.IsOriginal, cancellation);
-        }, () => TurnBackAsync(copy), cancellation);
-        return new(result!, away);
+            var (copy, pause) = await MoveAsync(plan, isReturn: false, locked);
+            return pause.Failure is null ? new MoveResult(copy, pause.Away) : throw await ReturnAsync(plan, pause, locked);
+        }, cancellation);
     }
 
-    /// <summary>Copies while the services run, until little is left.</summary>
-    private async Task CopyAsync(Leader copy, CancellationToken cancellation)
+    /// <returns>The error for the user.</returns>
+    private async Task<CommandException> ReturnAsync(MovePlan plan, PauseResult pause, CancellationToken cancellation)
     {
-        for (var pass = 1; pass <= MostPasses; pass++)
-        {
-            var began = TimeProvider.System.GetTimestamp();
-            var result = await PassAsync(copy, LedCopy.Pass, pass == 1 ? "copied" : "changes", cancellation);
-            if (pass == 1)
-                tell($"{Quantities.Size(result.Size)} in {Amounts.Say((result.Files, "file"))} copied");
-            if (TimeProvider.System.GetElapsedTime(began) < ShortPass)
-                return;
-        }
-    }
-
-    private static async Task TurnBackAsync(Leader copy)
-    {
+        var (from, to, volume) = (plan.From.Description.Hostname, plan.To.Description.Hostname, plan.Volumes[0].Source);
+        var reason = pause.Failure!.Message.TrimEnd('.');
+        if (pause.Failure is NodeLostException)
+            return new($"{reason}, just after it got {plan.VolumeNames}, and the services wait for it. If it is lost for good: skep node recover {to}");
+        if (!pause.WereRunning)
+            return new($"{plan.VolumeNames} has moved to {to}, but {reason}. It did not run on {from} either");
+        context.Report($"{reason}. Moving {plan.VolumeNames} back to {from}, with what was written on {to}");
         try
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-            await copy.AskAsync(LedCopy.IsCopy, limit.Token);
+            var back = await MovePlan.ReadAsync(context.Api, volume, plan.From.ID, isSaved: false, cancellation);
+            var result = (await MoveAsync(back, isReturn: true, cancellation)).Pause;
+            return new($"{reason}. " + (result.Failure is null
+                ? $"{plan.ServiceNames} is back on {from}, with all that it wrote on {to}"
+                : $"The data is back on {from}, but {result.Failure.Message}"));
         }
-        catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
+        catch (CommandException e)
         {
-            // One of the two nodes was lost. The next move asks before it replaces what is there.
+            return new($"{reason}. Moving back from {to} has failed too: {e.Message.TrimEnd('.')}. To try again: skep volume move {volume} {from} --replace");
         }
     }
 
-    private async Task<PassResult> PassAsync(Leader copy, string pass, string what, CancellationToken cancellation)
+    private async Task<(PassResult Copy, PauseResult Pause)> MoveAsync(MovePlan plan, bool isReturn, CancellationToken cancellation)
     {
-        var said = await copy.AskAsync(pass, cancellation, (done, total) => show($"{what}: {Quantities.Size(Math.Min(done, total))} of {Quantities.Size(total)}"));
-        return new(Leader.Number(said[0]), Leader.Number(said[1]), Leader.Number(said[2]));
+        HelperSpec On(Types.Node node) => new(node) { Volumes = [.. plan.Volumes.Select(HelperSpec.MountOf)], HasKeptCopies = node == plan.To };
+        await using var helpers = await HelperGroup.StartAsync(context, [On(plan.From), On(plan.To)], cancellation);
+        var (source, target) = (helpers[0], helpers[1]);
+        var disks = await Task.WhenAll(source.AskAsync(new Inspect(), cancellation), target.AskAsync(new Inspect(), cancellation));
+        var records = await MoveRecords.ReadAsync(context.Api, cancellation);
+        var lineages = plan.Names.ToDictionary(name => name, name => Lineage.NameOf(records.GetValueOrDefault(name), disks[0].Of(name)) ?? context.Deploy.NewId());
+        var steps = TargetPlan.Of(plan.To, disks[0], disks[1], lineages, replaces || isReturn);
+        if (!isReturn)
+            await new ImageTrial(context).RunAsync(plan, cancellation);
+
+        var run = new Run(context, plan, source, target, lineages);
+        PauseResult pause;
+        try
+        {
+            await run.PrepareTargetAsync(steps, cancellation);
+            await run.CopyAsync(cancellation);
+            pause = await new ServicePause(context).RunAsync([plan], run.SwitchAsync, cancellation);
+        }
+        catch (CommandException) when (!cancellation.IsCancellationRequested && (steps.Kept.Count > 0 || !steps.Seeds.Any(seed => seed.Moves)))
+        {
+            // After an interruption the partial copy stays, for the next attempt. After a failure it may have filled the disk.
+            await target.TryAsync(new Discard(), $"a partial copy stays on {plan.To.Description.Hostname}");
+            throw;
+        }
+        if (pause.Failure is null || !pause.WereRunning || isReturn)
+            await run.MarkCopiesAsync();
+        return (run.LastPass!, pause);
+    }
+
+    /// <summary>The steps of one move, between its two helpers.</summary>
+    private sealed class Run(VolumeContext context, MovePlan plan, Helper source, Helper target, Dictionary<string, string> lineages)
+    {
+        private DiskReport? _left;
+
+        public PassResult? LastPass { get; private set; }
+
+        public async Task PrepareTargetAsync(TargetPlan steps, CancellationToken cancellation)
+        {
+            await KeepAsync(steps.Kept, cancellation);
+            foreach (var seed in steps.Seeds)
+                await target.AskAsync(seed, cancellation, $"reusing the copy of {seed.Volume}");
+        }
+
+        /// <summary>Copies while the services run, until little is left.</summary>
+        public async Task CopyAsync(CancellationToken cancellation)
+        {
+            await source.AskAsync(new Send(target.Address), cancellation);
+            for (var pass = 1; pass <= MaxPasses; pass++)
+            {
+                var began = context.Clock.GetTimestamp();
+                var result = await ReceiveAsync(isLast: false, pass == 1 ? "copying" : "copying changes", cancellation);
+                if (pass == 1)
+                    context.Report($"{Quantities.Size(result.Size)} in {Amounts.Say((result.Files, "file"))} copied");
+                if (context.Clock.GetElapsedTime(began) < ShortPass)
+                    return;
+            }
+        }
+
+        /// <summary>Completes the copy while the services are stopped.</summary>
+        public async Task SwitchAsync(CancellationToken cancellation)
+        {
+            var inspecting = source.AskAsync(new Inspect(), cancellation);
+            var receiving = ReceiveAsync(isLast: true, "copying the last changes", cancellation);
+            await Task.WhenAll(inspecting, receiving);
+            (_left, LastPass) = (await inspecting, await receiving);
+            var present = await target.AskAsync(new Inspect(), cancellation);
+            if (present.Volumes.Any(volume => !volume.IsEmpty && !Lineage.Supersedes(lineages[volume.Volume], volume)))
+                await KeepAsync([.. plan.Names], cancellation);
+            foreach (var volume in plan.Names)
+                await target.AskAsync(new Swap(volume, lineages[volume]), CancellationToken.None);
+
+            await new MoveRecords(context).UpdateAsync(plan.Names, record =>
+            {
+                var (from, to) = (_left.Of(record.Volume).DirectoryId, present.Of(record.Volume).DirectoryId);
+                return record with { Lineage = $"{new Lineage(lineages[record.Volume], from, to, plan.From.ID, context.Now)}" };
+            });
+            foreach (var backup in (await BackupRecord.ListAsync(context.Api, cancellation)).Values.Where(record => plan.Names.Contains(record.Volume)))
+            {
+                if (backup.Sources.Contains(_left.Of(backup.Volume).DirectoryId))
+                    await backup.AddSourceAsync(context.Api, present.Of(backup.Volume).DirectoryId, hasDiverged: false, cancellation);
+            }
+        }
+
+        /// <summary>From now on the source has the old copy.</summary>
+        public async Task MarkCopiesAsync()
+        {
+            foreach (var volume in plan.Names)
+            {
+                await target.TryAsync(new Mark(volume, null), $"{volume} is still marked as a copy on {plan.To.Description.Hostname}");
+                await source.TryAsync(new Mark(volume, new(lineages[volume], _left!.Of(volume).Fingerprint)),
+                    $"moving {volume} back to {plan.From.Description.Hostname} will need --replace");
+            }
+        }
+
+        private Task<PassResult> ReceiveAsync(bool isLast, string activity, CancellationToken cancellation) =>
+            NodeWatch.DuringAsync(context, [plan.From], stop => target.AskAsync(new Receive(isLast), stop, activity), cancellation);
+
+        private async Task KeepAsync(IReadOnlyList<string> volumes, CancellationToken cancellation)
+        {
+            var node = plan.To.Description.Hostname;
+            if (await target.AskAsync(new Keep(volumes, KeptCopy.NameAt(context.Now)), cancellation) is { Length: > 0 } name)
+                context.Report(KeptCopy.Describe(volumes, name, node));
+        }
     }
 }

@@ -32,7 +32,12 @@ public sealed record BackupPolicy
     /// <summary>Folders of the container that are saved without their content.</summary>
     public IReadOnlyList<string> Exclude { get; private init; } = [];
 
+    /// <summary>Of <see cref="Before"/> and <see cref="After"/>, each.</summary>
+    public TimeSpan Timeout { get; private init; } = TimeSpan.FromHours(2);
+
     private Dictionary<string, int> Keep { get; } = [];
+
+    private bool KeepsAll { get; init; }
 
     /// <returns>Null if there are no such labels.</returns>
     /// <exception cref="CommandException">One is not understood.</exception>
@@ -58,9 +63,11 @@ public sealed record BackupPolicy
     public static IReadOnlyList<(Types.Service Service, BackupPolicy Policy)> Of(IEnumerable<Types.Service> services) =>
         [.. services.Select(service => (Service: service, Policy: Of(service.Spec.Name, service.Spec.Labels)!)).Where(one => one.Policy is not null)];
 
-    /// <summary>restic's options that keep all that one of them wants kept.</summary>
-    internal static IEnumerable<string> Kept(IEnumerable<BackupPolicy> policies) => policies.DefaultIfEmpty(new()).SelectMany(policy => policy.Keep.Count > 0 ? policy.Keep : s_usuallyKept)
-        .GroupBy(kept => kept.Key, kept => kept.Value).Select(kept => string.Create(CultureInfo.InvariantCulture, $"--keep-{kept.Key}={kept.Max()}"));
+    /// <summary>How many backups of each period are kept, so that each policy gets what it wants.</summary>
+    /// <returns>Null if none is ever removed.</returns>
+    internal static Dictionary<string, int>? Kept(IEnumerable<BackupPolicy> policies) => policies.Any(policy => policy.KeepsAll) ? null
+        : policies.DefaultIfEmpty(new()).SelectMany(policy => policy.Keep.Count > 0 ? policy.Keep : s_usuallyKept)
+            .GroupBy(kept => kept.Key, kept => kept.Value).ToDictionary(kept => kept.Key, kept => kept.Max());
 
     /// <summary>The excluded folders, each as its volume and the path below.</summary>
     /// <exception cref="CommandException">One is in no volume.</exception>
@@ -78,11 +85,13 @@ public sealed record BackupPolicy
         ["after"] => this with { After = CommandOf(value) },
         ["check"] => this with { Check = CommandOf(value) },
         ["exclude"] => this with { Exclude = ListOf(value) ?? [value] },
+        ["timeout"] => this with { Timeout = TimeoutOf(value) },
+        ["keep"] when value == "all" => this with { KeepsAll = true },
         ["keep"] => Keeping("last", value),
         ["keep", var period] when s_periods.Contains(period) => Keeping(period, value),
-        ["keep", ..] => throw new FormatException($"keep takes a number, or numbers for {string.Join(", ", s_periods)}"),
+        ["keep", ..] => throw new FormatException($"keep takes a number, all, or numbers for {string.Join(", ", s_periods)}"),
         ["to"] => throw new FormatException($"the storage is named once for the cluster: {VolumeLabels.UpCommand}"),
-        _ => throw new FormatException("there is no such key. There are schedule, keep, stop, before, after, exclude, verify and check"),
+        _ => throw new FormatException("there is no such key. There are schedule, keep, stop, before, after, timeout, exclude, verify and check"),
     };
 
     private BackupPolicy Keeping(string period, string value)
@@ -110,6 +119,11 @@ public sealed record BackupPolicy
                 + "in UTC, such as \"0 3 * * *\"");
         }
     }
+
+    private static TimeSpan TimeoutOf(string value) =>
+        GoDuration.TryParse(value, out var nanoseconds) && TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick) is { TotalSeconds: >= 1, TotalHours: <= 12 } timeout
+            ? timeout
+            : throw new FormatException($"'{value}' is no duration from 1s to 12h, such as 10m");
 
     private static List<string> CommandOf(string value) => ListOf(value) is { Count: > 0 } words ? words : ["sh", "-c", value];
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Skep.Stacks;
 using Skep.View;
-using Skep.Volumes.Storage;
 
 namespace Skep.Volumes.Saving;
 
@@ -11,12 +10,22 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
 {
     private const string Prefix = "skep-backup_";
     private const int LongestName = 64;
+    private const int MaxSources = 8;
 
     public BackupState State { get; } = BackupState.Of(Labels)!;
 
     public string Volume => State.Volume;
 
     public bool IsOpened => State.Saved is not null || Labels.ContainsKey(VolumeLabels.Opened);
+
+    /// <inheritdoc cref="VolumeLabels.RepositoryId"/>
+    internal string RepositoryId => Labels.GetValueOrDefault(VolumeLabels.RepositoryId, "");
+
+    /// <inheritdoc cref="VolumeLabels.Sources"/>
+    internal string[] Sources => Labels.GetValueOrDefault(VolumeLabels.Sources, "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+    /// <inheritdoc cref="VolumeLabels.Diverged"/>
+    internal bool HasDiverged => Labels.ContainsKey(VolumeLabels.Diverged);
 
     /// <summary>The secret that this is.</summary>
     public string Name => NameOf(Volume);
@@ -37,19 +46,29 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
             .Select(secret => new BackupRecord(secret.ID, secret.CreatedAt?.ToDateTimeOffset() ?? default, secret.Spec.Labels!)).ToDictionary(record => record.Volume);
     }
 
-    /// <summary>Decides where the backups of a volume are from now on. Those in another storage stay there.</summary>
-    /// <param name="former">What was decided before.</param>
-    /// <param name="origin">See <see cref="VolumeLabels.Origin"/>.</param>
-    public static async Task<BackupRecord> MakeAsync(DockerApi api, string volume, BackupStorage storage, string password, BackupRecord? former, string? origin, CancellationToken cancellation)
+    /// <summary>See <see cref="BackupLocation.EnsureRecordAsync"/>.</summary>
+    internal static async Task<BackupRecord> CreateAsync(
+        DockerApi api, string volume, string place, string settings, BackupRecord? former, string? origin, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(api);
-        ArgumentNullException.ThrowIfNull(storage);
-        Dictionary<string, string> labels = former?.State.Repository == storage.PlaceOf(volume) ? new(former.Labels) : new() { [VolumeLabels.Backup] = volume, [VolumeLabels.Repository] = storage.PlaceOf(volume) };
+        Dictionary<string, string> labels = former?.State.Repository == place
+            ? new(former.Labels)
+            : new() { [VolumeLabels.Backup] = volume, [VolumeLabels.Repository] = place };
         Set(labels, [(VolumeLabels.Origin, origin)]);
         if (former is not null)
-            await api.DeleteAsync($"/secrets/{former.Id}", cancellation);
-        return new(await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = Encoding.UTF8.GetBytes(storage.KeyOf(volume, password)) }, cancellation), DateTimeOffset.UtcNow, labels);
+            await api.EnsureDeletedAsync($"/secrets/{former.Id}", cancellation);
+        var spec = new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = Encoding.UTF8.GetBytes(settings) };
+        var id = await api.CreateAsync("/secrets/create", spec, cancellation);
+        return new(id, (await api.ReadAsync<Types.Secret>($"/secrets/{id}", cancellation)).CreatedAt?.ToDateTimeOffset() ?? default, labels);
     }
+
+    /// <summary>Notes that Skep has put the volume's data into another directory.</summary>
+    /// <param name="hasDiverged">Whether that data may lack what the newest backup has.</param>
+    internal Task AddSourceAsync(DockerApi api, string directoryId, bool hasDiverged, CancellationToken cancellation) =>
+        NoteAsync(api, cancellation,
+            (VolumeLabels.Sources, string.Join(' ', Sources.Append(directoryId).Reverse().Distinct().Take(MaxSources).Reverse())),
+            // Its advice was about other data.
+            (VolumeLabels.Failure, null),
+            (VolumeLabels.Diverged, hasDiverged || HasDiverged ? "true" : null));
 
     /// <param name="notes">Labels; one without a value is removed.</param>
     internal Task NoteAsync(DockerApi api, CancellationToken cancellation, params (string Label, object? Value)[] notes) =>

@@ -1,154 +1,200 @@
+using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
 using Skep.Volumes.Storage;
 
 namespace Skep.Volumes.Scheduling;
 
-/// <summary>Makes the backups that services ask for, and tries restores, as the operator's commands would. It remembers nothing: all stands in the records, so it may go on at any manager.</summary>
-/// <param name="origin">The id of the storage's secret.</param>
-/// <param name="key">Gives each volume its password.</param>
-/// <param name="patience">How long a service may take to stop, and to start.</param>
-public sealed class BackupScheduler(DockerApi api, VolumeProgram program, BackupStorage storage, string origin, string key, TimeSpan patience, Action<string> log)
+/// <summary>
+/// Runs the backups and restore tests that services ask for, as the operator's commands would. All its state is in the
+/// records, so it may go on at any manager.
+/// </summary>
+public sealed class BackupScheduler(VolumeContext context, ClusterStorage storage)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+    private const int MaxRuns = 2;
 
-    /// <summary>One volume must not keep all others waiting for ever.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(12);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
-    private readonly ServicePause _pause = new(api, patience, log);
+    /// <summary>A run that takes longer no longer keeps others from starting.</summary>
+    private static readonly TimeSpan SlowRun = TimeSpan.FromMinutes(1);
 
-    /// <summary>Volumes that were tried once. Some can have no record, such as those of global services.</summary>
-    private readonly HashSet<string> _attempted = [];
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromHours(12);
+
+    private readonly DockerApi _api = context.Api;
+    private readonly List<Run> _runs = [];
+
+    /// <summary>Volumes whose services it has tried to pin. Some can have no record, such as those of global services.</summary>
+    private readonly HashSet<string> _pinned = [];
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        log($"backups go to {storage.Address}");
-        var socket = new ManagerSocketWatch(TimeProvider.System);
-        for (; ; await Task.Delay(Pause, cancellation))
+        context.Report($"backups go to {storage.Storage.Address}");
+        var socket = new ManagerSocketWatch(context.Clock);
+        try
         {
-            await TryAsync(() => _pause.ContinueAsync(cancellation));
-            try
+            for (; ; await Task.Delay(PollInterval, context.Clock, cancellation))
             {
-                await LookAsync(cancellation);
-                socket.NoteSuccess();
+                await TryAsync(() => new PauseRecovery(context).RunAsync(volumes: null, cancellation));
+                try
+                {
+                    await LookAsync(cancellation);
+                    socket.NoteSuccess();
+                }
+                catch (CommandException e)
+                {
+                    context.Report(e.Message);
+                    socket.NoteFailure(e);
+                }
             }
-            catch (CommandException e)
-            {
-                log(e.Message);
-                socket.NoteFailure(e);
-            }
+        }
+        finally
+        {
+            // Cancelled runs start their services again.
+            await Task.WhenAny(Task.WhenAll(_runs.Select(run => run.Task)));
         }
     }
 
     private async Task LookAsync(CancellationToken cancellation)
     {
-        var wishes = (await api.ListAsync<Types.Service>("/services", cancellation)).Where(service => VolumeLabels.HasSchedule(service.Spec.Labels))
-            .SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service)).ToLookup(use => use.Source, use => use.service);
-        var records = await BackupRecord.ListAsync(api, cancellation);
+        foreach (var ended in _runs.FindAll(run => run.Task.IsCompleted))
+        {
+            _runs.Remove(ended);
+            await TryAsync(() => ended.Task);
+        }
+        var wishes = (await _api.ListAsync<Types.Service>("/services", cancellation))
+            .Where(service => VolumeLabels.HasSchedule(service.Spec.Labels))
+            .SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service))
+            .Where(use => !VolumeUse.IsTemplate(use.Source))
+            .ToLookup(use => use.Source, use => use.service);
+        var records = await BackupRecord.ListAsync(_api, cancellation);
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
-            await record.NoteAsync(api, cancellation, (VolumeLabels.Due, null));
-        var homes = await MoveRecords.ReadAsync(api, cancellation);
-        await TieNewVolumesAsync(wishes.Where(services => !homes.ContainsKey(services.Key)), cancellation);
-        foreach (var services in wishes)
+            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, null));
+
+        var homes = await MoveRecords.ReadAsync(_api, cancellation);
+        var due = new List<DueWork>();
+        foreach (var services in wishes.Where(services => !IsBusy(services.Key)))
         {
             await TryAsync(async () =>
             {
-                var record = await RecordAsync(services.Key, records, cancellation);
-                // Volumes that are used together were saved with this one.
-                if (await ServeAsync(record, homes.GetValueOrDefault(services.Key), services, cancellation))
-                    records = await BackupRecord.ListAsync(api, cancellation);
+                var record = await storage.LocationOf(services.Key, records.GetValueOrDefault(services.Key)).EnsureRecordAsync(_api, cancellation);
+                if (await FindDueAsync(record, homes.GetValueOrDefault(services.Key), [.. services], cancellation) is { } work)
+                    due.Add(work);
             });
         }
+        if (due.Count > 0 && HasRoom)
+            await StartAsync([.. due.OrderBy(work => work.Since)], cancellation);
     }
 
-    /// <summary>
-    /// Pins a service as soon as it asks for backups. A drain before the first one would start it on an empty volume.
-    /// </summary>
-    private async Task TieNewVolumesAsync(IEnumerable<IGrouping<string, Types.Service>> wishes, CancellationToken cancellation)
-    {
-        foreach (var services in wishes.Where(services => !_attempted.Contains(services.Key)))
-        {
-            var tasks = await api.ListAsync<Types.Task>(
-                "/tasks", cancellation, ("service", services.First().ID), ("desired-state", "running"));
-            if (!tasks.Any(task => task.Status.State == "running")
-                || services.Any(service => service.UpdateStatus?.State is "updating" or "rollback_started"))
-                continue;
-            _attempted.Add(services.Key);
-            await TryAsync(async () => await _pause.TieAsync(
-                await MovePlan.ReadAsync(api, services.Key, to: null, isSaved: false, cancellation), cancellation));
-        }
-    }
+    private bool HasRoom => _runs.Count(run => context.Clock.GetElapsedTime(run.Began) < SlowRun) < MaxRuns;
 
-    /// <summary>Stock managers ignore records. Backups of an empty or stale copy would push out the good ones.</summary>
-    /// <exception cref="CommandException">The service runs on another host than the recorded one.</exception>
-    private async Task CheckPlaceAsync(VolumeRecord home, Types.Service service, CancellationToken cancellation)
-    {
-        var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID), ("desired-state", "running"));
-        if (tasks.FirstOrDefault(task => task is { Slot: > 0, Status.State: "running" } && task.NodeID != home.NodeId) is not { } stray)
-            return;
-        var host = (await api.ReadAsync<Types.Node>($"/nodes/{stray.NodeID}", cancellation)).Description.Hostname;
-        // The host may have rejoined, or the volume may have been moved since its record was read.
-        if (host == home.Hostname || (await MoveRecords.ReadAsync(api, cancellation)).GetValueOrDefault(home.Volume) != home)
-            return;
-        throw new CommandException($"{service.Spec.Name} runs on {host}, but its data is on {home.Hostname}. "
-            + $"Constrain it to that node, or keep this copy: skep volume forget {home.Volume}");
-    }
+    private bool IsBusy(string volume) => _runs.Exists(run => run.Volumes.Contains(volume));
 
     /// <param name="home">Null if the volume has no record.</param>
-    /// <returns>Whether something was due.</returns>
-    private async Task<bool> ServeAsync(
-        BackupRecord record, VolumeRecord? home, IEnumerable<Types.Service> services, CancellationToken cancellation)
+    /// <returns>Null if nothing is due.</returns>
+    private async Task<DueWork?> FindDueAsync(BackupRecord record, VolumeRecord? home, List<Types.Service> services, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Longest);
-        var (failure, isUnderstood) = (VolumeLabels.Failure, false);
+        if (services.Exists(IsChanging))
+            return null;
+        var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", services[0].ID), ("desired-state", "running"));
+        var nodes = tasks.Where(task => task.Status.State == "running").Select(task => task.NodeID).Distinct().ToList();
+        List<BackupPolicy> policies;
         try
         {
-            var policies = BackupPolicy.Of(services).Select(one => one.Policy).ToList();
-            if (home is not null)
-                await CheckPlaceAsync(home, services.First(), cancellation);
-            isUnderstood = true;
-            var due = BackupTimes.NextBackup(record, policies);
-            if (due != record.State.Due)
-                await record.NoteAsync(api, cancellation, (VolumeLabels.Due, due));
-            var verify = BackupTimes.NextVerify(record, policies);
-            // What has waited longer comes first, so neither keeps the other from ever being done.
-            var verifies = verify < due;
-            if (!((verifies ? verify : due) <= DateTimeOffset.UtcNow))
-                return false;
-            failure = verifies ? VolumeLabels.VerifyFailure : failure;
-            await WorkAsync(record.Volume, verifies, limit.Token);
+            policies = [.. BackupPolicy.Of(services).Select(one => one.Policy)];
+            if (services[0].Spec.Mode.Global is not null || nodes.Exists(node => node != home?.NodeId))
+                await CheckPlaceAsync(record.Volume, cancellation);
         }
-        catch (Exception e) when (e is (CommandException and not Stacks.Records.LeaseBusyException) or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (CommandException e) when (e is not LeaseBusyException && e.HttpStatus == 0)
         {
-            var reason = limit.IsCancellationRequested ? $"it was not done after {Longest.TotalHours} hours" : e.Message;
-            // A wrong label or node is met at every look, and told once.
-            if (!isUnderstood && record.State.Failure is { } told && reason.ReplaceLineEndings(" ").StartsWith(told.Reason, StringComparison.Ordinal))
-                return false;
-            log($"{record.Volume}: {reason}");
-            await record.NoteAsync(api, cancellation, (failure, new BackupFailure(DateTimeOffset.UtcNow, reason)));
+            // A wrong label or node is met at every look, and reported once.
+            if (record.State.Failure is not { } known || !e.Message.ReplaceLineEndings(" ").StartsWith(known.Reason, StringComparison.Ordinal))
+                await NoteFailureAsync([record], VolumeLabels.Failure, e.Message, cancellation);
+            return null;
         }
-        return true;
+        var (backup, verify) = (BackupTimes.NextBackup(record, policies), BackupTimes.NextVerify(record, policies));
+        if (backup != record.State.Due)
+            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, backup));
+        // What has waited longer comes first, so neither keeps the other from ever being done.
+        return (verify < backup ? verify : backup) is { } since && since <= context.Now ? new(record, verify < backup, since) : null;
     }
 
-    private async Task WorkAsync(string volume, bool verifies, CancellationToken cancellation)
+    /// <summary>Pins a service as soon as it asks for backups. A drain before the first one would start it on an empty volume.</summary>
+    /// <exception cref="CommandException">The volume cannot be backed up where its services run.</exception>
+    private async Task CheckPlaceAsync(string volume, CancellationToken cancellation)
     {
-        var plan = await MovePlan.ReadAsync(api, volume, to: null, isSaved: false, cancellation);
-        if (plan.Services.Any(service => service.Service.UpdateStatus?.State is "updating" or "rollback_started" || PauseNote.Of(service.Service) is not null))
+        var plan = await MovePlan.ReadAsync(_api, volume, to: null, isSaved: false, cancellation);
+        if (plan.Users.Any(IsChanging))
             return;
-        var (known, records) = (await BackupRecord.ListAsync(api, cancellation), new List<BackupRecord>());
-        foreach (var mount in plan.Volumes)
-            records.Add(await RecordAsync(mount.Source, known, cancellation));
-        // A service that was started elsewhere would have an empty volume, whose backups would push out the good ones.
-        await _pause.TieAsync(plan, cancellation);
-        var backups = new VolumeBackups(api, host: null, program, _pause, show: _ => { });
-        log(verifies && records.TrueForAll(record => record.State.Saved is not null) ? await backups.VerifyAsync(plan, records, cancellation) : $"{await backups.SaveAsync(plan, records, mayStop: true, cancellation)}");
+        BackupRun.CheckPlace(plan);
+        if (_pinned.Add(volume))
+            await new ServicePause(context).PinAsync(plan, cancellation);
     }
 
-    private async Task<BackupRecord> RecordAsync(string volume, Dictionary<string, BackupRecord> records, CancellationToken cancellation) =>
-        records.TryGetValue(volume, out var record) && record.IsUpToDate(origin) ? record
-            : await BackupRecord.MakeAsync(api, volume, storage, Passwords.Of(key, volume), record, origin, cancellation);
+    private async Task StartAsync(List<DueWork> due, CancellationToken cancellation)
+    {
+        var map = await VolumeMap.ReadAsync(_api, cancellation);
+        var records = await BackupRecord.ListAsync(_api, cancellation);
+        var jobs = new Dictionary<BackupJob, DueWork>();
+        foreach (var work in due.Where(work => !jobs.Keys.Any(job => job.Plan.Names.Contains(work.Record.Volume))))
+        {
+            try
+            {
+                var plan = map.Plan(work.Record.Volume, to: null, isSaved: false);
+                BackupPolicy.Of(plan.Users);
+                if (!plan.Users.Any(IsChanging) && !plan.Names.Any(IsBusy))
+                    jobs[new(plan, [.. plan.Names.Select(volume => storage.LocationOf(volume, records.GetValueOrDefault(volume)))])] = work;
+            }
+            catch (CommandException e)
+            {
+                await NoteFailureAsync([work.Record], work.IsTest ? VolumeLabels.VerifyFailure : VolumeLabels.Failure, e.Message, cancellation);
+            }
+        }
+        bool IsTest(BackupJob job) => jobs[job].IsTest && job.Locations.All(location => location.Record?.State.Saved is not null);
+        var tests = jobs.Keys.Where(IsTest).Select(job => (IReadOnlyList<BackupJob>)[job]);
+        foreach (var group in VolumeBackup.ByProject(jobs.Keys.Where(job => !IsTest(job))).Concat(tests).TakeWhile(_ => HasRoom))
+        {
+            var volumes = group.SelectMany(job => job.Plan.Names).ToHashSet();
+            _runs.Add(new(volumes, context.Clock.GetTimestamp(), WorkAsync(group, IsTest(group[0]), cancellation)));
+        }
+    }
+
+    private async Task WorkAsync(IReadOnlyList<BackupJob> jobs, bool isTest, CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(RunTimeout, context.Clock);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            if (isTest)
+            {
+                context.Report(await new RestoreTest(context).RunAsync(jobs[0], stop.Token));
+                return;
+            }
+            foreach (var job in jobs)
+                await new ServicePause(context).PinAsync(job.Plan, stop.Token);
+            foreach (var result in await new VolumeBackup(context).RunAsync(jobs, stop.Token))
+                context.Report($"{result}");
+        }
+        catch (Exception e) when (e is (CommandException and not LeaseBusyException) or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            var records = jobs.SelectMany(job => job.Locations).Select(location => location.Record).OfType<BackupRecord>();
+            var reason = timeout.IsCancellationRequested ? $"it was not done after {RunTimeout.TotalHours} hours" : e.Message;
+            await NoteFailureAsync(records, isTest ? VolumeLabels.VerifyFailure : VolumeLabels.Failure, reason, cancellation);
+        }
+    }
+
+    private static bool IsChanging(Types.Service service) =>
+        service.UpdateStatus?.State is "updating" or "rollback_started" || PauseNote.Of(service) is not null;
+
+    private async Task NoteFailureAsync(IEnumerable<BackupRecord> records, string label, string reason, CancellationToken cancellation)
+    {
+        foreach (var record in records)
+        {
+            context.Report($"{record.Volume}: {reason}");
+            await record.NoteAsync(_api, cancellation, (label, new BackupFailure(context.Now, reason)));
+        }
+    }
 
     private async Task TryAsync(Func<Task> work)
     {
@@ -158,7 +204,11 @@ public sealed class BackupScheduler(DockerApi api, VolumeProgram program, Backup
         }
         catch (CommandException e)
         {
-            log(e.Message);
+            context.Report(e.Message);
         }
     }
+
+    private sealed record DueWork(BackupRecord Record, bool IsTest, DateTimeOffset Since);
+
+    private sealed record Run(IReadOnlySet<string> Volumes, long Began, Task Task);
 }

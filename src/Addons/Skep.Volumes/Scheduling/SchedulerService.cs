@@ -21,40 +21,42 @@ public sealed class SchedulerService(DockerApi api)
 
     private const long Memory = 512 << 20;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    /// <summary>The records of all volumes. Only the scheduler can make those of services that have just asked for backups, so it gets a moment for that.</summary>
-    public async Task<Dictionary<string, BackupRecord>> RecordsAsync(Action<string> show, CancellationToken cancellation)
-    {
-        ArgumentNullException.ThrowIfNull(show);
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
-        var storage = services.Any(service => service.Spec.Name == VolumeLabels.Scheduler) ? (await SecretsAsync(StorageName, cancellation)).LastOrDefault()?.ID : null;
-        var wanted = services.Where(service => storage is not null && VolumeLabels.HasSchedule(service.Spec.Labels)).SelectMany(VolumeUse.Volumes).ToList();
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
-        {
-            var records = await BackupRecord.ListAsync(api, cancellation);
-            if (wanted.Find(volume => records.GetValueOrDefault(volume.Source)?.IsUpToDate(storage!) != true) is not { } missing || TimeProvider.System.GetElapsedTime(began) > Patience)
-                return records;
-            show($"{missing.Source} gets its place for backups");
-        }
-    }
-
     public async Task<bool> HasKeyAsync(CancellationToken cancellation) => (await SecretsAsync(KeyName, cancellation)).Count > 0;
+
+    internal async Task<(Types.Secret? Key, Types.Secret? Storage)> FindSecretsAsync(CancellationToken cancellation) =>
+        ((await SecretsAsync(KeyName, cancellation)).FirstOrDefault(), (await SecretsAsync(StorageName, cancellation)).LastOrDefault());
 
     /// <returns>The address of the cluster's storage; null if it has none.</returns>
     public async Task<string?> StorageAsync(CancellationToken cancellation) => (await SecretsAsync(StorageName, cancellation)).LastOrDefault()?.Spec.Labels?.GetValueOrDefault(VolumeLabels.Repository);
 
-    /// <exception cref="CommandException">The cluster has another one.</exception>
+    /// <param name="address">The storage that the key is for.</param>
+    /// <returns>Whether the key replaces another one.</returns>
+    /// <exception cref="CommandException">The cluster has backups there with another key.</exception>
+    public async Task<bool> CheckKeyAsync(string key, string address, CancellationToken cancellation)
+    {
+        if ((await FindSecretsAsync(cancellation)).Key is not { } present || IsKey(present, key))
+            return false;
+        var used = (await BackupRecord.ListAsync(api, cancellation)).Values.FirstOrDefault(record =>
+            record.IsOpened && record.Labels.ContainsKey(VolumeLabels.Origin) && record.State.Repository == $"{address}/{record.Volume}");
+        return used is null ? true : throw new CommandException(
+            $"the cluster has backed up {used.Volume} with another key than that of this file. Leave out --key-file, "
+                + "and keep the first file. A new key needs another storage or folder");
+    }
+
+    /// <summary>Replacing a key stops the scheduler, and needs a new storage secret, so that all records are made again.</summary>
     public async Task PutKeyAsync(string key, CancellationToken cancellation)
     {
-        // No volume has an empty name.
-        var fingerprint = Passwords.Of(key, "")[..12];
-        if (await SecretsAsync(KeyName, cancellation) is not [var present, ..])
-            await MakeSecretAsync(KeyName, key, Fingerprint, fingerprint, cancellation);
-        else if (present.Spec.Labels?.GetValueOrDefault(Fingerprint) != fingerprint)
-            throw new CommandException("the cluster's backups have another key than this file: leave out --key-file, and keep the file of the first 'skep volume up'");
+        if ((await FindSecretsAsync(cancellation)).Key is { } present)
+        {
+            if (IsKey(present, key))
+                return;
+            await DownAsync(cancellation);
+            await api.DeleteAsync($"/secrets/{present.ID}", cancellation);
+        }
+        await MakeSecretAsync(KeyName, key, Fingerprint, Passwords.FingerprintOf(key), cancellation);
     }
+
+    private static bool IsKey(Types.Secret secret, string key) => secret.Spec.Labels?.GetValueOrDefault(Fingerprint) == Passwords.FingerprintOf(key);
 
     /// <param name="storage">Null for the present one.</param>
     /// <param name="patience">How long a service may take to stop, and to start.</param>

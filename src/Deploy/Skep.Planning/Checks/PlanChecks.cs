@@ -188,7 +188,11 @@ internal static class PlanChecks
             return null;
         if (!step.Spec.Mounts().Any(VolumeLabels.IsNamed))
             return "it has no named volume, so nothing is backed up";
-        return cluster.Others.Any(other => other.Spec.Name == VolumeLabels.Scheduler)
+        var hasTemplate = step.Spec.Mounts().Any(mount => VolumeLabels.IsNamed(mount) && mount.Source.Contains("{{", StringComparison.Ordinal));
+        if (hasTemplate || step.Spec.IsPerNode())
+            return "each of its tasks has a volume of its own, and those cannot be backed up. Make each replica a service";
+        // A namespace cannot see the scheduler. skep why says if there is none.
+        return cluster.Namespace.Length > 0 || cluster.Others.Any(other => other.Spec.Name == VolumeLabels.Scheduler)
             ? null
             : $"nothing is backed up until backups are enabled: {VolumeLabels.UpCommand}";
     }

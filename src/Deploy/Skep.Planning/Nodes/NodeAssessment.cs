@@ -119,7 +119,7 @@ public sealed class NodeAssessment
 
     private IEnumerable<LocalData> UnusedVolumes(Node node, DiskContents? disk) =>
         from volume in disk?.Volumes.AsEnumerable() ?? []
-        where volume == VolumeLabels.StorageVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
+        where volume is VolumeLabels.StorageVolume or VolumeLabels.KeptVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
         select DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.LeftBehind);
 
     private IEnumerable<LocalData> LastImages(Node node, IReadOnlySet<string>? leaving)

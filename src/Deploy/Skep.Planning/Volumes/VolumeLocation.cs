@@ -97,6 +97,14 @@ internal sealed record VolumeLocation(string Source)
                     + $"To use the incomplete data: {PlanOptions.AbandonOption} {name}",
             };
         }
+        if (record.IsRestoring)
+        {
+            return location with
+            {
+                Doubt = $"a restore of {name} has not finished. Wait for it, or repeat it: skep volume restore {name}. "
+                    + $"To use the incomplete data: {PlanOptions.AbandonOption} {name}",
+            };
+        }
         if (active.Where(id => id != home).ToList() is [_, ..] strays)
         {
             return location with

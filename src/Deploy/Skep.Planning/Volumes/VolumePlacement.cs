@@ -189,7 +189,10 @@ internal sealed class VolumePlacement
         if (state == VolumeState.New && old is null && search is not null)
             NoteSilentNodes(name, search, group, place);
         var isKnown = old is not null || _cluster.FindNode(node.Id) is not null;
-        var record = new VolumeRecord(name, isAtHome ? old?.Id ?? "" : "", node.Id, node.Hostname);
+        var record = new VolumeRecord(name, isAtHome ? old?.Id ?? "" : "", node.Id, node.Hostname)
+        {
+            Lineage = isAtHome ? old?.Lineage : null,
+        };
         return new(name, state, node.Hostname) { OldRecord = old, NewRecord = isKnown ? record : null };
     }
 

@@ -15,7 +15,7 @@ public class LeaseBusyException(string message) : CommandException(message);
 /// compare-and-swap. It has expired when a waiting command has seen the same version for <see cref="Duration"/>, so no
 /// two clocks need to agree. A released lease is never taken again, so anybody may delete it.
 /// </summary>
-/// <param name="kind">project, volume, node or stack.</param>
+/// <param name="kind">project, volume, data, node or stack.</param>
 internal sealed class Lease(DeployContext context, string kind, string subject)
 {
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);
@@ -40,6 +40,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         await ReadAsync(cancellation) is { } config && TokenOf(config).Length > 0 ? HolderOf(config) : null;
 
     /// <param name="activity">What the holder does, for those who wait: "skep deploy".</param>
+    /// <param name="timeout">Zero to wait only for a holder that has died.</param>
     /// <param name="seen">When this command first saw each version of a lease.</param>
     /// <param name="pause">Waits between two attempts.</param>
     /// <exception cref="LeaseBusyException">Somebody else still holds it after the timeout.</exception>
@@ -48,7 +49,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         Func<CancellationToken, Task> pause, CancellationToken cancellation)
     {
         var clock = context.Clock;
-        var began = clock.GetTimestamp();
+        var (began, first) = (clock.GetTimestamp(), default((string, ulong)?));
         _holder = $"{activity} by {context.User}";
         for (; ; await pause(cancellation))
         {
@@ -69,7 +70,8 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
             var isFree = config is null || clock.GetElapsedTime(seen[VersionOf(config)]) > Duration;
             if (isFree && await TryWriteAsync(config, _token, cancellation))
                 return;
-            if (clock.GetElapsedTime(began) > timeout + Duration)
+            var isRenewed = config is not null && (first ??= VersionOf(config)) != VersionOf(config);
+            if (timeout == TimeSpan.Zero ? isRenewed : clock.GetElapsedTime(began) > timeout + Duration)
                 throw new LeaseBusyException(
                     $"{Title} is locked: {HolderOf(config)} is still running. Nothing was changed; try again later");
             context.Progress.Waiting($"waiting for {HolderOf(config)}, which has locked {Title}");

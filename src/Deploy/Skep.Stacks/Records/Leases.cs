@@ -40,6 +40,13 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
         return isNew;
     }
 
+    /// <summary>Locks volumes for a whole move, backup or restore. Their services can be deployed meanwhile.</summary>
+    public async Task LockDataAsync(IEnumerable<string> volumes, TimeSpan timeout, CancellationToken cancellation)
+    {
+        foreach (var volume in volumes.Distinct().Order(StringComparer.Ordinal))
+            await AcquireAsync(new(context, "data", volume), timeout, cancellation);
+    }
+
     /// <inheritdoc cref="Lease.KeepAsync"/>
     public async Task KeepAsync(CancellationToken cancellation)
     {
@@ -69,7 +76,7 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
             catch (LeaseLostException e)
             {
                 context.Progress.Report($"warning: {e.Message}");
-                await stop.CancelAsync();
+                stop.CancelInline();
                 break;
             }
             catch (CommandException)

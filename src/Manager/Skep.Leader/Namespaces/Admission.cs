@@ -20,6 +20,9 @@ internal static class Admission
         "skep.ports", "skep.edge.",
     ];
 
+    /// <summary>The keys of x-backup. Other labels below skep.backup say where backups are.</summary>
+    private static readonly string[] s_backupKeys = ["schedule", "keep", "stop", "before", "after", "timeout", "exclude", "verify", "check"];
+
     /// <param name="present">Null for a new service.</param>
     /// <param name="used">What the namespace uses before this write; null for what it uses now.</param>
     public static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse? used = null)
@@ -69,7 +72,11 @@ internal static class Admission
     }
 
     private static bool IsForCluster(string label) =>
-        label.StartsWith("skep.", StringComparison.OrdinalIgnoreCase) && !Array.Exists(s_harmlessLabels, harmless => label.StartsWith(harmless, StringComparison.Ordinal));
+        label.StartsWith("skep.", StringComparison.OrdinalIgnoreCase) && !IsBackupPolicy(label)
+            && !Array.Exists(s_harmlessLabels, harmless => label.StartsWith(harmless, StringComparison.Ordinal));
+
+    private static bool IsBackupPolicy(string label) =>
+        label == Docker.VolumeLabels.Policy || (label.Split('.') is ["skep", "backup", var key, ..] && s_backupKeys.Contains(key));
 
     private static void RequireAllowed(Wire.ClusterNamespace space, IEnumerable<Reaching> reaches)
     {

@@ -28,7 +28,7 @@ public sealed class NamespaceStates(StateStore store, Func<Network, bool> isForA
             _last.TryRemove(space, out _);
             return null;
         }
-        var made = new ClusterState { IsPart = true };
+        var made = new ClusterState { IsPart = true, BackupsOfPart = part.Backups };
         made.Restore(part.Version, part.Time);
         foreach (var record in part.Objects)
             made.TryRestore(Narrow(record));
@@ -63,7 +63,8 @@ public sealed class NamespaceStates(StateStore store, Func<Network, bool> isForA
             ],
             [.. services.Select(service => state.TaskSpecOf(service.Id)!)],
             // The tasks of a removed service are still seen while they end.
-            [.. state.Tasks.ByService.Where(tasks => Has(tasks.First().Spec.ServiceAnnotations)).SelectMany(tasks => tasks)]);
+            [.. state.Tasks.ByService.Where(tasks => Has(tasks.First().Spec.ServiceAnnotations)).SelectMany(tasks => tasks)],
+            NamespaceBackups.Of(state, space));
 
         bool Has(Annotations? annotations) => annotations is not null && FullName.IsIn(annotations.Name, space);
     }
@@ -101,5 +102,5 @@ public sealed class NamespaceStates(StateStore store, Func<Network, bool> isForA
         return copy;
     });
 
-    private sealed record Part(ulong Version, DateTimeOffset Time, SnapshotRecord[] Objects, TaskSpecRecord[] Specs, TaskRecord[] Tasks);
+    private sealed record Part(ulong Version, DateTimeOffset Time, SnapshotRecord[] Objects, TaskSpecRecord[] Specs, TaskRecord[] Tasks, NamespaceBackups Backups);
 }

@@ -1,22 +1,21 @@
 using System.CommandLine;
-using System.Globalization;
+using System.Text.Json.Nodes;
 using Skep.Client;
-using Skep.Docker;
-using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
-using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Volumes;
 
-/// <summary>skep volume backup, verify and restore.</summary>
+/// <summary>skep volume backup and verify.</summary>
 internal static class BackupCommands
 {
     public static Command CreateBackup(Option<string?> host)
     {
         var (volumes, place, options) = (Volumes(), new StorageOptions(), new VolumeOptions(host));
+        var project = VolumeOptions.Project("Back up all volumes of this project at one moment, or none");
         var key = new Option<string?>("--key-file")
         {
             Description = "Append the credentials for restoring without the cluster to this file",
@@ -26,51 +25,64 @@ internal static class BackupCommands
         {
             Description = "Do not stop the services. Unsafe for databases, which may not start from such a backup",
         };
-        return options.Does(new("backup", """
-            Back up volumes now. Backups are encrypted and incremental, with restic. Services stop only briefly.
-            """) { volumes, place.To, key, place.SshKey, place.KnownHosts, running, options.Socket }, async (arguments, work, cancellation) =>
+        var force = new Option<bool>("--force")
         {
-            var (storage, mayStop) = (await place.ReadAsync(arguments, work.Api, cancellation), !arguments.GetValue(running));
-            var known = await new SchedulerService(work.Api).RecordsAsync(work.Progress.Show, cancellation);
-            var plans = await PlansAsync(work, arguments.GetValue(volumes), known.Values, cancellation);
-            if (plans.Count == 0)
-                return;
-            if (storage is null && plans.SelectMany(plan => plan.Volumes).FirstOrDefault(volume => !known.ContainsKey(volume.Source)) is { } without)
-                throw new CommandException($"{without.Source} has no backups yet: say with --to where they are kept, or give its service x-backup after 'skep volume enable-backups'. For instance: skep volume backup {without.Source} --to s3:https://s3.example.com/backups");
-            foreach (var plan in plans)
+            Description = "Back up an empty or unknown volume, and accept a new repository. The last backup before stays protected",
+        };
+        return options.Does(new("backup", """
+            Back up volumes now. Backups are encrypted and incremental, with restic. Services stop only briefly, and those
+            of one project at the same moment.
+            """) { volumes, project, place.To, key, place.SshKey, place.KnownHosts, running, force, options.Socket }, async (arguments, work, cancellation) =>
+        {
+            var storage = await place.ReadAsync(arguments, work.Api, cancellation);
+            var backup = new VolumeBackup(work.Context)
             {
-                var stops = mayStop && VolumeBackups.Stops(plan);
-                if (stops)
-                    work.SayNotes(plan);
-                foreach (var former in plan.Volumes.Select(volume => known.GetValueOrDefault(volume.Source)).Where(record => record?.State.Saved is not null && !Stays(record)))
-                    work.Say($"note: the backups of {former!.Volume} in {former.State.Repository} stay there, and only a key file opens them");
-                work.Say($"back up  {plan.VolumeNames}  on {plan.From.Description.Hostname}");
-                if (stops)
-                    work.Say($"stop  {plan.ServiceNames}  for the final sync, then restart it");
+                MayStop = !arguments.GetValue(running),
+                IsForced = arguments.GetValue(force),
+                IsAllOrNothing = arguments.GetValue(project) is not null,
+            };
+            if (backup.IsForced && arguments.GetValue(volumes) is null or [] && !backup.IsAllOrNothing)
+                throw new CommandException("--force needs the name of a volume or project");
+            var plans = await PlansAsync(work, arguments.GetValue(volumes), arguments.GetValue(project), cancellation);
+            if (plans.Count == 0 || (backup.IsAllOrNothing && work.Faults.Count > 0))
+                return;
+            var known = await BackupRecord.ListAsync(work.Api, cancellation);
+            var names = plans.SelectMany(plan => plan.Names).ToList();
+            if (storage is null && !await ClusterStorage.ExistsAsync(work.Api, cancellation) && names.Find(name => !known.ContainsKey(name)) is { } without)
+            {
+                throw new CommandException($"{without} has no backups yet: say with --to where they are kept, or run 'skep volume enable-backups'. "
+                    + $"For instance: skep volume backup {without} --to s3:https://s3.example.com/backups");
             }
+            foreach (var plan in plans)
+                Show(work, plan, backup.MayStop && VolumeBackup.Stops(plan), plan.Names.Select(known.GetValueOrDefault).Where(record => !Stays(record)));
             if (!work.Proceed(plans))
                 return;
-            var backups = await work.BackupsAsync(cancellation);
-            if (!plans.SelectMany(plan => plan.Volumes).All(volume => Stays(known.GetValueOrDefault(volume.Source))))
-                await StorageOptions.PrepareAsync(work, await work.SavingProgramAsync(cancellation), storage, cancellation);
-            await work.EachAsync(plans, async plan =>
+
+            var locations = storage is null ? await ClusterStorage.LocateAsync(work.Context, names, cancellation) : await LocateAsync();
+            var jobs = plans.Select(plan => new BackupJob(plan, [.. plan.Names.Select(name => locations[name])]));
+            await work.EachAsync(VolumeBackup.ByProject(jobs), async together =>
             {
-                var records = new List<BackupRecord>();
-                foreach (var volume in plan.Volumes.Select(volume => volume.Source))
-                    records.Add(Stays(known.GetValueOrDefault(volume)) ? known[volume] : await MakeAsync(volume));
-                var result = await backups.SaveAsync(plan, records, mayStop, cancellation);
-                work.Done($"{result}", new() { ["size"] = result.Size, ["sent"] = result.Sent, ["away"] = result.Away.TotalSeconds }, plan);
-            });
+                foreach (var result in await backup.RunAsync(together, cancellation))
+                    Report(work, result);
+            }, together => string.Join(", ", together.Select(job => job.Plan.VolumeNames)));
 
             // Until a repository has been made with its password, a record may be replaced, for other credentials.
-            bool Stays(BackupRecord? record) => record is not null && (storage is null || (record.IsOpened && record.State.Repository == storage.PlaceOf(record.Volume)));
+            bool Stays(BackupRecord? record) =>
+                record is not null && (storage is null || (record.IsOpened && record.State.Repository == storage.PlaceOf(record.Volume)));
 
-            Task<BackupRecord> MakeAsync(string volume)
+            async Task<Dictionary<string, BackupLocation>> LocateAsync()
             {
-                var password = Passwords.Make();
+                if (!names.TrueForAll(name => Stays(known.GetValueOrDefault(name))))
+                    await StorageOptions.PrepareAsync(work, await work.SavingProgramAsync(cancellation), storage, cancellation);
+                return names.ToDictionary(name => name, name => Stays(known.GetValueOrDefault(name)) ? BackupLocation.Of(known[name]) : Create(name));
+            }
+
+            BackupLocation Create(string volume)
+            {
+                var location = BackupLocation.In(storage, volume, Passwords.Make(), known.GetValueOrDefault(volume));
                 if (arguments.GetValue(key) is { } file)
-                    SchedulerCommands.AddToKeyFile(file, $"# {volume}\n{storage!.KeyOf(volume, password)}");
-                return BackupRecord.MakeAsync(work.Api, volume, storage!, password, known.GetValueOrDefault(volume), origin: null, cancellation);
+                    KeyFile.Append(file, $"# {volume}\n{location.Settings}");
+                return location;
             }
         });
     }
@@ -83,89 +95,43 @@ internal static class BackupCommands
             become healthy with it.
             """) { volumes }, async (arguments, work, cancellation) =>
         {
-            var known = await BackupRecord.ListAsync(work.Api, cancellation);
-            await work.EachAsync(await PlansAsync(work, arguments.GetValue(volumes), known.Values, cancellation), async plan =>
+            await work.EachAsync(await PlansAsync(work, arguments.GetValue(volumes), project: null, cancellation), async plan =>
             {
-                var records = RecordsOf(plan, known);
                 if (!work.Proceed([plan], asks: false))
                 {
                     work.Say($"verify  {plan.VolumeNames}");
                     return;
                 }
-                work.Done(await (await work.BackupsAsync(cancellation)).VerifyAsync(plan, records, cancellation), [], plan);
-            });
+                var locations = await ClusterStorage.LocateAsync(work.Context, [.. plan.Names], cancellation);
+                if (plan.Names.FirstOrDefault(name => !locations.ContainsKey(name)) is { } unsaved)
+                    throw new CommandException($"{unsaved} has no backup. See: skep volume ls");
+                work.Done(await new RestoreTest(work.Context).RunAsync(new(plan, [.. locations.Values]), cancellation), [], plan);
+            }, plan => plan.VolumeNames);
         });
     }
 
-    public static Command CreateRestore(Option<string?> host)
+    /// <param name="replaced">The records that another storage replaces.</param>
+    private static void Show(VolumeWork work, MovePlan plan, bool stops, IEnumerable<BackupRecord?> replaced)
     {
-        var volume = new Argument<string>("VOLUME") { Description = "Volume name" };
-        var node = new Option<string?>("--to")
-        {
-            Description = "Restore on this node, and move the services there",
-            HelpName = "node",
-        };
-        var before = new Option<DateTime?>("--before")
-        {
-            Description = "Use the latest backup before this time: a duration ago such as 2h, or a UTC time such as 2026-12-24T03:00",
-            HelpName = "time",
-            CustomParser = ParseTime,
-        };
-        return new VolumeOptions(host).Does(new("restore", """
-            Restore a volume from its backup. Other volumes of the same services are restored with it. If the services
-            do not start, the previous data is put back.
-            """) { volume, node, before }, async (arguments, work, cancellation) =>
-        {
-            var plan = await MovePlan.ReadAsync(work.Api, arguments.GetValue(volume)!, arguments.GetValue(node), isSaved: true, cancellation);
-            var records = RecordsOf(plan, await new SchedulerService(work.Api).RecordsAsync(work.Progress.Show, cancellation));
-            var until = arguments.GetValue(before) is { } given ? new DateTimeOffset(given.Kind == DateTimeKind.Local ? given.ToUniversalTime() : given, TimeSpan.Zero) : DateTimeOffset.MaxValue;
-            ShowRestore(work, plan, records, until);
-            if (!work.Proceed([plan]))
-                return;
-            await RestoreAsync(work, plan, records, until, cancellation);
-        });
+        if (stops)
+            work.SayNotes(plan);
+        foreach (var former in replaced.OfType<BackupRecord>().Where(record => record.State.Saved is not null))
+            work.Say($"note: the backups of {former.Volume} in {former.State.Repository} stay there, and only a key file opens them");
+        work.Say($"back up  {plan.VolumeNames}  on {plan.From.Description.Hostname}");
+        if (stops)
+            work.Say($"stop  {plan.ServiceNames}  for the final sync, then restart it");
     }
 
-    /// <summary>The cluster's storage may have backups that an earlier cluster made.</summary>
-    /// <exception cref="CommandException">A volume has no backup.</exception>
-    public static List<BackupRecord> RecordsOf(MovePlan plan, Dictionary<string, BackupRecord> known) => [.. plan.Volumes.Select(volume =>
-        known.TryGetValue(volume.Source, out var record) && (record.State.Saved is not null || record.Labels.ContainsKey(VolumeLabels.Origin)) ? record : throw new CommandException($"{volume.Source} was never saved. See: skep volume ls"))];
-
-    public static void ShowRestore(VolumeWork work, MovePlan plan, List<BackupRecord> records, DateTimeOffset until)
+    private static void Report(VolumeWork work, BackupResult result)
     {
-        work.SayNotes(plan);
-        foreach (var (service, policy) in BackupPolicy.Of(plan.Users).Where(one => one.Policy.Exclude.Count > 0))
-            work.Say($"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups, which will be empty");
-        foreach (var record in records)
+        if (result.Error is not null)
         {
-            work.Say($"restore  {record.Volume}  on {plan.To.Description.Hostname}, " + (record.State.Saved is not { } saved ? $"if {record.State.Repository} has a backup: this cluster has made none. All present data is lost"
-                : string.Create(CultureInfo.InvariantCulture, $"as it was {(saved > until ? "before" : "at")} {(saved > until ? until : saved).UtcDateTime:yyyy-MM-dd HH:mm} UTC. What was written since then is lost ({Quantities.Time(Lost(plan, saved > until ? until : saved).Ticks * 100)})")));
+            work.Faults.Add($"{result}");
+            return;
         }
-    }
-
-    public static async Task RestoreAsync(VolumeWork work, MovePlan plan, List<BackupRecord> records, DateTimeOffset until, CancellationToken cancellation)
-    {
-        if (!plan.Stays)
-            await new ImageTrial(work.Api, work.CredentialsAsync).RunAsync(plan, work.Progress.Show, cancellation);
-        var (saved, away) = await (await work.BackupsAsync(cancellation)).RestoreAsync(plan, records, until, cancellation);
-        var since = plan.IsSourceLost ? $"; {plan.VolumeNames} lost at most the last {Quantities.Time(Lost(plan, saved).Ticks * 100)}" : string.Create(CultureInfo.InvariantCulture, $", after {away.TotalSeconds:0.0} s without service");
-        work.Done(string.Create(CultureInfo.InvariantCulture, $"{plan.ServiceNames} run{(plan.Services.Count == 1 ? "s" : "")} on {plan.To.Description.Hostname} with the data of {saved.UtcDateTime:yyyy-MM-dd HH:mm} UTC{since}"),
-            new() { ["saved"] = saved.ToString("O"), ["lost"] = Lost(plan, saved).TotalSeconds, ["away"] = away.TotalSeconds }, plan);
-    }
-
-    /// <summary>Nothing was written after a node went down, which was its last change or before.</summary>
-    private static TimeSpan Lost(MovePlan plan, DateTimeOffset saved) => (plan.IsSourceLost && plan.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > saved ? down : DateTimeOffset.UtcNow) - saved;
-
-    /// <summary>A time, or a duration before now.</summary>
-    private static DateTime? ParseTime(System.CommandLine.Parsing.ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        if (DateTime.TryParse(text, out var time))
-            return time;
-        if (Docker.GoDuration.TryParse(text, out var nanoseconds, hasDays: true))
-            return DateTime.UtcNow.AddTicks(-nanoseconds / TimeSpan.NanosecondsPerTick);
-        result.AddError($"invalid time '{text}' for --before: use a duration such as 2h, or a time such as 2026-12-24T03:00");
-        return null;
+        var snapshots = new JsonObject(result.Snapshots.Select(volume => KeyValuePair.Create(volume.Key, (JsonNode?)volume.Value.Id)));
+        work.Done($"{result}",
+            new() { ["size"] = result.Size, ["sent"] = result.Sent, ["away"] = result.Away.TotalSeconds, ["snapshots"] = snapshots }, result.Plan);
     }
 
     private static Argument<string[]> Volumes() => new("VOLUME")
@@ -174,24 +140,34 @@ internal static class BackupCommands
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, string[]? names, IEnumerable<BackupRecord> records, CancellationToken cancellation)
+    private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, IReadOnlyList<string>? names, string? project, CancellationToken cancellation)
     {
-        if (names is null or [])
+        var map = await VolumeMap.ReadAsync(work.Api, cancellation);
+        if (project is not null)
         {
-            var used = (await work.Api.ListAsync<Types.Service>("/services", cancellation)).SelectMany(VolumeUse.Volumes).Select(volume => volume.Source).ToHashSet();
-            foreach (var record in records.Where(record => !used.Contains(record.Volume)))
-                work.Say($"note: no service uses {record.Volume} any more, so it is left out. To forget it: docker secret rm {record.Name}");
-            names = [.. records.Select(record => record.Volume).Where(used.Contains).Order(StringComparer.Ordinal)];
+            names = names is [_, ..] ? throw new CommandException("name either volumes or a project") : map.VolumesOf(project);
+            if (names.Count == 0)
+                throw new CommandException($"no service of a project {project} has a named volume. See: skep volume ls");
         }
-        if (names.Length == 0)
+        else if (names is null or [])
+        {
+            var used = map.Services.SelectMany(VolumeUse.Volumes).Select(volume => volume.Source).ToHashSet();
+            var records = await BackupRecord.ListAsync(work.Api, cancellation);
+            foreach (var record in records.Values.Where(record => !used.Contains(record.Volume)))
+                work.Say($"note: no service uses {record.Volume} any more, so it is left out. To forget it: docker secret rm {record.Name}");
+            var scheduled = await ClusterStorage.ExistsAsync(work.Api, cancellation) ? VolumeUse.Scheduled(map.Services) : [];
+            names = [.. records.Keys.Where(used.Contains).Union(scheduled).Order(StringComparer.Ordinal)];
+        }
+        if (names.Count == 0)
             throw new CommandException("no volume has a place for backups yet: give a service x-backup after 'skep volume enable-backups', or type skep volume backup VOLUME --to STORAGE");
         var plans = new List<MovePlan>();
-        await work.EachAsync(names.Where(name => !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == name))), async name =>
+        await work.EachAsync(names.Where(name => !plans.Exists(plan => plan.Names.Contains(name))), name =>
         {
-            var plan = await MovePlan.ReadAsync(work.Api, name, to: null, isSaved: false, cancellation);
+            var plan = map.Plan(name, to: null, isSaved: false);
             // One wrong label leaves out one service.
             BackupPolicy.Of(plan.Users);
             plans.Add(plan);
+            return Task.CompletedTask;
         });
         return plans;
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Storage;
+using Skep.Volumes.Worker;
 
 namespace Skep.Cli.Volumes;
 
@@ -13,34 +14,31 @@ internal static class HelperCommands
         yield return new Command("look", "List the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
         yield return FillCommands.CreateFill();
         yield return FillCommands.CreatePrune();
-        yield return Program("receive", "Receive volumes from another node.", (key, stop) => HelperPrograms.ReceiveAsync(key, VolumeProgram.Folder, stop));
-        yield return Program("keep", "Back up and restore volumes.", (key, stop) => HelperPrograms.KeepAsync(key, VolumeProgram.Folder, VolumeProgram.Copies, stop));
+        yield return CreateHelper();
         yield return new Command("serve", "Store the backups of other nodes.").Hide().Does(async (_, cancellation) =>
         {
             await using var server = new RestServer(NodeStorage.Folder, await File.ReadAllTextAsync(NodeStorage.KeyPath, cancellation), RestServer.Port);
             await server.StartAsync(cancellation);
             await ServiceProgram.RunAsync(stop => Task.Delay(Timeout.Infinite, stop), cancellation);
         });
-        var to = new Option<string>("--to") { Description = "Service name of the receiving helper", Required = true };
-        yield return new Command("send", "Send volumes to another node.") { to }.Hide().Does(async (arguments, cancellation) =>
-        {
-            using var key = await KeyAsync(cancellation);
-            await ServiceProgram.RunAsync(stop => HelperPrograms.SendAsync(key, VolumeProgram.Folder, arguments.GetRequiredValue(to), stop), cancellation);
-        });
+        var to = new Option<string>("--to") { Description = "Service name of the helper", Required = true };
         yield return new Command("connect", "Connect stdin and stdout to another helper.") { to }.Hide().Does(async (arguments, cancellation) =>
         {
-            await using var program = await HelperPrograms.ReachAsync(arguments.GetRequiredValue(to), cancellation);
+            await using var program = await HelperSockets.ReachAsync(arguments.GetRequiredValue(to), cancellation);
             await StandardStreams.JoinAsync(program, cancellation);
         });
     }
 
-    private static Command Program(string name, string description, Func<HelperKey, CancellationToken, Task> run) => new Command(name, description).Hide().Does(async (_, cancellation) =>
+    /// <summary>Release 0.2.0 starts its helpers by the other names, and is then told that this image is not its own.</summary>
+    private static Command CreateHelper() => new Command("keep", "Move, back up and restore the volumes of this node.")
     {
-        using var key = await KeyAsync(cancellation);
-        await ServiceProgram.RunAsync(stop => run(key, stop), cancellation);
+        Aliases = { "receive", "send" },
+        Options = { new Option<string>("--to") { Hidden = true } },
+    }.Hide().Does(async (_, cancellation) =>
+    {
+        using var key = HelperKey.Read(await File.ReadAllTextAsync(HelperKey.Path, cancellation));
+        await ServiceProgram.RunAsync(stop => HelperProgram.RunAsync(key, stop), cancellation);
     });
-
-    private static async Task<HelperKey> KeyAsync(CancellationToken cancellation) => HelperKey.Read(await File.ReadAllTextAsync(HelperKey.Path, cancellation));
 
     private static Command Hide(this Command command)
     {

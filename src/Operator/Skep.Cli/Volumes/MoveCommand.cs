@@ -13,8 +13,8 @@ internal static class MoveCommand
         var node = new Argument<string>("NODE") { Description = "Target node, by name or ID" };
         var replace = Replace();
         return new VolumeOptions(host).Does(new("move", """
-            Move a volume and its services to another node. The services stop only for the final sync, and return to
-            the old node if anything fails.
+            Move a volume and its services to another node. The services stop only for the final sync. If they fail
+            on the target, they return to the old node with all that they wrote.
             """) { volume, node, replace }, async (arguments, work, cancellation) =>
         {
             var plan = await MovePlan.ReadAsync(work.Api, arguments.GetValue(volume)!, arguments.GetValue(node), isSaved: false, cancellation);
@@ -34,9 +34,14 @@ internal static class MoveCommand
 
     public static async Task MoveAsync(VolumeWork work, MovePlan plan, bool replaces, CancellationToken cancellation)
     {
-        var result = await (await work.MoveAsync(replaces, cancellation)).RunAsync(plan, cancellation);
+        var result = await new VolumeMove(work.Context, replaces).RunAsync(plan, cancellation);
         work.Done(string.Create(CultureInfo.InvariantCulture, $"{plan.ServiceNames} run{(plan.Services.Count == 1 ? "s" : "")} on {plan.To.Description.Hostname}, after {result.Away.TotalSeconds:0.0} s without service"), new() { ["size"] = result.Copy.Size, ["away"] = result.Away.TotalSeconds }, plan);
-        work.Say($"{plan.From.Description.Hostname} keeps the former data until you remove it there: docker volume rm {string.Join(' ', plan.Volumes.Select(mount => mount.Source))}");
+        var from = plan.From.Description.Hostname;
+        work.Say($"""
+            {from} keeps the old copy until you remove it.
+              to move back: skep volume move {plan.Volumes[0].Source} {from}
+              to remove it: skep volume rm {string.Join(' ', plan.Names)} --node {from}
+            """);
     }
 
     public static void Show(VolumeWork work, MovePlan plan)
@@ -49,6 +54,6 @@ internal static class MoveCommand
 
     public static Option<bool> Replace() => new("--replace")
     {
-        Description = "Overwrite a volume of the same name on the target node",
+        Description = "Replace other data in a volume of the same name on the target node. A copy of it is kept there",
     };
 }

@@ -4,7 +4,7 @@ using Skep.Client;
 using Skep.Planning.Nodes;
 using Skep.Stacks.Nodes;
 using Skep.Volumes.Moving;
-using Skep.Volumes.Saving;
+using Skep.Volumes.Restoring;
 
 namespace Skep.Cli.Volumes;
 
@@ -47,8 +47,8 @@ internal static class NodeCommand
             work.Say($"drain  {name}");
             if (!work.Proceed(all.Plans))
                 return;
-            Task MoveAsync(MovePlan plan) => MoveCommand.MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
-            await all.EmptyAsync(work.Api, plan => PlaceAsync(work, all, plan, MoveAsync, cancellation), cancellation);
+            Task MoveAsync(MovePlan plan, bool isLast) => MoveCommand.MoveAsync(work, plan, arguments.GetValue(replace), cancellation);
+            await all.EmptyAsync(work.Api, plan => all.PlaceAsync(work.Context, plan, MoveAsync, cancellation), cancellation);
             await new NodeDrain(work.Api, guard, TimeProvider.System, work.Say).DrainAsync(all.Node.ID, isSpare: false, cancellation);
             var waiting = string.Join(", ", costs.SelectMany(cost => cost.Without(moved).WaitingServices));
             var state = waiting.Length == 0 ? $"{name} is empty" : $"{name} is drained, and still has the data of {waiting}, which is down meanwhile";
@@ -58,54 +58,31 @@ internal static class NodeCommand
 
     private static Command CreateRecover(Option<string?> host)
     {
-        var (node, to) = (Node(), To());
+        var (node, to, replace) = (Node(), To(), MoveCommand.Replace());
         return new VolumeOptions(host).Does(new("recover", """
             Restore the services of a lost node from their latest backups. It first shows how much data each volume
-            loses.
-            """) { node, to }, async (arguments, work, cancellation) =>
+            loses. If the host has rejoined the cluster with its data, the services use that instead.
+            """) { node, to, replace }, async (arguments, work, cancellation) =>
         {
-            var all = await NodePlan.ReadAsync(work.Api, arguments.GetValue(node)!, arguments.GetValue(to), isSaved: true, cancellation);
-            var (name, known, saved) = (all.Node.Description.Hostname, await BackupRecord.ListAsync(work.Api, cancellation), new List<MovePlan>());
-            if (all.Node.Status.State is "ready" or "unknown" or "disconnected")
-                throw new CommandException($"{name} is {all.Node.Status.State}, not down. While it answers, this loses nothing: skep node empty {name}");
+            var recovery = new NodeRecovery(work.Context);
+            var all = await recovery.PlanAsync(arguments.GetValue(node)!, arguments.GetValue(to), cancellation);
+            var name = all.Places.Node.Description.Hostname;
             work.Faults.AddRange(all.Faults);
-            foreach (var plan in all.Plans)
-            {
-                if (plan.Volumes.Select(volume => volume.Source).Where(volume => known.GetValueOrDefault(volume)?.State.Saved is null).ToList() is { Count: > 0 } never)
-                {
-                    never.ForEach(volume => work.Say($"lost     {volume}  all of it: it was never saved"));
-                    work.Faults.Add($"{plan.ServiceNames} goes on waiting for {name}, since {never[0]} has no backup. To begin with empty data, remove the service and deploy it again");
-                    continue;
-                }
-                saved.Add(plan);
-                BackupCommands.ShowRestore(work, plan, BackupCommands.RecordsOf(plan, known), DateTimeOffset.MaxValue);
-            }
-            if (saved.Count > 0)
-                work.Say($"note: power {name} off first. If it is only cut off, its tasks still run, and what they write is lost");
-            if (saved.Count > 0 && !work.Proceed(saved))
+            foreach (var volume in all.Unsaved)
+                work.Say($"lost     {volume}  unless {name} returns: it has no backup");
+            RestoreCommands.Show(work, all.Plans);
+            if (all.Plans.Count > 0 && all.Places.Rejoined is null)
+                work.Say($"note: power {name} off first. If it is only cut off, its tasks still run, and what they write stays there");
+            if (all.Plans.Count > 0 && !work.Proceed(all.Plans.Select(plan => plan.Place)))
                 return;
-            if (saved.Count == 0 && work.Faults.Count == 0)
+            if (all.Plans.Count == 0 && work.Faults.Count == 0)
                 work.Say($"no service waits for data on {name}: nothing to do. One that was not tied to it has started elsewhere without its data, which 'skep volume restore' brings");
-            await work.EachAsync(saved, plan => PlaceAsync(work, all, plan, placed => BackupCommands.RestoreAsync(work, placed, BackupCommands.RecordsOf(placed, known), DateTimeOffset.MaxValue, cancellation), cancellation));
+            await work.EachAsync(all.Plans, async plan =>
+            {
+                var (done, result) = await recovery.RunAsync(all, plan, arguments.GetValue(replace), cancellation);
+                RestoreCommands.Report(work, done, result);
+            }, plan => plan.Place.VolumeNames);
         });
-    }
-
-    /// <summary>Only the managers know whether a node takes a service. If the planned one does not, the next is asked.</summary>
-    private static async Task PlaceAsync(VolumeWork work, NodePlan all, MovePlan plan, Func<MovePlan, Task> carry, CancellationToken cancellation)
-    {
-        var others = new Queue<Types.Node>(all.Others.Where(node => node.ID != plan.To.ID));
-        for (Types.Node? next = null; ;)
-        {
-            try
-            {
-                await carry(next is null ? plan : await MovePlan.ReadAsync(work.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation));
-                return;
-            }
-            catch (NodeRefusalException e) when (others.TryDequeue(out next))
-            {
-                work.Say($"{e.Reason}. {next.Description.Hostname} is tried instead");
-            }
-        }
     }
 
     private static Argument<string> Node() => new("NODE") { Description = "Node name or ID" };

@@ -4,6 +4,8 @@ using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Planning;
+using Skep.Stacks.Engine;
+using Skep.Volumes;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
 
@@ -12,8 +14,6 @@ namespace Skep.Cli.Volumes;
 /// <summary>skep volume up and down: backups that the cluster makes itself.</summary>
 internal static class SchedulerCommands
 {
-    private const string KeyLine = "SKEP_BACKUP_KEY=";
-
     public static Command CreateUp(Option<string?> host)
     {
         var (place, options) = (new StorageOptions(), new VolumeOptions(host));
@@ -24,15 +24,16 @@ internal static class SchedulerCommands
                 + "outside the cluster",
             HelpName = "file",
         };
+        var force = new Option<bool>("--force") { Description = "Accept a storage that has backups with another key" };
         return options.Does(new("enable-backups", """
             Enable scheduled backups and restore tests. They cover services with x-backup or the skep.backup label.
-            Run it again to change the storage, or after upgrading skep.
-            """) { place.To, keyFile, place.SshKey, place.KnownHosts, options.Socket }, async (arguments, work, cancellation) =>
+            The storage and key are tested from the nodes. Run it again to change the storage, or after upgrading skep.
+            """) { place.To, keyFile, place.SshKey, place.KnownHosts, force, options.Socket }, async (arguments, work, cancellation) =>
         {
             var scheduler = new SchedulerService(work.Api);
             var (storage, former, file, hasKey) = (await place.ReadAsync(arguments, work.Api, cancellation), await scheduler.StorageAsync(cancellation), arguments.GetValue(keyFile), await scheduler.HasKeyAsync(cancellation));
             var address = storage?.Address ?? former;
-            if (address is null || (file is null && !hasKey))
+            if (address is null || (!hasKey && (file is null || storage is null)))
                 throw new CommandException($"say where backups are kept, and where their key is written: {VolumeLabels.UpCommand}");
             var isNewStorage = former is not null && former != address;
             if (isNewStorage)
@@ -40,19 +41,27 @@ internal static class SchedulerCommands
                 work.Say($"The backups in {former} stay there, and can only be read with restic and the key file. "
                     + $"No volume has a backup in {address} until its next one.");
             }
+            var given = file is null ? null : KeyFile.FindKey(file);
+            if (file is not null && given is null && hasKey)
+                throw new CommandException($"the cluster has a key for backups already, which is not in {file}: leave out --key-file");
+            if (given is not null && await scheduler.CheckKeyAsync(given, address, cancellation))
+            {
+                work.Say(storage is null ? throw new CommandException($"{file} has another key than the cluster. To replace that, give --to too")
+                    : $"The key in {file} replaces the cluster's, with which it has made no backup in {address}.");
+            }
             var isDryRun = !work.Proceed([], asks: isNewStorage);
             var (socket, timeout) = await scheduler.OptionsAsync(cancellation);
             var program = await work.SavingProgramAsync(cancellation, isNewStorage: former != address);
             if (socket is not null && !arguments.IsGiven(options.Socket))
                 program = program with { Socket = socket };
-            if (file is not null && !isDryRun)
-                await scheduler.PutKeyAsync(KeyIn(file, mayMake: !hasKey), cancellation);
             var plans = new List<DeployPlan>();
             if (await StorageOptions.PrepareAsync(work, program, storage, cancellation) is { } server)
                 plans.Add(server);
+            if (!isDryRun && storage is not null)
+                await SetUpAsync(work.ContextWith(program), storage, file, arguments.GetValue(force), cancellation);
             plans.AddRange(await NodeStorage.UpgradeAsync(work.Api, program, plans, isDryRun, work.Say, cancellation));
             plans.Add(await scheduler.UpAsync(program, storage, (arguments.IsGiven(options.Timeout) ? null : timeout)
-                ?? work.Pause.Patience, isDryRun, work.Say, cancellation));
+                ?? work.Context.Timeout, isDryRun, work.Say, cancellation));
             var keep = file is null ? "" : $" Keep {file} outside of the cluster.";
             work.Done(
                 isDryRun ? $"enable  scheduled backups to {address}"
@@ -88,19 +97,37 @@ internal static class SchedulerCommands
         {
             var program = await work.SavingProgramAsync(cancellation) with { IsInside = true };
             var (storage, key) = (await File.ReadAllTextAsync(SchedulerService.StoragePath, cancellation), await File.ReadAllTextAsync(SchedulerService.KeyPath, cancellation));
-            await ServiceProgram.RunAsync(new BackupScheduler(work.Api, program, BackupStorage.Read(storage), arguments.GetRequiredValue(origin), key, work.Pause.Patience, Console.WriteLine).RunAsync, cancellation);
+            var context = work.ContextWith(program) with { Deploy = work.Context.Deploy with { Progress = new LogProgress(), User = "the scheduler" } };
+            var scheduler = new BackupScheduler(context, new(BackupStorage.Read(storage), arguments.GetRequiredValue(origin), key));
+            await ServiceProgram.RunAsync(scheduler.RunAsync, cancellation);
         });
     }
 
-    /// <summary>Adds to a file with keys, which only its owner reads.</summary>
-    public static void AddToKeyFile(string file, string text) => TextFile.Write(file, $"{(File.Exists(file) ? $"{TextFile.Read(file).TrimEnd()}\n" : "")}{text}", UnixFileMode.UserRead | UnixFileMode.UserWrite);
-
-    private static string KeyIn(string file, bool mayMake)
+    /// <summary>Tests the storage and the key, and only then gives the key to its file and to the cluster.</summary>
+    /// <param name="file">Null for the cluster's key.</param>
+    private static async Task SetUpAsync(VolumeContext context, BackupStorage storage, string? file, bool isForced, CancellationToken cancellation)
     {
-        if (File.Exists(file) && TextFile.Read(file).Split('\n', StringSplitOptions.TrimEntries).LastOrDefault(line => line.Length > KeyLine.Length && line.StartsWith(KeyLine, StringComparison.Ordinal)) is { } present)
-            return present[KeyLine.Length..];
-        var key = mayMake ? Passwords.Make() : throw new CommandException($"the cluster has a key for backups already, which is not in {file} and cannot be read back: leave out --key-file");
-        AddToKeyFile(file, $"# restic's password for STORAGE/VOLUME: printf %s VOLUME | openssl sha256 -r -hmac \"$SKEP_BACKUP_KEY\" | cut -c-64\n{KeyLine}{key}\n");
-        return key;
+        var present = file is null ? (await ClusterStorage.ReadAsync(context, cancellation)).Key : KeyFile.FindKey(file);
+        var key = present ?? Passwords.Make();
+        await new StorageCheck(context) { AllowsOtherKey = isForced }.RunAsync(storage, key, beforeWriting: () =>
+        {
+            if (present is not null)
+                return;
+            KeyFile.AddKey(file!, key);
+            context.Report($"Created a new key in {file}. It does not open the backups of an earlier cluster.");
+        }, cancellation);
+        await new SchedulerService(context.Api).PutKeyAsync(key, cancellation);
+    }
+
+    /// <summary>The scheduler's log has what was done, and no progress.</summary>
+    private sealed class LogProgress : IDeployProgress
+    {
+        public void Planned(DeployPlan plan) => Report($"deploying {plan.Project}");
+
+        public void Report(string line) => Console.WriteLine(line);
+
+        public void Waiting(string line)
+        {
+        }
     }
 }

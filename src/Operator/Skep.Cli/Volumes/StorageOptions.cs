@@ -43,6 +43,8 @@ internal sealed class StorageOptions
         var storage = BackupStorage.At(address, Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(variable => KeyValuePair.Create($"{variable.Key}", $"{variable.Value}".Trim())));
         if (address.StartsWith("s3:", StringComparison.Ordinal) && !storage.Settings.ContainsKey("AWS_SECRET_ACCESS_KEY"))
             await Console.Error.WriteLineAsync("note: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set here, so the storage must let the nodes in without");
+        foreach (var token in storage.Expiring)
+            await Console.Error.WriteLineAsync($"warning: {token} expires, and backups fail from then on. Use credentials that last");
         if (!address.StartsWith(BackupStorage.OverSsh, StringComparison.Ordinal))
             return storage;
         var key = TextFile.Read(arguments.GetValue(SshKey) ?? throw new CommandException("sftp needs a key for the nodes: make one with ssh-keygen -N '' -f backups.ssh, let the server take it, and give --ssh-key backups.ssh"));

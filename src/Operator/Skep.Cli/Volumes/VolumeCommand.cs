@@ -20,11 +20,14 @@ internal static class VolumeCommand
               skep volume move shop_data w2
               skep volume enable-backups --to s3:https://s3.example.com/backups --key-file backups.key
               skep volume backup shop_data
+              skep volume snapshots shop_data
               skep volume restore shop_data
             """);
         foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), ImportCommand.Create(host),
             ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
-            BackupCommands.CreateBackup(host), BackupCommands.CreateRestore(host), BackupCommands.CreateVerify(host), SystemImageCommand.Create("volume"), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
+            BackupCommands.CreateBackup(host), BackupCommands.CreateVerify(host), SnapshotCommands.CreateList(host),
+            SnapshotCommands.CreateFetch(host), RestoreCommands.CreateRestore(host), RestoreCommands.CreateUse(host),
+            SnapshotCommands.CreateRemove(host), SystemImageCommand.Create("volume"), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
             command.Subcommands.Add(one);
         return command;
     }

@@ -16,8 +16,11 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
     /// <summary>Whether the volume's record names this node; null if it has no record.</summary>
     public bool? IsCurrent { get; init; }
 
-    /// <summary>Whether an import into it has not finished.</summary>
+    /// <summary>Whether an import or restore has not finished.</summary>
     public bool IsIncomplete { get; init; }
+
+    /// <summary>The name of a kept copy; null for the volume itself.</summary>
+    public string? Kept { get; init; }
 
     public JsonObject ToJson() => new()
     {
@@ -27,6 +30,7 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
         ["copy"] = IsCopy,
         ["current"] = IsCurrent,
         ["incomplete"] = IsIncomplete,
+        ["kept"] = Kept,
         ["saved"] = Backup?.Saved?.ToString("O"),
         ["storage"] = Backup?.Repository,
         ["due"] = Backup?.Due?.ToString("O"),
@@ -76,14 +80,23 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     {
         var users = uses.ToDictionary(use => (use.Volume, use.Node), use => (IReadOnlyList<string>)[.. use.Services.Select(service => service.Spec.Name).Order(StringComparer.Ordinal)]);
         var found = said.SelectMany(node => node.Value.Volumes, (node, volume) => (Node: node.Key, Volume: volume)).ToDictionary(volume => (volume.Volume.Volume, volume.Node), volume => volume.Volume);
+        // A template stands for the volumes that its tasks have got.
+        foreach (var (template, node) in users.Keys.Where(key => VolumeUse.IsTemplate(key.Volume)).ToList())
+        {
+            var expanded = found.Keys.Where(key => key.Node == node && VolumeUse.Matches(template, key.Volume)).ToList();
+            expanded.ForEach(key => users.TryAdd(key, users[(template, node)]));
+            if (expanded.Count > 0)
+                users.Remove((template, node));
+        }
+        var kept = said.SelectMany(node => node.Value.Kept, (node, copy) =>
+            new VolumeRow(copy.Volume, names.GetValueOrDefault(node.Key, node.Key), copy.Size, IsCopy: true, [], null) { Kept = copy.Name, IsCurrent = false });
         var rows = users.Keys.Union(found.Keys).Select(key => new VolumeRow(key.Volume, names.GetValueOrDefault(key.Node, key.Node), found.GetValueOrDefault(key)?.Size, found.GetValueOrDefault(key)?.IsCopy ?? false, users.GetValueOrDefault(key) ?? [],
             users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
         {
             IsCurrent = records?.GetValueOrDefault(key.Volume) is { } record ? record.NodeId == key.Node : null,
-            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { IsImporting: true } import
-                && import.NodeId == key.Node,
+            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { } home && home.NodeId == key.Node && (home.IsImporting || home.IsRestoring),
         });
-        return new([.. rows.OrderBy(row => row.Volume, StringComparer.Ordinal).ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
+        return new([.. rows.Concat(kept).OrderBy(row => row.Volume, StringComparer.Ordinal).ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
     }
 
     public void Write()
@@ -91,8 +104,8 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "CURRENT", "USED BY"], Rows.Select(row => new[]
         {
             row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : Ago(row.Backup?.Saved), row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
-            row.IsCurrent switch { true => row.IsIncomplete ? "incomplete import" : "yes", false => "no", null => "" },
-            row.Services.Count > 0 ? string.Join(", ", row.Services) : row.Volume == NodeStorage.Volume ? "the backups of other volumes" : row.IsCopy ? "nobody: an old copy" : "nobody",
+            row.IsCurrent switch { true => row.IsIncomplete ? "incomplete" : "yes", false => "no", null => "" },
+            row.Services.Count > 0 ? string.Join(", ", row.Services) : row.Volume == NodeStorage.Volume ? "the backups of other volumes" : row.Kept is not null ? $"nobody: {row.Kept}" : row.IsCopy ? "nobody: an old copy" : "nobody",
         }));
         foreach (var (text, command) in Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? []).Distinct())
             Console.WriteLine($"{text}\n  -> {command}");

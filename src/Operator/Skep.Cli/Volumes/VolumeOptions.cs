@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Skep.Cli.Images;
 using Skep.Client;
+using Skep.Stacks.Engine;
 using Skep.Volumes;
+using Skep.Volumes.Moving;
 
 namespace Skep.Cli.Volumes;
 
@@ -20,27 +22,34 @@ internal sealed class VolumeOptions(Option<string?> host)
     public Option<int> Timeout { get; } =
         CommonOptions.Seconds("--timeout", "How long to wait for a service to stop or start", 300);
 
+    /// <summary>Whether the command changes nothing. Its stdout then has only its result.</summary>
+    public bool IsReadOnly { get; init; }
+
+    public static Option<string?> Project(string description) => new("--project", "-p") { Description = description, HelpName = "name" };
+
     public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
 
     /// <summary>Gives a command these options and its work. Services that an earlier command left stopped when it was cut off are started first.</summary>
     public Command Does(Command command, Func<ParseResult, VolumeWork, CancellationToken, Task> action)
     {
-        foreach (var option in (Option[])[_image, Timeout, _json, _dryRun, _yes])
+        foreach (var option in IsReadOnly ? [_image, _json] : (Option[])[_image, Timeout, _json, _dryRun, _yes])
             command.Add(option);
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var work = new VolumeWork(api, arguments.GetValue(host), TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
-                CommonOptions.TextOutput(arguments.GetValue(_json)))
+            var work = new VolumeWork(api, arguments.GetValue(host),
+                IsReadOnly ? DeployOptions.DefaultTimeout : TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
+                CommonOptions.TextOutput(IsReadOnly || arguments.GetValue(_json)))
             {
                 Image = arguments.GetValue(_image),
                 Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,
                 IsAgreed = arguments.GetValue(_yes),
                 IsDryRun = arguments.GetValue(_dryRun),
+                IsJson = arguments.GetValue(_json),
             };
             // Resuming an interrupted operation changes services.
-            if (!work.IsDryRun)
-                await work.Pause.ContinueAsync(cancellation);
+            if (!work.IsDryRun && !IsReadOnly)
+                await work.EachAsync([new PauseRecovery(work.Context)], recovery => recovery.RunAsync(volumes: null, cancellation));
             await action(arguments, work, cancellation);
             if (work.IsDryRun)
                 Confirmation.ReportDryRun();

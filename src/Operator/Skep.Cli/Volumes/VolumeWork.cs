@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
+using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Images;
 using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
-using Skep.Volumes.Saving;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
 
@@ -19,17 +19,16 @@ internal sealed class VolumeWork
     private VolumeProgram? _program;
 
     /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-    public VolumeWork(DockerApi api, string? host, TimeSpan patience, TextWriter output)
+    public VolumeWork(DockerApi api, string? host, TimeSpan timeout, TextWriter output)
     {
-        (Api, _host, Progress) = (api, host, new(output.WriteLine));
-        (_store, Pause) = (new(api, host, Say), new(api, patience, Say));
+        var printer = new PlanPrinter(output);
+        (_host, _store) = (host, new(api, host, printer.Report));
+        Context = new(ProjectContext.Of(api, _store, printer), host, cancellation => SavingProgramAsync(cancellation)) { Timeout = timeout };
     }
 
-    public DockerApi Api { get; }
+    public VolumeContext Context { get; }
 
-    public ServicePause Pause { get; }
-
-    public DeployProgress Progress { get; }
+    public DockerApi Api => Context.Api;
 
     /// <summary>The program's image, if the user has given one.</summary>
     public string? Image { get; init; }
@@ -40,14 +39,20 @@ internal sealed class VolumeWork
 
     public bool IsDryRun { get; init; }
 
+    public bool IsJson { get; init; }
+
     public JsonArray Results { get; } = [];
 
     /// <summary>With any, the command fails at its end.</summary>
     public List<string> Faults { get; } = [];
 
-    public void Say(string line) => Progress.Tell(line);
+    public void Say(string line) => Context.Report(line);
 
     public void SayNotes(MovePlan plan) => plan.Notes.ToList().ForEach(note => Say($"note: {note}"));
+
+    /// <summary>A context whose helpers run this program.</summary>
+    public VolumeContext ContextWith(VolumeProgram program) =>
+        new(Context.Deploy, _host, _ => Task.FromResult(program)) { Timeout = Context.Timeout };
 
     /// <summary>Asks for confirmation. In a dry run, records the plans as the results instead, and returns false.</summary>
     public bool Proceed(IEnumerable<MovePlan> plans, bool asks = true)
@@ -70,7 +75,7 @@ internal sealed class VolumeWork
         Record(result, plan);
     }
 
-    private void Record(JsonObject result, MovePlan? plan)
+    public void Record(JsonObject result, MovePlan? plan = null)
     {
         if (plan is not null)
             (result["volumes"], result["node"]) = (new JsonArray([.. plan.Volumes.Select(volume => (JsonNode)volume.Source)]), plan.To.Description.Hostname);
@@ -78,7 +83,8 @@ internal sealed class VolumeWork
     }
 
     /// <summary>One that fails must not keep the others from being done.</summary>
-    public async Task EachAsync<T>(IEnumerable<T> all, Func<T, Task> work)
+    /// <param name="nameOf">Names an item in its fault.</param>
+    public async Task EachAsync<T>(IEnumerable<T> all, Func<T, Task> work, Func<T, string>? nameOf = null)
     {
         foreach (var one in all)
         {
@@ -89,22 +95,10 @@ internal sealed class VolumeWork
             catch (CommandException e)
             {
                 e.Details.ToList().ForEach(line => Say($"    {line}"));
-                Faults.Add(one is MovePlan plan ? $"{plan.VolumeNames}: {e.Message}" : e.Message);
+                Faults.Add(nameOf is null ? e.Message : $"{nameOf(one)}: {e.Message}");
             }
         }
     }
-
-    /// <summary>What opens an image's registry for the nodes; null if they need nothing.</summary>
-    public async Task<RegistryCredentials?> CredentialsAsync(string image, CancellationToken cancellation)
-    {
-        var registry = ImageName.RegistryOf(image);
-        return registry == StoreService.Registry ? await _store.CredentialsAsync(cancellation) : await RegistryCredentials.FindAsync(registry, cancellation);
-    }
-
-    public async Task<VolumeMove> MoveAsync(bool replaces, CancellationToken cancellation) =>
-        new(Api, _host, await ProgramAsync(cancellation), Pause, CredentialsAsync, Say, Progress.Show) { Replaces = replaces };
-
-    public async Task<VolumeBackups> BackupsAsync(CancellationToken cancellation) => new(Api, _host, await SavingProgramAsync(cancellation), Pause, Progress.Show);
 
     /// <summary>The program for work with restic, whose storage may have a certificate of a private CA.</summary>
     /// <param name="isNewStorage">Whether the CAs that were given for the former storage no longer count.</param>

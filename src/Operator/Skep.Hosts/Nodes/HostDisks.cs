@@ -8,17 +8,22 @@ public static partial class HostDisks
 {
     /// <summary>
     /// The arguments are paths. A volume with options is not mounted while it is unused, so it looks empty. A move marks
-    /// the copy that it leaves with an extended attribute, which tar can read where getfattr is not installed.
+    /// the copy that it leaves with an extended attribute, which tar can read where getfattr is not installed. The mark
+    /// ends with its time, and a copy that has changed since counts as data.
     /// </summary>
     internal const string Script = """
         set -e
         engine=/run/docker-engine.sock; [ -S $engine ] || engine=/var/run/docker.sock
         filled() { [ -s "$1" ] && [ ! -d "$1" ] || [ -n "$(find "$1/" -mindepth 1 -print -quit 2>/dev/null)" ]; }
-        moved() { tar --xattrs --no-recursion -cf - -C "$1" . 2>/dev/null | grep -aq 'xattr.user.skep.copy='; }
+        moved() {
+            mark=$(tar --xattrs --no-recursion -cf - -C "$1" . 2>/dev/null | grep -a 'xattr.user.skep.copy=') || return
+            case $mark in *@*) [ -z "$(find "$1/" -mindepth 1 -newerct "@${mark##*@}" -print -quit 2>&1)" ] ;; esac
+        }
         names=$(docker -H unix://$engine volume ls -q --filter driver=local)
         format='{{.Name}} {{if .Options}}type={{index .Options "type"}}{{else}}-{{end}} {{.Mountpoint}}'
         volumes=$(echo "$names" | xargs -r docker -H unix://$engine volume inspect --format "$format")
         echo "$volumes" | while read -r name type folder; do
+            if [ "$name" = skep-volumes_kept ] && ! ls -d "$folder"/*/kept-* >/dev/null 2>&1; then continue; fi
             if [ -n "$name" ] && { [ "$type" != - ] || filled "$folder"; } && ! moved "$folder"; then echo "volume $name ${type#type=}"; fi
         done
         for path; do if filled "$path"; then echo "path $path"; fi; done

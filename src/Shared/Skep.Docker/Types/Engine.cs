@@ -75,6 +75,8 @@ public sealed class ContainerSummary
 
     public Dictionary<string, string>? Labels { get; set; }
 
+    public string State { get; set; } = "";
+
     /// <summary>Seconds since 1970.</summary>
     public long Created { get; set; }
 

@@ -25,7 +25,6 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     private const string VolumesPath = "/var/lib/docker/volumes";
 
     private readonly Dictionary<string, Container> _containers = [];
-    private int _boots;
 
     public string Name => name;
 
@@ -33,6 +32,8 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     public string NodeId { get; private set; } = "";
 
     public bool IsUp { get; private set; }
+
+    public int Boots { get; private set; }
 
     public Dictionary<string, VolumeCopy> Volumes { get; } = [];
 
@@ -50,7 +51,7 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
 
     public async Task BootAsync()
     {
-        _boots++;
+        Boots++;
         IsUp = true;
         var tasks = cluster.State.Tasks.OnNode(NodeId).OrderBy(task => task.Id, StringComparer.Ordinal).ToList();
         await cluster.ArriveAsync(NodeId, new()
@@ -73,12 +74,12 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     /// <summary>Its containers end at once. The manager notices after the heartbeat timeout.</summary>
     public async Task PowerOffAsync()
     {
-        var (node, boots) = (NodeId, _boots);
+        var (node, boots) = (NodeId, Boots);
         IsUp = false;
         foreach (var container in _containers.Values)
             container.Kill();
         await cluster.Loop.Delay(TimeSpan.FromSeconds(15));
-        if (boots == _boots)
+        if (boots == Boots)
             await cluster.Manager.SubmitAsync(new NodeLost(node, node, "heartbeat failure"));
     }
 

@@ -48,7 +48,7 @@ internal sealed class NodeSequence
         });
         if (!_loop.Run(TimeSpan.FromHours(3), () => isDone))
             _loop.Fail("commands end", "a node command still runs");
-        return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { IsOfNodes = true };
+        return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { Option = "--nodes" };
     }
 
     private async Task LiveAsync()

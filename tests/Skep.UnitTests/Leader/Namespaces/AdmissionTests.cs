@@ -80,6 +80,14 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void A_service_may_ask_for_backups_but_not_say_where_they_are()
+    {
+        foreach (var label in (string[])["skep.backup.volume", "skep.backup.repository", "skep.backup.sources", "skep.backups"])
+            Assert.Contains("cannot be used in a namespace", Refusal(() => Create(spec => spec.Annotations.Labels[label] = "x")));
+        Create(spec => spec.Annotations.Labels.Add(new Dictionary<string, string> { ["skep.backup"] = "daily", ["skep.backup.keep.daily"] = "3" }));
+    }
+
+    [Fact]
     public void Limits_hold_for_all_services_together()
     {
         var old = _cluster.CreateService(Specs.Replicated("old@a", 2));

@@ -110,7 +110,10 @@ internal sealed class StatePicture : ClusterPicture
             StartsFirst = service.Spec.Update?.Order == Wire.UpdateConfig.Types.UpdateOrder.StartFirst,
         };
 
-    protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _state.Secrets.Values.Select(secret => secret.Spec?.Annotations?.Labels);
+    protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels =>
+        _state.BackupsOfPart?.Labels ?? _state.Secrets.Values.Select(secret => (IReadOnlyDictionary<string, string>?)secret.Spec?.Annotations?.Labels);
+
+    protected override bool HasBackupScheduler => _state.BackupsOfPart?.HasScheduler ?? base.HasBackupScheduler;
 
     protected override IReadOnlyList<Trouble> Repositories => field ??= Automation.AutomationWords.OfRepositories(_state);
 

@@ -1,12 +1,15 @@
 using System.Text.Json;
 using Skep.Client.View;
 using Skep.Docker.Json;
+using Skep.Stacks.Records;
+using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
 
-namespace Skep.Volumes.Saving;
+namespace Skep.Volumes.Restoring;
 
 /// <summary>Starts services a second time, with restored data. They reach each other and nothing else: such a twin must not send mail, or join its original's replicas.</summary>
-internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
+internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
 {
     /// <summary>How the names of its services, volumes and network begin. Managers cannot remove volumes, so those stay, empty, for the next trial.</summary>
     public const string Prefix = $"{VolumeProgram.Stack}_{Name}";
@@ -14,22 +17,34 @@ internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
     private const string Name = "trial";
     private const long Second = 1_000_000_000;
 
-    /// <summary>Without a health check, a task that runs so long has accepted its data.</summary>
-    private static readonly TimeSpan BegunWell = TimeSpan.FromSeconds(10);
-
     /// <summary>For the helper: the trial's volumes in the places of the real ones.</summary>
     public IEnumerable<Types.Mount> Mounts => plan.Volumes.Select(volume => new Types.Mount { Type = "volume", Source = StandIn(volume.Source), Target = $"{VolumeProgram.Folder}/{volume.Source}" });
 
     /// <exception cref="CommandException">One does not get healthy.</exception>
-    public async Task RunAsync(TimeSpan patience, CancellationToken cancellation)
+    public async Task RunAsync(CancellationToken cancellation)
     {
-        var (places, twins) = (new ServicePlaces(api) { BegunWell = BegunWell }, new List<(string Id, string Name)>());
+        // All twins share one network, on which those of two projects could mistake each other.
+        await using var leases = new Leases(context.Deploy, "skep volume verify");
+        await leases.LockHelpersAsync(VolumeProgram.Stack, context.Timeout, cancellation);
+        await leases.KeepDuringAsync(async locked =>
+        {
+            await RunTwinsAsync(context.Api, locked);
+            return true;
+        }, cancellation);
+    }
+
+    private async Task RunTwinsAsync(DockerApi api, CancellationToken cancellation)
+    {
+        var (places, twins) = (new ServicePlaces(context), new List<(string Id, string Name)>());
+        foreach (var left in (await VolumeProgram.Objects(api).ServicesAsync(cancellation)).Where(service => service.Spec.Name.StartsWith(Prefix, StringComparison.Ordinal)))
+            await api.EnsureDeletedAsync($"/services/{left.ID}", cancellation);
         var network = await VolumeProgram.Objects(api).NeedNetworkAsync(Name, new() { Internal = true }, cancellation);
         try
         {
             foreach (var service in plan.Services)
                 twins.Add((await api.CreateAsync("/services/create", TwinOf(service.Service, network), cancellation), service.Name));
-            await Task.WhenAll(twins.Select(twin => places.RunAsync(twin.Id, $"with the restored data, {twin.Name}", 1, patience, cancellation)));
+            await Task.WhenAll(twins.Select(twin =>
+                places.WaitUntilRunningAsync(twin.Id, $"with the restored data, {twin.Name}", 1, VolumeRestore.Monitor, cancellation)));
         }
         catch (CommandException e)
         {
@@ -46,7 +61,7 @@ internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
                 // The volumes are emptied next, and must stay so.
                 await api.UpdateAsync<Types.ServiceSpec>(
                     $"/services/{id}", spec => spec.Mode.Replicated = new() { Replicas = 0 }, CancellationToken.None);
-                await places.StoppedAsync(id, name, patience, CancellationToken.None);
+                await places.WaitUntilStoppedAsync(id, name, CancellationToken.None);
                 await api.DeleteAsync($"/services/{id}", CancellationToken.None);
             }
         }
@@ -75,7 +90,19 @@ internal sealed class RestoreTrial(DockerApi api, MovePlan plan)
         task.Resources = new() { Limits = task.Resources?.Limits };
         task.RestartPolicy = new() { Condition = "any", Delay = 2 * Second };
         task.LogDriver = new() { Name = "json-file" };
-        return new() { Name = $"{Prefix}-{service.ID}", Labels = new() { [DockerLabels.Stack] = VolumeProgram.Stack, [DockerLabels.Everywhere] = "true" }, TaskTemplate = task, Mode = new() { Replicated = new() { Replicas = 1 } }, EndpointSpec = new() { Mode = "dnsrr" } };
+        return new()
+        {
+            Name = $"{Prefix}-{service.ID}",
+            Labels = new()
+            {
+                [DockerLabels.Stack] = VolumeProgram.Stack,
+                [DockerLabels.Everywhere] = "true",
+                [HelperLeftovers.Label] = string.Join(' ', plan.Names),
+            },
+            TaskTemplate = task,
+            Mode = new() { Replicated = new() { Replicas = 1 } },
+            EndpointSpec = new() { Mode = "dnsrr" },
+        };
     }
 
     private static string StandIn(string volume) => $"{Prefix}-{volume}";

@@ -1,0 +1,58 @@
+using Skep.View;
+
+namespace Skep.Volumes.Helpers;
+
+/// <summary>A running helper. Its errors name its node, and no request outlasts that node.</summary>
+internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConnection connection) : IAsyncDisposable
+{
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromMinutes(5);
+
+    public HelperAddress Address => connection.Address;
+
+    public static async Task<Helper> StartAsync(VolumeContext context, HelperSpec spec, CancellationToken cancellation)
+    {
+        context.Show($"starting a helper on {spec.Node.Description.Hostname}");
+        return new(context, spec.Node, await NodeWatch.DuringAsync(
+            context, [spec.Node], stop => context.Helpers.StartAsync(spec, stop), cancellation));
+    }
+
+    /// <param name="activity">Shown with the bytes that are done.</param>
+    public Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, CancellationToken cancellation, string? activity = null)
+    {
+        if (activity is null)
+            return AskAsync(request, new HelperListener(), cancellation);
+        context.Show(activity);
+        void Show(long done, long total) =>
+            context.Show($"{activity}: {Quantities.Size(Math.Min(done, total))} of {Quantities.Size(total)}");
+        return AskAsync(request, new HelperListener(Show), cancellation);
+    }
+
+    public Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation) =>
+        NodeWatch.DuringAsync(context, [node], async stop =>
+        {
+            try
+            {
+                return await connection.AskAsync(request, listener, stop);
+            }
+            catch (Exception e) when (e is CommandException or IOException)
+            {
+                throw new CommandException($"{node.Description.Hostname}: {e.Message}");
+            }
+        }, cancellation);
+
+    /// <summary>For a cleanup, whose failure loses nothing and must not hide the result.</summary>
+    public async Task TryAsync<TReply>(HelperRequest<TReply> request, string failure)
+    {
+        using var limit = new CancellationTokenSource(CleanupTimeout, context.Clock);
+        try
+        {
+            await AskAsync(request, limit.Token);
+        }
+        catch (Exception e) when (e is CommandException or OperationCanceledException)
+        {
+            context.Report($"note: {failure} ({e.Message})");
+        }
+    }
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+}

@@ -1,0 +1,68 @@
+using System.Text.Json;
+
+namespace Skep.Volumes.Helpers;
+
+/// <summary>
+/// A command's connection to its helper. A request is a line of JSON. The helper answers with lines that begin with
+/// one of the words below, and the last one is <see cref="Reply"/> or <see cref="Fault"/>.
+/// </summary>
+/// <param name="remove">Removes the helper's service.</param>
+internal sealed class HelperConnection(Stream stream, HelperAddress address, Func<Task> remove) : IHelperConnection
+{
+    public const string Progress = "progress";
+    public const string Data = "data";
+    public const string Reply = "done";
+    public const string Fault = "fault";
+
+    private readonly StreamReader _input = new(stream, leaveOpen: true);
+    private bool _awaitsReply;
+
+    public HelperAddress Address => address;
+
+    public async Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation)
+    {
+        // The late reply to a cancelled request would pass for that of the next one.
+        if (_awaitsReply)
+            throw new CommandException("the helper was interrupted");
+        _awaitsReply = true;
+        var json = JsonSerializer.Serialize(request, HelperJson.Default.HelperRequest);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes($"{json}\n"), cancellation);
+        await stream.FlushAsync(cancellation);
+        while (await _input.ReadLineAsync(cancellation) is { } line)
+        {
+            switch (line.Split(' ', 2))
+            {
+                case [Progress, var figures] when figures.Split(' ') is [var done, var total]:
+                    listener.Progress?.Invoke(Number(done), Number(total));
+                    break;
+                case [Data, var data]:
+                    listener.Data?.Invoke(Convert.FromBase64String(data));
+                    break;
+                case [Reply, var reply]:
+                    _awaitsReply = false;
+                    return (TReply)JsonSerializer.Deserialize(reply, typeof(TReply), HelperJson.Default)!;
+                case [Fault, var reason]:
+                    _awaitsReply = false;
+                    throw new CommandException(reason.StartsWith("this version of skep cannot", StringComparison.Ordinal)
+                        ? "the helper's image is of an older release. Leave out --image, or run: skep upgrade addons"
+                        : reason);
+            }
+        }
+        throw new CommandException("the connection to the helper was lost");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            _input.Dispose();
+            await stream.DisposeAsync();
+        }
+        finally
+        {
+            await remove();
+        }
+    }
+
+    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+}

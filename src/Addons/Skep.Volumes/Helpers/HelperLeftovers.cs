@@ -1,0 +1,68 @@
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+
+namespace Skep.Volumes.Helpers;
+
+/// <summary>Removes the services and keys of commands that were killed.</summary>
+internal sealed class HelperLeftovers(DeployContext context)
+{
+    /// <summary>Of a helper, and of services that need it: its volumes, separated by spaces.</summary>
+    public const string Label = "skep.volume.helper";
+
+    public const string NamePrefix = $"{VolumeProgram.Stack}_{HelperServices.NamePrefix}";
+
+    /// <summary>A command connects a key, its helper and the helper's task within this time.</summary>
+    private static readonly TimeSpan MinAge = TimeSpan.FromMinutes(2);
+
+    private readonly DockerApi _api = context.Api;
+
+    /// <summary>Removes all that work on these volumes, and any whose helper has ended.</summary>
+    public async Task RemoveAsync(IReadOnlyCollection<string> volumes, CancellationToken cancellation)
+    {
+        var services = await _api.ListAsync<Types.Service>("/services", cancellation, ("label", Label));
+        var names = new HashSet<string>();
+        foreach (var group in services.Where(IsOwn).GroupBy(service => service.Spec.Labels![Label]))
+        {
+            if (!group.Key.Split(' ').Any(volumes.Contains) && await IsAnyAliveAsync(group, cancellation))
+            {
+                names.UnionWith(group.Select(service => service.Spec.Name));
+                continue;
+            }
+            foreach (var service in group)
+                await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+        }
+        foreach (var key in await _api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", NamePrefix)))
+        {
+            if (!names.Contains(key.Spec.Name) && !key.Spec.Name.Contains('@', StringComparison.Ordinal) && IsOld(key.CreatedAt?.ToDateTimeOffset()))
+                await RemoveUnusedSecretAsync(key.ID);
+        }
+    }
+
+    public async Task RemoveUnusedSecretAsync(string id)
+    {
+        try
+        {
+            await _api.EnsureDeletedAsync($"/secrets/{id}", CancellationToken.None);
+        }
+        catch (CommandException e) when (e.Message.Contains("in use", StringComparison.Ordinal))
+        {
+            // Its last helper removes it.
+        }
+    }
+
+    private static bool IsOwn(Types.Service service) =>
+        service.Spec.Stack() == VolumeProgram.Stack && !service.Spec.Name.Contains('@', StringComparison.Ordinal);
+
+    private async Task<bool> IsAnyAliveAsync(IEnumerable<Types.Service> services, CancellationToken cancellation)
+    {
+        foreach (var helper in services.Where(service => service.Spec.Name.StartsWith(NamePrefix, StringComparison.Ordinal)))
+        {
+            var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", helper.ID));
+            if (!IsOld(helper.CreatedAt?.ToDateTimeOffset()) || tasks.Any(task => task.IsWanted() && !task.HasEnded() && task.NodeID.Length > 0))
+                return true;
+        }
+        return false;
+    }
+
+    private bool IsOld(DateTimeOffset? created) => context.Clock.GetUtcNow() - created > MinAge;
+}

@@ -1,0 +1,64 @@
+using System.Text.Json.Serialization;
+using Skep.Volumes.Copying;
+using Skep.Volumes.Files;
+using Skep.Volumes.Saving;
+
+namespace Skep.Volumes.Helpers;
+
+internal sealed record Done;
+
+/// <param name="Free">The bytes that are left on the disk with the node's volumes.</param>
+/// <param name="Used">The part of that disk that is taken, from 0 to 1.</param>
+internal sealed record DiskReport(long Free, double Used, IReadOnlyList<VolumeReport> Volumes)
+{
+    public VolumeReport Of(string volume) => Volumes.First(report => report.Volume == volume);
+}
+
+/// <summary>A volume's directory on one node. The figures leave out its incoming folder.</summary>
+/// <param name="DirectoryId">Differs between nodes, and after the volume was removed and created again.</param>
+/// <param name="Fingerprint">Changes with anything in the directory.</param>
+internal sealed record VolumeReport(string Volume, string DirectoryId, string Fingerprint)
+{
+    public bool IsEmpty { get; init; }
+
+    /// <summary>The sum of the files' sizes.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>The bytes that it takes on the disk.</summary>
+    public long Allocated { get; init; }
+
+    /// <summary>The bytes that an interrupted command has left in the incoming folder.</summary>
+    public long Incoming { get; init; }
+
+    public CopyMark? Mark { get; init; }
+
+    /// <summary>Whether a move has left it behind, and nothing is known to have changed it since.</summary>
+    [JsonIgnore]
+    public bool IsOldCopy => Mark is not null && (Mark.Fingerprint == Fingerprint || Mark == CopyMark.Legacy);
+
+    /// <summary>Whether it holds data that may exist nowhere else.</summary>
+    [JsonIgnore]
+    public bool HasOtherData => !IsEmpty && !IsOldCopy;
+}
+
+/// <param name="Id">Empty unless it is open.</param>
+internal sealed record RepositoryReport(RepositoryState State, string Id, IReadOnlyList<Snapshot> Snapshots);
+
+internal enum RepositoryState
+{
+    Open,
+    Missing,
+    WrongPassword,
+}
+
+/// <param name="Added">The bytes that the repository lacked.</param>
+internal sealed record UploadReport(Snapshot Snapshot, long Added);
+
+[JsonSerializable(typeof(HelperRequest))]
+[JsonSerializable(typeof(Done))]
+[JsonSerializable(typeof(DiskReport))]
+[JsonSerializable(typeof(PassResult))]
+[JsonSerializable(typeof(KeptCopy[]))]
+[JsonSerializable(typeof(RepositoryReport))]
+[JsonSerializable(typeof(UploadReport))]
+internal sealed partial class HelperJson : JsonSerializerContext;

@@ -1,0 +1,123 @@
+using System.Text.Json.Serialization;
+using Skep.Volumes.Copying;
+using Skep.Volumes.Files;
+using Skep.Volumes.Saving;
+
+namespace Skep.Volumes.Helpers;
+
+/// <summary>
+/// One step of a helper. New data arrives in a hidden folder of the volume, the incoming folder, and only
+/// <see cref="Swap"/> puts it in the place of the present data.
+/// </summary>
+[JsonPolymorphic(TypeDiscriminatorPropertyName = "request")]
+[JsonDerivedType(typeof(Inspect), nameof(Inspect))]
+[JsonDerivedType(typeof(Send), nameof(Send))]
+[JsonDerivedType(typeof(Seed), nameof(Seed))]
+[JsonDerivedType(typeof(Receive), nameof(Receive))]
+[JsonDerivedType(typeof(Keep), nameof(Keep))]
+[JsonDerivedType(typeof(ListKept), nameof(ListKept))]
+[JsonDerivedType(typeof(LoadKept), nameof(LoadKept))]
+[JsonDerivedType(typeof(RemoveKept), nameof(RemoveKept))]
+[JsonDerivedType(typeof(Swap), nameof(Swap))]
+[JsonDerivedType(typeof(Discard), nameof(Discard))]
+[JsonDerivedType(typeof(Mark), nameof(Mark))]
+[JsonDerivedType(typeof(Stage), nameof(Stage))]
+[JsonDerivedType(typeof(AddRepository), nameof(AddRepository))]
+[JsonDerivedType(typeof(OpenRepository), nameof(OpenRepository))]
+[JsonDerivedType(typeof(Upload), nameof(Upload))]
+[JsonDerivedType(typeof(Measure), nameof(Measure))]
+[JsonDerivedType(typeof(Download), nameof(Download))]
+[JsonDerivedType(typeof(Dump), nameof(Dump))]
+[JsonDerivedType(typeof(Forget), nameof(Forget))]
+[JsonDerivedType(typeof(RunHook), nameof(RunHook))]
+[JsonDerivedType(typeof(UseAsScratch), nameof(UseAsScratch))]
+[JsonDerivedType(typeof(Finish), nameof(Finish))]
+[JsonDerivedType(typeof(ReadSecret), nameof(ReadSecret))]
+[JsonDerivedType(typeof(RemoveVolume), nameof(RemoveVolume))]
+internal abstract record HelperRequest
+{
+    public sealed record Inspect : HelperRequest<DiskReport>;
+
+    /// <summary>Connects to another helper, and from then on sends it what its <see cref="Receive"/> asks for.</summary>
+    public sealed record Send(HelperAddress To) : HelperRequest<Done>;
+
+    /// <summary>Fills the incoming folder with the present data, so that only differences need to be received.</summary>
+    /// <param name="Moves">Whether the data is moved there, which takes no space and leaves the volume empty.</param>
+    public sealed record Seed(string Volume, bool Moves) : HelperRequest<Done>;
+
+    /// <summary>One pass of a copy into the incoming folders.</summary>
+    /// <param name="IsLast">Whether nobody changes the data any more.</param>
+    /// <param name="IsInPlace">Whether it overwrites the volumes themselves.</param>
+    public sealed record Receive(bool IsLast, bool IsInPlace = false) : HelperRequest<PassResult>;
+
+    /// <summary>One pass of a copy of the present data to the node's kept copies. It does nothing without data.</summary>
+    /// <param name="Name">Null for a pass while the data may still change.</param>
+    /// <returns>The name that the copy got; empty if there is none.</returns>
+    public sealed record Keep(IReadOnlyList<string> Volumes, string? Name) : HelperRequest<string>;
+
+    public sealed record ListKept : HelperRequest<KeptCopy[]>;
+
+    /// <summary>Copies a kept copy into the incoming folder of a volume.</summary>
+    public sealed record LoadKept(string Volume, string Name, string Into) : HelperRequest<Done>;
+
+    public sealed record RemoveKept(string Volume, string Name) : HelperRequest<Done>;
+
+    /// <summary>Replaces the present data by the incoming data. It is completed even if the command disconnects.</summary>
+    /// <param name="Lineage">Marks the result as a copy, if no service is meant to run on it yet.</param>
+    public sealed record Swap(string Volume, string? Lineage) : HelperRequest<Done>;
+
+    /// <summary>Removes incoming data and unfinished kept copies.</summary>
+    /// <param name="IsDeferred">Whether that waits for <see cref="Finish"/>.</param>
+    public sealed record Discard(bool IsDeferred = false) : HelperRequest<Done>;
+
+    /// <param name="As">Null to remove the mark.</param>
+    public sealed record Mark(string Volume, CopyMark? As) : HelperRequest<Done>;
+
+    /// <summary>One pass of a copy of the volumes within the node, for <see cref="Upload"/>.</summary>
+    public sealed record Stage(bool IsLast) : HelperRequest<Done>;
+
+    /// <summary>Says how to open a repository that has no secret in the cluster.</summary>
+    public sealed record AddRepository(string Volume, string Settings) : HelperRequest<Done>;
+
+    /// <param name="Writes">Whether the storage must accept writes.</param>
+    /// <param name="Creates">Whether a missing repository is created.</param>
+    public sealed record OpenRepository(string Volume, bool Writes, bool Creates = false) : HelperRequest<RepositoryReport>;
+
+    /// <param name="Time">The moment that the data shows.</param>
+    /// <param name="Excluded">Folders whose content is left out, each with its volume in front.</param>
+    public sealed record Upload(string Volume, DateTimeOffset Time, bool IsStaged, SnapshotTags Tags, IReadOnlyList<string> Excluded)
+        : HelperRequest<UploadReport>;
+
+    /// <returns>The bytes of a snapshot that does not state them.</returns>
+    public sealed record Measure(string Volume, string Snapshot) : HelperRequest<long>;
+
+    /// <summary>Restores a snapshot into the incoming folder of a volume.</summary>
+    /// <param name="IsStaged">Whether an application may run in that volume, so that restic must not write there.</param>
+    public sealed record Download(string Volume, string Snapshot, string Into, bool IsStaged) : HelperRequest<Done>;
+
+    /// <summary>Sends a file of a snapshot as data, or a folder as a tar archive.</summary>
+    public sealed record Dump(string Volume, string Snapshot, string Path) : HelperRequest<Done>;
+
+    /// <param name="Prunes">Whether the storage is freed of data that no snapshot needs.</param>
+    public sealed record Forget(string Volume, IReadOnlyList<string> Snapshots, bool Prunes) : HelperRequest<Done>;
+
+    /// <summary>Runs a command in a container of a service.</summary>
+    /// <param name="Title">Names the command in errors. Its own words may hold a password.</param>
+    /// <param name="IsDeferred">Whether it waits for <see cref="Finish"/>.</param>
+    public sealed record RunHook(string Title, string ServiceId, IReadOnlyList<string> Command, TimeSpan Timeout, bool IsDeferred)
+        : HelperRequest<Done>;
+
+    /// <summary>Empties the volumes now, and at <see cref="Finish"/>.</summary>
+    public sealed record UseAsScratch : HelperRequest<Done>;
+
+    /// <summary>Does what was deferred. That also happens when the command disconnects.</summary>
+    public sealed record Finish : HelperRequest<Done>;
+
+    public sealed record ReadSecret(string Name) : HelperRequest<string>;
+
+    /// <summary>Has the node's engine remove a volume.</summary>
+    /// <returns>False if there was none.</returns>
+    public sealed record RemoveVolume(string Volume) : HelperRequest<bool>;
+}
+
+internal abstract record HelperRequest<TReply> : HelperRequest;

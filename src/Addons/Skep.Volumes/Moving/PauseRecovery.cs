@@ -1,0 +1,109 @@
+using Skep.Stacks.Records;
+
+namespace Skep.Volumes.Moving;
+
+/// <summary>Ends the pauses of commands that have failed or were killed. See <see cref="ServicePause"/>.</summary>
+public sealed class PauseRecovery(VolumeContext context)
+{
+    private const int MaxAttempts = 10;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(3);
+
+    private readonly ServicePlaces _places = new(context);
+    private readonly MoveRecords _records = new(context);
+
+    /// <summary>Leaves alone the pauses of commands that still run.</summary>
+    /// <param name="volumes">Null for all.</param>
+    public async Task RunAsync(IReadOnlySet<string>? volumes, CancellationToken cancellation)
+    {
+        foreach (var pause in (await FindAsync(volumes, cancellation)).Where(pause => !pause.IsRestoring))
+        {
+            var names = pause.Names.ToHashSet();
+            await using var leases = new Leases(context.Deploy, "skep volume");
+            try
+            {
+                await leases.LockVolumesAsync(names, TimeSpan.Zero, cancellation);
+            }
+            catch (LeaseBusyException)
+            {
+                continue;
+            }
+            await leases.KeepDuringAsync(async locked =>
+            {
+                if ((await FindAsync(names, locked)).All(found => found.IsRestoring))
+                    return false;
+                // This also waits for a command of release 0.2.0, which holds no lease.
+                await context.Helpers.RemoveAsync(names, locked);
+                foreach (var outcome in await ResumeAsync(names, leases))
+                    context.Report($"an interrupted command held {string.Join(", ", pause.Names)}: {outcome}");
+                return true;
+            }, cancellation);
+        }
+    }
+
+    /// <param name="leases">Those of the volumes.</param>
+    /// <returns>What has become of each pause, for the user.</returns>
+    internal async Task<IReadOnlyList<string>> ResumeAsync(IReadOnlySet<string> volumes, Leases leases)
+    {
+        var outcomes = new List<string>();
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                foreach (var pause in await FindAsync(volumes, CancellationToken.None))
+                    outcomes.Add(await ResumeAsync(pause, leases));
+                return [.. outcomes.Distinct()];
+            }
+            catch (CommandException e) when (attempt < MaxAttempts && e is not (LeaseLostException or StopTimeoutException))
+            {
+                context.Show($"waiting for the managers: {e.Message}");
+                await Task.Delay(RetryInterval, context.Clock);
+            }
+        }
+    }
+
+    private async Task<string> ResumeAsync(Pause pause, Leases leases)
+    {
+        var stopped = pause.Stopped.ToList();
+        var names = stopped.Count == 0 ? "its services" : string.Join(", ", stopped.Select(one => one.Service.Spec.Name));
+        if (pause.IsRestoring)
+            return $"The data may be half restored, so {names} cannot start. Repeat the restore: skep volume restore {pause.Volumes[0].Source}";
+
+        await leases.KeepAsync(CancellationToken.None);
+        var target = pause.Target;
+        if (target is not null)
+        {
+            var node = await context.Api.FindAsync<Types.Node>($"/nodes/{target}", CancellationToken.None);
+            await _records.PlaceAsync(pause.Volumes, node ?? MovePlan.Removed(target, pause.Records.FirstOrDefault(record => record.NodeId == target)));
+        }
+        foreach (var (service, note) in stopped.Where(one => !one.Note.HasStarted(one.Service)))
+        {
+            // A task that is still ending must not meet its successor.
+            if (service.Spec.Mode.Replicated!.Replicas == 0)
+                await _places.WaitUntilStoppedAsync(service.ID, service.Spec.Name, CancellationToken.None);
+            await leases.KeepAsync(CancellationToken.None);
+            var constraints = target is null ? note.Before : MovePlan.ConstraintsOn(target, note.Before);
+            await _places.StartAsync(service.ID, constraints, note.Replicas, CancellationToken.None);
+        }
+        var records = await MoveRecords.ReadAsync(context.Api, CancellationToken.None);
+        var home = records.GetValueOrDefault(pause.Volumes[0].Source);
+        if (home is not null)
+            await _places.PlaceJobsAsync(pause.Users.Where(job => IsPinnedElsewhere(job, home)), home.NodeId);
+        await _records.UpdateAsync(pause.Names, record => record with { IsHeld = false });
+        foreach (var (service, _) in stopped)
+            await _places.FinishAsync(service.ID, CancellationToken.None);
+
+        var place = home is null ? "" : $" on {home.Hostname}";
+        return target is null ? $"{names} can run{place} as before" : $"{names} had got the data{place} already, and stays there";
+    }
+
+    private static bool IsPinnedElsewhere(Types.Service service, VolumeRecord home) =>
+        VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } node && node != home.NodeId && node != home.Hostname;
+
+    private async Task<IReadOnlyList<Pause>> FindAsync(IReadOnlySet<string>? volumes, CancellationToken cancellation)
+    {
+        var records = await MoveRecords.ReadAsync(context.Api, cancellation);
+        var services = await context.Api.ListAsync<Types.Service>("/services", cancellation);
+        return [.. Pause.Find(services, records).Where(pause => volumes?.Overlaps(pause.Names) != false)];
+    }
+}

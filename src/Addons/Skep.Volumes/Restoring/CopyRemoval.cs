@@ -1,0 +1,94 @@
+using Skep.Stacks.Records;
+using Skep.View;
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+using static Skep.Volumes.Helpers.HelperRequest;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>Deletes one copy of a volume's data that the user has named: a directory, a kept copy or a snapshot.</summary>
+/// <param name="approve">Gets what will be deleted, and returns false to leave it.</param>
+public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approve)
+{
+    /// <summary>Removes a volume from a node. If that was its current copy, the record goes too.</summary>
+    /// <param name="node">Null for that of the current copy.</param>
+    /// <returns>The node's hostname.</returns>
+    /// <exception cref="CommandException">A service uses that copy, or there is none.</exception>
+    public async Task<string> RemoveVolumeAsync(string volume, string? node, CancellationToken cancellation)
+    {
+        var (place, isCurrent) = Locate(volume, node, await VolumeMap.ReadAsync(context.Api, cancellation));
+        var name = place.Description.Hostname;
+        var saved = (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume)?.State.Saved;
+        var backups = saved is { } time ? $"Its backups stay; the newest is from {Snapshot.Format(time)}" : "It has no backup";
+        if (!approve($"DELETE  {volume}  on {name}{(isCurrent ? $", which has its current data. {backups}" : "")}"))
+            return name;
+
+        await using var leases = new Leases(context.Deploy, "skep volume rm");
+        await leases.LockDataAsync([volume], context.Timeout, cancellation);
+        await leases.LockVolumesAsync([volume], context.Timeout, cancellation);
+        return await leases.KeepDuringAsync(async locked =>
+        {
+            if (Locate(volume, place.ID, await VolumeMap.ReadAsync(context.Api, locked)).IsCurrent != isCurrent)
+                throw new CommandException($"{volume} has moved meanwhile, so nothing was deleted");
+            await context.Helpers.RemoveAsync([volume], locked);
+            await using var helper = await Helper.StartAsync(context, new(place) { HasEngine = true }, locked);
+            if (!await helper.AskAsync(new RemoveVolume(volume), locked) && !isCurrent)
+                throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
+            if (isCurrent)
+                await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
+            return name;
+        }, cancellation);
+    }
+
+    /// <param name="id">That of a snapshot, or the name of a kept copy.</param>
+    /// <param name="node">Has the kept copy; null for the volume's node.</param>
+    /// <returns>The hostname of the node that did it.</returns>
+    public async Task<string> RemoveSnapshotAsync(string volume, string id, string? node, CancellationToken cancellation)
+    {
+        var (browser, place) = await BackupBrowser.OpenAsync(context, volume, node, cancellation, hasRepository: !KeptCopy.IsName(id));
+        await using var _ = browser;
+        var name = place.Description.Hostname;
+        var (line, request) = KeptCopy.IsName(id) ? await FindKeptAsync() : await FindSnapshotAsync();
+        if (!approve($"DELETE  {line}"))
+            return name;
+        await using var leases = new Leases(context.Deploy, "skep volume rm");
+        await leases.LockDataAsync([volume], context.Timeout, cancellation);
+        await leases.KeepDuringAsync(locked => browser.Helper.AskAsync(request, locked, $"deleting {id}"), cancellation);
+        return name;
+
+        async Task<(string, HelperRequest<Done>)> FindKeptAsync() =>
+            (await browser.KeptAsync(cancellation)).FirstOrDefault(copy => (copy.Volume, copy.Name) == (volume, id)) is { } kept
+                ? ($"{id}  of {volume} on {name} ({Quantities.Size(kept.Size)})", new RemoveKept(volume, id))
+                : throw new CommandException($"{name} has no copy {id} of {volume}. Name its node with --node. See: skep volume ls");
+
+        async Task<(string, HelperRequest<Done>)> FindSnapshotAsync()
+        {
+            var snapshots = (await browser.ReadAsync(volume, cancellation)).Snapshots;
+            var snapshot = SnapshotChoice.Find(id, volume, snapshots);
+            var only = snapshots.Count == 1 ? ", its only backup" : "";
+            return ($"snapshot {snapshot.ShortId}  of {volume} from {Snapshot.Format(snapshot.Time)}{only}", new Forget(volume, [snapshot.Id], Prunes: true));
+        }
+    }
+
+    /// <exception cref="CommandException">That copy must not be removed, or cannot be.</exception>
+    internal static (Types.Node Node, bool IsCurrent) Locate(string volume, string? node, VolumeMap map)
+    {
+        var record = map.Records.GetValueOrDefault(volume);
+        var place = node is not null ? MovePlan.Find(node, map.Nodes)
+            : map.NodeOf(volume) ?? throw new CommandException($"name the node that has {volume} with --node. See: skep volume ls");
+        // A host that has rejoined has the current copy under its former ID.
+        var isCurrent = record is not null && (record.NodeId == place.ID || record.Hostname == place.Description.Hostname);
+        var users = VolumeUse.Of(map.Services, map.Tasks, map.Nodes, map.Records)
+            .Where(use => VolumeUse.Matches(use.Volume, volume) && (isCurrent || use.Node == place.ID || use.Node.Length == 0));
+        if (users.SelectMany(use => use.Services).FirstOrDefault() is { } user)
+        {
+            throw new CommandException($"{user.Spec.Name} uses {volume} on {place.Description.Hostname}. "
+                + "Remove the service first, or name the node of an old copy with --node");
+        }
+        if (volume is VolumeLabels.KeptVolume or VolumeLabels.StorageVolume)
+            throw new CommandException($"{volume} holds copies of other volumes. Delete them one by one, with --snapshot");
+        return place.TakesTasks() ? (place, isCurrent)
+            : throw new CommandException($"{place.Description.Hostname} takes no tasks. Run there: docker volume rm {volume}");
+    }
+}

@@ -1,0 +1,120 @@
+using Skep.Planning;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>What skep node recover will do.</summary>
+/// <param name="Unsaved">Volumes that are lost with the node.</param>
+/// <param name="Faults">Why some services go on waiting.</param>
+public sealed record RecoveryPlan(NodePlan Places, IReadOnlyList<RestorePlan> Plans, IReadOnlyList<string> Unsaved, IReadOnlyList<string> Faults);
+
+/// <summary>
+/// Gives the services of a lost node the best copy of their data: that of its host, if it has rejoined the cluster with
+/// it; that which a move has left since the last backup; or else the backup.
+/// </summary>
+public sealed class NodeRecovery(VolumeContext context)
+{
+    /// <param name="to">The node that gets the backups; null to spread them.</param>
+    /// <exception cref="CommandException">The node is not lost.</exception>
+    public async Task<RecoveryPlan> PlanAsync(string node, string? to, CancellationToken cancellation)
+    {
+        var all = await NodePlan.ReadAsync(context.Api, node, to, isSaved: true, cancellation);
+        var name = all.Node.Description.Hostname;
+        if (all.Node.Status.State is "ready" or "unknown" or "disconnected")
+            throw new CommandException($"{name} is {all.Node.Status.State}, not down. While it answers, this loses nothing: skep node empty {name}");
+        var records = await BackupRecord.ListAsync(context.Api, cancellation);
+        var (plans, unsaved, faults) = (new List<RestorePlan>(), new List<string>(), all.Faults.ToList());
+        foreach (var place in all.Plans)
+        {
+            try
+            {
+                if (all.Rejoined is { } rejoined && await FindIntactAsync(place, rejoined, records, cancellation) is { } intact)
+                {
+                    plans.Add(RestorePlan.InPlace(intact) with { Notes = [$"{name} has rejoined the cluster with its data, so no backup is needed"] });
+                    continue;
+                }
+                if (await FindOldCopyAsync(place, records, cancellation) is { } newer)
+                {
+                    plans.Add(newer);
+                    continue;
+                }
+                plans.AddRange(await new RestorePlanner(context).PlanAsync(new([place.Volumes[0].Source], new()) { Node = place.To.ID }, cancellation));
+            }
+            catch (NoBackupException e)
+            {
+                unsaved.Add(e.Volume);
+                faults.Add($"{place.ServiceNames} goes on waiting for {name}, since {e.Volume} has no backup. "
+                    + $"If another node has an old copy: skep volume use {e.Volume} NODE. To start empty: skep deploy {PlanOptions.AbandonOption} {e.Volume}");
+            }
+            catch (CommandException e)
+            {
+                faults.Add($"{place.ServiceNames} goes on waiting for {name}: {e.Message}");
+            }
+        }
+        return new(all, plans, unsaved, faults);
+    }
+
+    /// <summary>Carries out one of the plans, on another node if the planned one refuses.</summary>
+    public async Task<(RestorePlan Plan, RestoreResult Result)> RunAsync(
+        RecoveryPlan recovery, RestorePlan plan, bool replaces, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(recovery);
+        ArgumentNullException.ThrowIfNull(plan);
+        if (plan.Sources.Count == 0)
+            return (plan, await new VolumeRestore(context).RunAsync([plan], cancellation));
+        RestoreResult? result = null;
+        await recovery.Places.PlaceAsync(context, plan.Place, async (place, isLast) =>
+        {
+            plan = plan with { Place = place };
+            result = await new VolumeRestore(context) { Replaces = replaces, NeedsImages = !isLast }.RunAsync([plan], cancellation);
+        }, cancellation);
+        return (plan, result!);
+    }
+
+    /// <returns>Null unless the last move has left a copy that is newer than the backups.</returns>
+    private async Task<RestorePlan?> FindOldCopyAsync(MovePlan place, Dictionary<string, BackupRecord> backups, CancellationToken cancellation)
+    {
+        var lineages = place.Names.ToDictionary(volume => volume, volume => Lineage.Of(place.Records.GetValueOrDefault(volume)));
+        if (lineages.Values.First() is not { } move || lineages.Any(one => one.Value?.SourceNodeId != move.SourceNodeId)
+            || place.Names.All(volume => backups.GetValueOrDefault(volume)?.State.Saved > move.Moved))
+            return null;
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        if (map.Nodes.FirstOrDefault(node => node.ID == move.SourceNodeId) is not { } node || !node.TakesTasks())
+            return null;
+        bool IsAsLeft(VolumeReport copy) => copy.DirectoryId == lineages[copy.Volume]!.Source && (copy.Mark is null || copy.IsOldCopy);
+        if (!(await InspectAsync(place, node, cancellation)).All(IsAsLeft))
+            return null;
+        return RestorePlan.InPlace(map.Plan(place.Volumes[0].Source, node.ID, isSaved: true)) with
+        {
+            Notes = [$"{node.Description.Hostname} has {place.VolumeNames} as it was at its move, {Snapshot.Format(move.Moved)}. No backup is newer, and later writes are lost"],
+        };
+    }
+
+    private async Task<IReadOnlyList<VolumeReport>> InspectAsync(MovePlan place, Types.Node node, CancellationToken cancellation)
+    {
+        await using var helper = await Helper.StartAsync(context, new(node) { Volumes = [.. place.Volumes.Select(HelperSpec.MountOf)] }, cancellation);
+        return (await helper.AskAsync(new HelperRequest.Inspect(), cancellation)).Volumes;
+    }
+
+    /// <returns>A plan that leads to the host's new node; null if the host has lost the data.</returns>
+    private async Task<MovePlan?> FindIntactAsync(
+        MovePlan place, Types.Node rejoined, Dictionary<string, BackupRecord> backups, CancellationToken cancellation)
+    {
+        if (place.IsMixed)
+            return null;
+        var intact = await MovePlan.ReadAsync(context.Api, place.Volumes[0].Source, rejoined.ID, isSaved: true, cancellation);
+        // A helper would create the volumes, and skep deploy would then take the empty ones for the data.
+        await using var leases = new Leases(context.Deploy, "");
+        var searches = await new VolumeProbe(context.Deploy, leases).SearchAsync([.. place.Names], new ClusterFacts { Nodes = [rejoined] }, cancellation);
+        if (searches.Values.Any(search => search.Missing.Contains(rejoined.ID)))
+            return null;
+        var volumes = await InspectAsync(place, rejoined, cancellation);
+        // On a rebuilt host, a service may have filled a new volume by now.
+        bool IsNew(VolumeReport volume) => backups.GetValueOrDefault(volume.Volume)?.Sources is [_, ..] known && !known.Contains(volume.DirectoryId);
+        return volumes.All(volume => volume.IsEmpty) || volumes.Any(IsNew) ? null : intact;
+    }
+}

@@ -1,0 +1,67 @@
+using Skep.View;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>What a volume gets.</summary>
+public abstract record RestoreSource
+{
+    /// <summary>The bytes that it will take on the disk.</summary>
+    internal abstract long Allocated { get; }
+
+    /// <param name="IsNewest">Whether no complete snapshot is later.</param>
+    public sealed record Backup(BackupLocation Location, Snapshot Snapshot, bool IsNewest) : RestoreSource
+    {
+        private const int BlockSize = 4096;
+
+        /// <summary>Holes make it less than the files' sizes, and so may excluded folders.</summary>
+        internal override long Allocated => Math.Min(Snapshot.Tags.Allocated ?? long.MaxValue, (Snapshot.Size ?? 0) + (Snapshot.Files * BlockSize));
+
+        public override string ToString() =>
+            $"from snapshot {Snapshot.ShortId} of {Snapshot.Format(Snapshot.Time)} ({Quantities.Size(Snapshot.Size ?? 0)})";
+    }
+
+    public sealed record Kept(KeptCopy Copy) : RestoreSource
+    {
+        internal override long Allocated => Copy.Size;
+
+        public override string ToString() => $"from {Copy.Name} ({Quantities.Size(Copy.Size)})";
+    }
+}
+
+/// <summary>Gives services other data, on the node to which <paramref name="Place"/> leads.</summary>
+/// <param name="Sources">By volume. Volumes without one keep the data that they have on that node.</param>
+public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, RestoreSource> Sources)
+{
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
+    /// <summary>The moment that the oldest snapshot shows; null if none is restored.</summary>
+    public DateTimeOffset? Time => Sources.Values.OfType<RestoreSource.Backup>().Min(source => (DateTimeOffset?)source.Snapshot.Time);
+
+    /// <summary>Has the services run on the data that the node has.</summary>
+    public static RestorePlan InPlace(MovePlan place) => new(place, new Dictionary<string, RestoreSource>());
+
+    /// <summary>How many of the last writes the snapshots lack. Nothing was written after a node went down.</summary>
+    public TimeSpan? Lost(DateTimeOffset now) =>
+        (Place.IsSourceLost && Place.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > Time ? down : now) - Time;
+
+    /// <summary>For the user, before the confirmation.</summary>
+    public IEnumerable<string> Lines(DateTimeOffset now)
+    {
+        var (from, to) = (Place.From.Description.Hostname, Place.To.Description.Hostname);
+        var excluding = Time is null ? [] : BackupPolicy.Of(Place.Users).Where(one => one.Policy.Exclude.Count > 0);
+        foreach (var note in Place.Notes.Concat(Notes))
+            yield return $"note: {note}";
+        foreach (var (service, policy) in excluding)
+            yield return $"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups, which will be empty";
+        var lost = Lost(now) is { } time && Place.Users.Count > 0 ? $". It lacks the last {Quantities.Time(time.Ticks * TimeSpan.NanosecondsPerTick)}" : "";
+        foreach (var volume in Place.Names)
+            yield return Sources.TryGetValue(volume, out var source) ? $"restore  {volume}  on {to}, {source}{lost}" : $"use      {volume}  as it is on {to}";
+        if (Place.Services.Count > 0 && !Place.IsSourceLost)
+        {
+            yield return $"stop     {Place.ServiceNames}  "
+                + (Place.Stays ? "to swap the data. The present data is kept" : $"and start it on {to}. The present data stays on {from}");
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Importing;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+using Skep.Volumes.Storage;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>What the user asks to restore.</summary>
+public sealed record RestoreRequest(IReadOnlyList<string> Volumes, SnapshotChoice Choice)
+{
+    /// <summary>The name or ID of the node that gets the data; null for where it is.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>A volume that gets the data of the only one named, which stays as it is.</summary>
+    public string? As { get; init; }
+}
+
+/// <summary>Finds the snapshots or kept copies of a restore, from the node that will need them. It changes nothing.</summary>
+public sealed class RestorePlanner(VolumeContext context)
+{
+    /// <returns>A plan for each group of volumes that are used together.</returns>
+    /// <exception cref="CommandException">A volume has nothing that fits, or cannot go there.</exception>
+    public async Task<IReadOnlyList<RestorePlan>> PlanAsync(RestoreRequest request, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        var places = PlacesOf(request, map);
+        string SourceOf(string volume) => request.As is null ? volume : request.Volumes[0];
+        return KeptCopy.IsName(request.Choice.Id)
+            ? await FromKeptAsync(places, SourceOf, request.Choice.Id!, cancellation)
+            : await FromBackupsAsync(places, SourceOf, request.Choice, cancellation);
+    }
+
+    /// <summary>The volumes of a project that have backups. If it is not deployed, those that are named like its volumes.</summary>
+    /// <exception cref="CommandException">There is none.</exception>
+    public async Task<IReadOnlyList<string>> VolumesOfAsync(string project, CancellationToken cancellation)
+    {
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        var records = await BackupRecord.ListAsync(context.Api, cancellation);
+        var saved = records.Keys.Concat(VolumeUse.Scheduled(map.Services)).ToHashSet();
+        var used = map.VolumesOf(project);
+        foreach (var volume in used.Except(saved))
+            context.Report($"note: {volume} has no backups");
+        bool IsUnused(string volume) => volume.StartsWith($"{project}_", StringComparison.Ordinal) && VolumeUse.Together(volume, map.Services).Count == 0;
+        List<string> volumes = [.. (used.Count > 0 ? used.Where(saved.Contains) : saved.Where(IsUnused)).Order(StringComparer.Ordinal)];
+        return volumes.Count > 0 ? volumes
+            : throw new CommandException($"no volume of a project {project} has backups in this cluster. Name the volumes instead, such as {project}_data");
+    }
+
+    internal static List<MovePlan> PlacesOf(RestoreRequest request, VolumeMap map)
+    {
+        var only = map.Nodes.Where(node => node.TakesTasks()).ToList() is [var single] ? single.ID : null;
+        if (request.As is { } name)
+        {
+            ImportPlan.CheckName(name);
+            if (request.Volumes is not [var source])
+                throw new CommandException("--as takes one volume");
+            if (name == source || VolumeUse.Together(name, map.Services) is [_, ..])
+                throw new CommandException($"{name} is in use. Choose another name for --as");
+            var home = map.NodeOf(name) ?? map.NodeOf(source);
+            return [map.Plan(name, request.Node ?? (home?.TakesTasks() == true ? home.ID : only), isSaved: true)];
+        }
+        var places = new List<MovePlan>();
+        foreach (var volume in request.Volumes.Where(volume => !places.Exists(place => place.Names.Contains(volume))))
+        {
+            ImportPlan.CheckName(volume);
+            var isNew = !map.Records.ContainsKey(volume) && VolumeUse.Together(volume, map.Services).Count == 0;
+            places.Add(map.Plan(volume, request.Node ?? (isNew ? only : null), isSaved: true));
+        }
+        return places;
+    }
+
+    private async Task<IReadOnlyList<RestorePlan>> FromKeptAsync(
+        List<MovePlan> places, Func<string, string> sourceOf, string name, CancellationToken cancellation)
+    {
+        var plans = new List<RestorePlan>();
+        foreach (var place in places)
+        {
+            await using var browser = await BackupBrowser.OpenAsync(context, place.To, new Dictionary<string, BackupLocation>(), cancellation);
+            var copies = (await browser.KeptAsync(cancellation)).Where(copy => copy.Name == name).ToDictionary(copy => copy.Volume);
+            var sources = place.Names.Where(volume => copies.ContainsKey(sourceOf(volume)))
+                .ToDictionary(volume => volume, RestoreSource (volume) => new RestoreSource.Kept(copies[sourceOf(volume)]));
+            if (sources.Count == 0)
+            {
+                throw new CommandException($"{place.To.Description.Hostname} has no copy {name} of {sourceOf(place.Volumes[0].Source)}. "
+                    + "Name its node with --to. See: skep volume ls");
+            }
+            plans.Add(new(place, sources));
+        }
+        return plans;
+    }
+
+    private async Task<IReadOnlyList<RestorePlan>> FromBackupsAsync(
+        List<MovePlan> places, Func<string, string> sourceOf, SnapshotChoice choice, CancellationToken cancellation)
+    {
+        var volumes = places.SelectMany(place => place.Names).Select(sourceOf).ToList();
+        var locations = await ClusterStorage.LocateAsync(context, volumes, cancellation);
+        if (volumes.Find(volume => !locations.ContainsKey(volume)) is { } unsaved)
+            throw new NoBackupException(unsaved, place: null);
+        var browsers = new Dictionary<string, BackupBrowser>();
+        try
+        {
+            var repositories = new Dictionary<string, RepositoryReport>();
+            foreach (var place in places)
+            {
+                var own = place.Names.Select(sourceOf).ToDictionary(volume => volume, volume => locations[volume]);
+                var browser = await BackupBrowser.OpenAsync(context, place.To, own, cancellation);
+                own.Keys.ToList().ForEach(volume => browsers[volume] = browser);
+                foreach (var volume in own.Keys)
+                    repositories[volume] = await browser.ReadAsync(volume, cancellation);
+            }
+            var chosen = Choose(choice, places.Select(place => place.Names.Select(sourceOf)), repositories);
+            foreach (var volume in volumes)
+                chosen[volume] = await browsers[volume].MeasureAsync(volume, chosen[volume], cancellation);
+            return [.. places.Select(place => PlanOf(place, sourceOf, locations, repositories, chosen))];
+        }
+        finally
+        {
+            foreach (var browser in browsers.Values.Distinct())
+                await browser.DisposeAsync();
+        }
+    }
+
+    /// <summary>Volumes that are used together come from one moment, even if not all groups have a common one.</summary>
+    private static Dictionary<string, Snapshot> Choose(
+        SnapshotChoice choice, IEnumerable<IEnumerable<string>> groups, Dictionary<string, RepositoryReport> repositories)
+    {
+        Dictionary<string, Snapshot> Among(SnapshotChoice some, IEnumerable<string> volumes) =>
+            some.Choose(volumes.ToDictionary(volume => volume, volume => repositories[volume].Snapshots));
+        var all = Among(choice, repositories.Keys);
+        return choice.Id is not null || all.Values.DistinctBy(snapshot => snapshot.Time).Count() == 1 ? all
+            : groups.SelectMany(volumes => Among(choice, volumes)).ToDictionary();
+    }
+
+    internal static RestorePlan PlanOf(MovePlan place, Func<string, string> sourceOf, Dictionary<string, BackupLocation> locations,
+        Dictionary<string, RepositoryReport> repositories, Dictionary<string, Snapshot> chosen)
+    {
+        var (sources, notes) = (new Dictionary<string, RestoreSource>(), new List<string>());
+        foreach (var target in place.Names)
+        {
+            var volume = sourceOf(target);
+            var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
+            var newest = repository.Snapshots.LastOrDefault(other => other.IsComplete);
+            sources[target] = new RestoreSource.Backup(location, snapshot, newest?.Id == snapshot.Id);
+            if (location.Record is { RepositoryId.Length: > 0 } record && record.RepositoryId != repository.Id)
+                notes.Add($"{location.Place} is not the repository that had the backups of {volume}. Check the storage");
+            else if (location.Record?.State.Saved - newest?.Time > TimeSpan.FromSeconds(1))
+                notes.Add($"the backup of {volume} from {Snapshot.Format(location.Record!.State.Saved!.Value)} is no longer in {location.Place}");
+            if (!snapshot.IsComplete)
+                notes.Add($"the snapshot {snapshot.ShortId} lacks files that could not be read");
+            if (Retention.Protected(repository.Snapshots).LastOrDefault(other => other.Time < snapshot.Time) is { Size: { } size } former && size > snapshot.Size * 2)
+                notes.Add($"{volume} had {View.Quantities.Size(size)} at {Snapshot.Format(former.Time)}. For that data: --snapshot {former.ShortId}");
+            if (chosen.Values.Any(other => other.Time != snapshot.Time))
+                notes.Add("the volumes have no backup from one moment");
+        }
+        return new(place, sources) { Notes = [.. notes.Distinct()] };
+    }
+}

@@ -1,0 +1,108 @@
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Saving;
+using static Skep.Volumes.Helpers.HelperRequest;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>The steps of one <see cref="RestorePlan"/>, on its node.</summary>
+internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper helper)
+{
+    private readonly MovePlan _place = plan.Place;
+    private readonly List<string> _replaced = [.. plan.Sources.Keys];
+    private DiskReport _disk = new(0, 0, []);
+
+    public RestorePlan Plan => plan;
+
+    /// <summary>The copies of the former data.</summary>
+    public IReadOnlyList<KeptCopy> Kept { get; private set; } = [];
+
+    private string Node => _place.To.Description.Hostname;
+
+    /// <summary>Whether an application may be running in the volumes while the new data arrives.</summary>
+    private bool IsInUse => _place.From.Description.Hostname == Node && _place.Users.Any(service => service.Spec.Mode.Replicated is not { Replicas: 0 });
+
+    public static HelperSpec SpecOf(RestorePlan plan) => new(plan.Place.To)
+    {
+        Volumes = [.. plan.Place.Volumes.Select(HelperSpec.MountOf)],
+        HasKeptCopies = true,
+        Repositories = [.. plan.Sources.Values.OfType<RestoreSource.Backup>().Select(source => source.Location)],
+    };
+
+    /// <param name="taken">The bytes that other runs need on this node.</param>
+    /// <returns>Those, and the bytes that this one needs.</returns>
+    /// <exception cref="NodeRefusalException">The node has other data, no data to use, or too little space.</exception>
+    public async Task<long> CheckAsync(bool replaces, long taken, CancellationToken cancellation)
+    {
+        _disk = await helper.AskAsync(new Inspect(), cancellation);
+        if (_replaced.Count == 0 && !replaces && _disk.Volumes.All(volume => volume.IsEmpty))
+            throw new NodeRefusalException($"{Node} has no data in {_place.VolumeNames}", "See: skep volume ls");
+        // The current copy is what a restore is meant to replace. One under another name is not.
+        bool IsCurrent(string volume) => _place.Stays && SourceNameOf(volume) == volume && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume));
+        if (!replaces)
+            TargetPlan.RefuseOtherData(_place.To, _replaced.Where(volume => !IsCurrent(volume) && plan.Sources[volume] is not RestoreSource.Kept).Select(_disk.Of));
+
+        var incoming = _replaced.Sum(volume => plan.Sources[volume].Allocated - _disk.Of(volume).Incoming);
+        var staged = IsInUse ? plan.Sources.Values.OfType<RestoreSource.Backup>().Select(source => source.Allocated).DefaultIfEmpty().Max() : 0;
+        var needed = taken + incoming + Math.Max(staged, _replaced.Sum(volume => _disk.Of(volume).Allocated));
+        _disk.Require(needed, _place.To, "the restored data and a copy of the present data");
+        return needed;
+    }
+
+    /// <summary>Does all that can be done while the services run.</summary>
+    public async Task PrepareAsync(CancellationToken cancellation)
+    {
+        await helper.AskAsync(new Discard(IsDeferred: true), cancellation);
+        foreach (var (volume, source) in plan.Sources)
+        {
+            HelperRequest<Done> request = source switch
+            {
+                RestoreSource.Backup backup => new Download(backup.Location.Volume, backup.Snapshot.Id, volume, IsInUse),
+                _ => new LoadKept(((RestoreSource.Kept)source).Copy.Volume, ((RestoreSource.Kept)source).Copy.Name, volume),
+            };
+            await helper.AskAsync(request, cancellation, $"fetching {volume}");
+        }
+        await helper.AskAsync(new Keep(_replaced, Name: null), cancellation, "keeping the present data");
+    }
+
+    public async Task KeepAsync(string name, CancellationToken cancellation)
+    {
+        if (await helper.AskAsync(new Keep(_replaced, name), cancellation, "keeping the last changes") is not { Length: > 0 } kept)
+            return;
+        Kept = [.. _replaced.Select(volume => new KeptCopy(volume, kept, _disk.Of(volume).Allocated))];
+        context.Report(KeptCopy.Describe(_replaced, kept, Node));
+    }
+
+    /// <summary>Puts the new data in place, and tells the backups that it is theirs.</summary>
+    public async Task SwapAsync()
+    {
+        // Until the record names this node, the result is only a copy.
+        foreach (var volume in _replaced)
+            await helper.AskAsync(new Swap(volume, _place.Stays ? null : ""), CancellationToken.None);
+
+        var records = await BackupRecord.ListAsync(context.Api, CancellationToken.None);
+        foreach (var volume in _place.Names)
+        {
+            var own = plan.Sources.GetValueOrDefault(volume) is RestoreSource.Backup backup && backup.Location.Volume == volume ? backup : null;
+            var record = own is { Location.Record: null } ? await own.Location.EnsureRecordAsync(context.Api, CancellationToken.None) : records.GetValueOrDefault(volume);
+            var directory = _disk.Of(volume).DirectoryId;
+            var isUnchanged = !_replaced.Contains(volume) && record?.Sources is [.., var last] && last == directory;
+            // A backup may have been made since the plan.
+            var isNewest = own is { IsNewest: true } && record?.State.Saved == own.Location.Record?.State.Saved;
+            if (record is not null && !isUnchanged)
+                await record.AddSourceAsync(context.Api, directory, hasDiverged: !isNewest, CancellationToken.None);
+        }
+    }
+
+    public async Task UnmarkAsync()
+    {
+        foreach (var volume in _place.Names.Where(volume => !_place.Stays || _disk.Of(volume).Mark is not null))
+            await helper.TryAsync(new Mark(volume, null), $"{volume} is still marked as a copy on {Node}");
+    }
+
+    /// <param name="isInterrupted">Whether the helper is left to clean up when it is disconnected.</param>
+    public Task FinishAsync(bool isInterrupted) =>
+        isInterrupted ? Task.CompletedTask : helper.TryAsync(new Finish(), $"a partial restore may stay on {Node}");
+
+    private string SourceNameOf(string volume) => plan.Sources[volume] is RestoreSource.Backup backup ? backup.Location.Volume : volume;
+}

@@ -1,0 +1,121 @@
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>What a restore did.</summary>
+/// <param name="Away">How long the services did not run.</param>
+/// <param name="Kept">By volume: the name of the kept copy with its former data.</param>
+/// <param name="Warning">Why the services do not run yet; null if they do.</param>
+public sealed record RestoreResult(TimeSpan Away, IReadOnlyDictionary<string, string> Kept, string? Warning);
+
+/// <summary>
+/// Gives services other data, all in one stop. The new data arrives while they run, and the former data is kept. If
+/// services that ran before fail on the new data, they get the former data back, and what they wrote is kept too.
+/// </summary>
+public sealed class VolumeRestore(VolumeContext context)
+{
+    /// <summary>As long as a restore test watches a task without a health check.</summary>
+    internal static readonly TimeSpan Monitor = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether other data on another node may be replaced. It is kept all the same.</summary>
+    public bool Replaces { get; init; }
+
+    /// <summary>Whether a node that cannot pull the images is refused, even if the services run nowhere.</summary>
+    public bool NeedsImages { get; init; }
+
+    /// <exception cref="CommandException">It has failed. The message says what the services do.</exception>
+    public Task<RestoreResult> RunAsync(IReadOnlyList<RestorePlan> plans, CancellationToken cancellation) =>
+        DataLock.RunAsync(context, "skep volume restore", [.. plans.Select(plan => plan.Place)], async locked =>
+        {
+            var (runs, pause) = await RestoreAsync(plans, isReturn: false, locked);
+            var kept = runs.SelectMany(run => run.Kept).ToDictionary(copy => copy.Volume, copy => copy.Name);
+            if (pause.Failure is null || (pause.Failure is MissingImageException && !pause.WereRunning))
+                return new RestoreResult(pause.Away, kept, pause.Failure?.Message);
+            throw await ReturnAsync(runs, pause, locked);
+        }, cancellation);
+
+    /// <returns>The error for the user.</returns>
+    private async Task<CommandException> ReturnAsync(List<RestoreRun> runs, PauseResult pause, CancellationToken cancellation)
+    {
+        var reason = pause.Failure!.Message.TrimEnd('.');
+        if (!pause.WereRunning || runs.Exists(run => run.Plan.Place.IsSourceLost) || runs.TrueForAll(run => run.Plan.Place.Stays && run.Kept.Count == 0))
+            return new($"the data is restored, but {reason}");
+        context.Report($"{reason}. Returning to the former data");
+        try
+        {
+            var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+            var back = runs.ConvertAll(run => new RestorePlan(
+                map.Plan(run.Plan.Place.Volumes[0].Source, run.Plan.Place.From.ID, isSaved: true),
+                run.Kept.Where(_ => run.Plan.Place.Stays).ToDictionary(copy => copy.Volume, RestoreSource (copy) => new RestoreSource.Kept(copy))));
+            var failure = (await RestoreAsync(back, isReturn: true, cancellation)).Pause.Failure;
+            return new($"with the restored data, {reason}. The former data is back{(failure is null ? "" : $", but {failure.Message}")}");
+        }
+        catch (CommandException e)
+        {
+            return new($"with the restored data, {reason}. Returning to the former data has failed: {e.Message}");
+        }
+    }
+
+    private async Task<(List<RestoreRun> Runs, PauseResult Pause)> RestoreAsync(
+        IReadOnlyList<RestorePlan> plans, bool isReturn, CancellationToken cancellation)
+    {
+        foreach (var place in plans.Select(plan => plan.Place).Where(place => !isReturn && !place.Stays))
+            await TryImagesAsync(place, cancellation);
+        await using var helpers = await HelperGroup.StartAsync(context, plans.Select(RestoreRun.SpecOf), cancellation);
+        var runs = plans.Select((plan, index) => new RestoreRun(context, plan, helpers[index])).ToList();
+        var pause = new ServicePause(context) { Monitor = Monitor };
+        try
+        {
+            // Runs on one node share its disk.
+            var taken = new Dictionary<string, long>();
+            foreach (var run in runs)
+                taken[run.Plan.Place.To.ID] = await run.CheckAsync(Replaces || isReturn, taken.GetValueOrDefault(run.Plan.Place.To.ID), cancellation);
+            await Task.WhenAll(runs.Select(run => run.PrepareAsync(cancellation)));
+            var result = await pause.RunAsync([.. plans.Select(plan => plan.Place)], stop => SwapAsync(runs, pause, stop), cancellation);
+            foreach (var run in runs)
+                await run.UnmarkAsync();
+            return (runs, result);
+        }
+        finally
+        {
+            foreach (var run in runs)
+                await run.FinishAsync(isInterrupted: cancellation.IsCancellationRequested);
+        }
+    }
+
+    private async Task SwapAsync(List<RestoreRun> runs, ServicePause pause, CancellationToken cancellation)
+    {
+        var (name, places) = (KeptCopy.NameAt(context.Now), runs.ConvertAll(run => run.Plan.Place));
+        await Task.WhenAll(runs.Select(run => run.KeepAsync(name, cancellation)));
+        await pause.CheckStoppedAsync(places, cancellation);
+        cancellation.ThrowIfCancellationRequested();
+
+        // From here it goes to its end. If a node's crash prevents that, nothing may start on what it leaves.
+        await new MoveRecords(context).UpdateAsync(places.SelectMany(place => place.Names), record => record with { Lineage = null });
+        var marked = runs.FindAll(run => run.Plan.Place.IsMixed || (run.Plan.Sources.Count > 0 && (run.Plan.Place.Stays || runs.Count > 1)));
+        foreach (var run in marked)
+            await pause.SetRestoringAsync(run.Plan.Place, isRestoring: true);
+        await Task.WhenAll(runs.Select(run => run.SwapAsync()));
+        foreach (var run in marked)
+        {
+            // The data that was half restored must not become the current copy again.
+            await new MoveRecords(context).PlaceAsync(run.Plan.Place.Volumes, run.Plan.Place.To);
+            await pause.SetRestoringAsync(run.Plan.Place, isRestoring: false);
+        }
+    }
+
+    private async Task TryImagesAsync(MovePlan place, CancellationToken cancellation)
+    {
+        try
+        {
+            await new ImageTrial(context).RunAsync(place, cancellation);
+        }
+        catch (NodeRefusalException e) when (e.LacksImage && !NeedsImages)
+        {
+            // Services that run are not taken to where they cannot.
+            if (!place.IsSourceLost && await new ServicePlaces(context).AreRunningAsync(place.Services, cancellation))
+                throw;
+        }
+    }
+}

@@ -1,0 +1,201 @@
+using Skep.View;
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+using static Skep.Volumes.Helpers.HelperRequest;
+
+namespace Skep.Volumes.Saving;
+
+/// <summary>The steps of one <see cref="BackupJob"/>, on its node.</summary>
+internal sealed class BackupRun(VolumeContext context, MovePlan plan, IReadOnlyList<BackupRecord> records, bool stops, bool isForced)
+{
+    /// <summary>Pruning reads the whole index, and may rewrite data. A little less than a day suits daily backups.</summary>
+    private static readonly TimeSpan PruneInterval = TimeSpan.FromHours(20);
+
+    private readonly IReadOnlyList<(Types.Service Service, BackupPolicy Policy)> _policies = BackupPolicy.Of(plan.Users);
+    private readonly List<BackupIdentity> _volumes = [];
+    private Helper? _helper;
+    private DiskReport _disk = new(0, 0, []);
+    private BackupResult _result = new(plan);
+
+    public MovePlan Plan => plan;
+
+    public bool Stops => stops;
+
+    public CommandException? Error => _result.Error;
+
+    public HelperSpec HelperSpec => new(plan.From)
+    {
+        Volumes = [.. plan.Volumes.Select(HelperSpec.MountOf)],
+        Repositories = [.. records.Select(BackupLocation.Of)],
+        HasEngine = Running.Any(one => (one.Policy.Before ?? one.Policy.After) is not null),
+    };
+
+    private string Node => plan.From.Description.Hostname;
+
+    private IEnumerable<(Types.Service Service, BackupPolicy Policy)> Running =>
+        _policies.Where(one => plan.Services.Any(service => service.Service.ID == one.Service.ID && service.Replicas > 0));
+
+    /// <summary>The caller holds the volumes' locks, so the records that this reads stay current.</summary>
+    public static async Task<BackupRun> CreateAsync(VolumeContext context, BackupJob job, bool stops, bool isForced, CancellationToken cancellation)
+    {
+        foreach (var location in job.Locations)
+            await location.EnsureRecordAsync(context.Api, cancellation);
+        var records = await BackupRecord.ListAsync(context.Api, cancellation);
+        BackupRecord RecordOf(string volume) =>
+            records.GetValueOrDefault(volume) ?? throw new CommandException($"the storage of {volume} has just been changed. Try again");
+        return new(context, job.Plan, [.. job.Plan.Names.Select(RecordOf)], stops, isForced);
+    }
+
+    /// <summary>Stock managers ignore records, and may start a service on an empty or stale copy.</summary>
+    /// <exception cref="CommandException">The services are on another host than the recorded one.</exception>
+    public static void CheckPlace(MovePlan plan)
+    {
+        var node = plan.From.Description.Hostname;
+        if (plan.Records.Values.FirstOrDefault(record => record.NodeId != plan.From.ID && record.Hostname != node) is { } home)
+        {
+            throw new CommandException($"{plan.ServiceNames} runs on {node}, but its data is on {home.Hostname}. "
+                + $"To go back: skep volume use {home.Volume} {home.Hostname}. To stay on this copy: skep volume use {home.Volume} {node}");
+        }
+    }
+
+    public void Fail(CommandException error) => _result = _result with { Error = Error ?? error };
+
+    public async Task TryAsync(Func<BackupRun, Task> step, CancellationToken cancellation)
+    {
+        try
+        {
+            await step(this);
+        }
+        catch (CommandException e) when (!cancellation.IsCancellationRequested)
+        {
+            Fail(e);
+        }
+    }
+
+    /// <summary>Checks the storage, the key, and that the data is that of the earlier backups.</summary>
+    public async Task CheckAsync(Helper helper, CancellationToken cancellation)
+    {
+        _helper = helper;
+        CheckPlace(plan);
+        if (_policies.Except(Running).FirstOrDefault(one => one.Policy is { Before: not null, Exclude.Count: > 0 }).Service is { } stopped)
+            throw new CommandException($"{stopped.Spec.Name} does not run, so it makes no dump, and the backup would lack its data");
+        _disk = await helper.AskAsync(new Inspect(), cancellation);
+        foreach (var record in records)
+        {
+            var open = new OpenRepository(record.Volume, Writes: true, Creates: isForced || !record.IsOpened);
+            var volume = new BackupIdentity(record, await helper.AskAsync(open, cancellation, $"opening {record.State.Repository}"));
+            if (volume.RepositoryFault(isForced) is { } fault)
+                throw new CommandException(fault);
+            if (record.RepositoryId != volume.Repository.Id)
+                await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Opened, "true"), (VolumeLabels.RepositoryId, volume.Repository.Id));
+            if (!isForced && volume.UnknownDataFault(_disk.Of(record.Volume), Node) is { } unknown)
+                throw new CommandException(unknown);
+            _volumes.Add(volume);
+        }
+    }
+
+    /// <summary>Does all that can be done while the services run.</summary>
+    public async Task PrepareAsync(CancellationToken cancellation)
+    {
+        foreach (var (service, policy) in Running)
+        {
+            var name = service.Spec.Name;
+            if (policy.After is { } after)
+                await _helper!.AskAsync(new RunHook($"the command 'after' of {name}", service.ID, after, policy.Timeout, IsDeferred: true), cancellation);
+            if (policy.Before is not { } before)
+                continue;
+            var hook = new RunHook($"the command 'before' of {name}", service.ID, before, policy.Timeout, IsDeferred: false);
+            context.Report($"running {hook.Title}");
+            await _helper!.AskAsync(hook, cancellation);
+            _disk = await _helper.AskAsync(new Inspect(), cancellation);
+        }
+        if (!isForced && BackupIdentity.EmptyDataFault(_volumes, _disk, Node) is { } empty)
+            throw new CommandException(empty);
+        if (!stops)
+            return;
+        // A copy within the node takes less time than restic, so the services need not wait for that.
+        _disk.Require(_disk.Volumes.Sum(volume => volume.Allocated), plan.From, "a second copy of the data");
+        await _helper!.AskAsync(new Stage(IsLast: false), cancellation, "copying");
+        await _helper.AskAsync(new Stage(IsLast: false), cancellation, "copying changes");
+    }
+
+    public Task CopyLastChangesAsync(CancellationToken cancellation) =>
+        _helper!.AskAsync(new Stage(IsLast: true), cancellation, "copying the last changes");
+
+    /// <param name="pause">Null if the services did not stop.</param>
+    public async Task UploadAsync(DateTimeOffset time, PauseResult? pause, CancellationToken cancellation)
+    {
+        var excluded = _policies.SelectMany(one => one.Policy.ExcludedOf(one.Service)).ToList();
+        var uploads = new Dictionary<string, UploadReport>();
+        foreach (var volume in _volumes)
+        {
+            var name = volume.Record.Volume;
+            var upload = new Upload(name, time, stops, volume.TagsFor(_disk.Of(name)), excluded);
+            uploads[name] = await _helper!.AskAsync(upload, cancellation, $"uploading {name}");
+        }
+
+        // It counts when all volumes have it.
+        var away = pause?.Away ?? TimeSpan.Zero;
+        foreach (var volume in _volumes)
+        {
+            var (name, drop) = (volume.Record.Volume, volume.SizeDrop(_disk.Of(volume.Record.Volume)));
+            if (drop is not null)
+                context.Report($"warning: {drop}");
+            await volume.Record.NoteAsync(context.Api, cancellation,
+                (VolumeLabels.Saved, time),
+                (VolumeLabels.Size, uploads[name].Snapshot.Size),
+                (VolumeLabels.Away, Math.Round(away.TotalSeconds, 1)),
+                (VolumeLabels.Disk, Math.Round(_disk.Used, 2)),
+                (VolumeLabels.Sources, _disk.Of(name).DirectoryId),
+                (VolumeLabels.Diverged, null),
+                (VolumeLabels.SizeDrop, isForced ? null : drop is null ? volume.Record.State.SizeDrop : new BackupFailure(time, drop)));
+        }
+        _result = _result with
+        {
+            Size = uploads.Values.Sum(upload => upload.Snapshot.Size ?? 0),
+            Sent = uploads.Values.Sum(upload => upload.Added),
+            Away = away,
+            Snapshots = uploads.ToDictionary(upload => upload.Key, upload => upload.Value.Snapshot),
+        };
+        if (pause is { Failure: { } failure, WereRunning: true })
+            throw new CommandException($"the data is backed up, but {failure.Message}");
+    }
+
+    /// <summary>Runs the hooks that are due, removes expired backups after a success, and notes the outcome.</summary>
+    public async Task<BackupResult> FinishAsync(CancellationToken cancellation)
+    {
+        if (_helper is not null)
+            await TryAsync(_ => _helper.AskAsync(new Finish(), cancellation), cancellation);
+        var failure = Error is null ? null : new BackupFailure(context.Now, Error.Message);
+        foreach (var record in records)
+            await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Failure, failure));
+        foreach (var volume in Error is null ? _volumes : [])
+            await PruneAsync(volume, cancellation);
+        return _result;
+    }
+
+    /// <summary>Storage may forbid this, which does not make the backup a failure.</summary>
+    private async Task PruneAsync(BackupIdentity volume, CancellationToken cancellation)
+    {
+        var (record, state) = (volume.Record, volume.Record.State);
+        var expired = BackupPolicy.Kept(_policies.Select(one => one.Policy)) is not { } counts ? []
+            : Retention.Expired(volume.Repository.Snapshots, _result.Snapshots[record.Volume], counts, state.VerifyFailure is null ? null : state.Verified);
+        var prunes = expired.Count > 0 && !(context.Now - state.Pruned < PruneInterval);
+        BackupFailure? failure = null;
+        try
+        {
+            if (expired.Count > 0)
+                await _helper!.AskAsync(new Forget(record.Volume, [.. expired.Select(snapshot => snapshot.Id)], prunes), cancellation, $"pruning {record.Volume}");
+        }
+        catch (CommandException e)
+        {
+            failure = new(context.Now, e.Message);
+            context.Report($"warning: old backups of {record.Volume} were not removed: {e.Message}");
+        }
+        if (prunes || failure != state.PruneFailure)
+        {
+            await record.NoteAsync(context.Api, cancellation,
+                (VolumeLabels.PruneFailure, failure), (VolumeLabels.Pruned, prunes && failure is null ? context.Now : state.Pruned));
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Text.Json.Serialization;
+
+namespace Skep.Volumes.Saving;
+
+/// <summary>One backup of a volume.</summary>
+/// <param name="Time">The moment that the data shows.</param>
+public sealed record Snapshot(string Id, DateTimeOffset Time, SnapshotTags Tags)
+{
+    /// <summary>The sum of its files' sizes; null for those of restic 0.14.</summary>
+    public long? Size { get; init; }
+
+    public long Files { get; init; }
+
+    [JsonIgnore]
+    public string ShortId => Id[..Math.Min(Id.Length, 8)];
+
+    [JsonIgnore]
+    public bool IsComplete => Tags is { IsIncomplete: false, IsUnsafe: false };
+
+    public static string Format(DateTimeOffset time) =>
+        string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
+}
+
+/// <summary>What Skep stores with a snapshot, as restic tags. Release 0.2.0 stored none.</summary>
+public sealed record SnapshotTags
+{
+    internal const string Incomplete = "incomplete";
+    internal const string Unsafe = "unsafe";
+
+    /// <summary>The directory from which it was made. See <see cref="BackupIdentity"/>.</summary>
+    public string Source { get; init; } = "";
+
+    /// <summary>Changes when the data may no longer continue that of the snapshot before. See <see cref="Retention"/>.</summary>
+    public string Series { get; init; } = "";
+
+    /// <summary>The sum of the sizes of the volume's files, the excluded ones too.</summary>
+    public long? Bytes { get; init; }
+
+    /// <summary>What those took on the disk.</summary>
+    public long? Allocated { get; init; }
+
+    /// <summary>Whether some files could not be read. It can still be restored by its ID.</summary>
+    public bool IsIncomplete { get; init; }
+
+    /// <summary>Whether it has files from outside the volume. It is never restored.</summary>
+    public bool IsUnsafe { get; init; }
+
+    internal static SnapshotTags Parse(IReadOnlyList<string> tags)
+    {
+        string? Text(string name) => tags.Select(tag => tag.Split('=', 2)).FirstOrDefault(parts => parts.Length == 2 && parts[0] == name)?[1];
+        long? Number(string name) => long.TryParse(Text(name), CultureInfo.InvariantCulture, out var number) ? number : null;
+        return new()
+        {
+            Source = Text("source") ?? "",
+            Series = Text("series") ?? "",
+            Bytes = Number("bytes"),
+            Allocated = Number("allocated"),
+            IsIncomplete = tags.Contains(Incomplete),
+            IsUnsafe = tags.Contains(Unsafe),
+        };
+    }
+
+    internal IEnumerable<string> ToList() =>
+        ((FormattableString[])[$"source={Source}", $"series={Series}", $"bytes={Bytes}", $"allocated={Allocated}"])
+            .Select(FormattableString.Invariant).Where(tag => !tag.EndsWith('='));
+}

@@ -1,0 +1,106 @@
+using Skep.Planning.Specs;
+using Skep.View;
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+
+namespace Skep.Volumes.Saving;
+
+/// <summary>Volumes that are used together, each with its repository.</summary>
+public sealed record BackupJob(MovePlan Plan, IReadOnlyList<BackupLocation> Locations);
+
+/// <summary>What became of a <see cref="BackupJob"/>.</summary>
+public sealed record BackupResult(MovePlan Plan)
+{
+    /// <summary>Null if the backup is complete, and the services run again.</summary>
+    public CommandException? Error { get; init; }
+
+    /// <summary>The bytes of the volumes.</summary>
+    public long Size { get; init; }
+
+    /// <summary>Those that the repositories lacked.</summary>
+    public long Sent { get; init; }
+
+    /// <summary>How long the services did not run.</summary>
+    public TimeSpan Away { get; init; }
+
+    /// <summary>By volume.</summary>
+    public IReadOnlyDictionary<string, Snapshot> Snapshots { get; init; } = new Dictionary<string, Snapshot>();
+
+    public override string ToString() => Error is not null ? $"{Plan.VolumeNames}: {Error.Message}"
+        : $"{Plan.VolumeNames}: {Quantities.Size(Size)} saved, {Quantities.Size(Sent)} were new"
+            + (Away > TimeSpan.Zero ? string.Create(CultureInfo.InvariantCulture, $"; {Plan.ServiceNames} stopped for {Away.TotalSeconds:0.0} s") : "");
+}
+
+/// <summary>
+/// Backs up volumes at one moment, on one node or several. Each node copies its volumes while the services run, and all
+/// services stop once, for the last changes. Nothing stops before the storage, the key and the data have been checked.
+/// </summary>
+public sealed class VolumeBackup(VolumeContext context)
+{
+    /// <summary>False if the services go on, whatever they say.</summary>
+    public bool MayStop { get; init; } = true;
+
+    /// <summary>Whether unknown or empty data is backed up, and a vanished repository is created again.</summary>
+    public bool IsForced { get; init; }
+
+    /// <summary>Whether no job is done if one of them fails before the stop.</summary>
+    public bool IsAllOrNothing { get; init; }
+
+    /// <summary>
+    /// Whether a backup stops the services. A database that is copied while it runs may not start from the copy. So a
+    /// service without a policy is stopped too, unless all its data is also that of one with stop: false.
+    /// </summary>
+    public static bool Stops(MovePlan plan)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        var policies = BackupPolicy.Of(plan.Users);
+        static IEnumerable<string> Written(Types.Service service) => VolumeUse.Volumes(service).Where(mount => !mount.ReadOnly).Select(mount => mount.Source);
+        var live = policies.SelectMany(one => Written(one.Service));
+        return plan.Services.Any(service => service.Replicas > 0)
+            && (policies.Count == 0 || policies.Any(one => one.Policy.Stops) || plan.Services.SelectMany(service => Written(service.Service)).Except(live).Any());
+    }
+
+    /// <summary>The jobs of each project, which are backed up at one moment.</summary>
+    public static IEnumerable<IReadOnlyList<BackupJob>> ByProject(IEnumerable<BackupJob> jobs) => jobs
+        .GroupBy(job => job.Plan.Users[0].Spec.Stack() is { Length: > 0 } stack ? (stack, DockerLabels.NamespaceOf(job.Plan.From)) : (job.Plan.VolumeNames, ""))
+        .Select(project => (IReadOnlyList<BackupJob>)[.. project]);
+
+    /// <returns>One for each job. A failure is noted in the volumes' records too.</returns>
+    /// <exception cref="CommandException">Nothing was begun, or it was interrupted.</exception>
+    public Task<IReadOnlyList<BackupResult>> RunAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation) =>
+        DataLock.RunAsync(context, "skep volume backup", [.. jobs.Select(job => job.Plan)], locked => RunLockedAsync(jobs, locked), cancellation);
+
+    private async Task<IReadOnlyList<BackupResult>> RunLockedAsync(IReadOnlyList<BackupJob> jobs, CancellationToken cancellation)
+    {
+        var runs = new List<BackupRun>();
+        foreach (var job in jobs)
+            runs.Add(await BackupRun.CreateAsync(context, job, MayStop && Stops(job.Plan), IsForced, cancellation));
+        await using var helpers = await HelperGroup.StartAsync(context, runs.Select(run => run.HelperSpec), cancellation);
+        IEnumerable<BackupRun> Healthy() => runs.Where(run => run.Error is null && !(IsAllOrNothing && runs.Exists(other => other.Error is not null)));
+        Task EachAsync(IEnumerable<BackupRun> some, Func<BackupRun, Task> step) => Task.WhenAll(some.ToList().Select(run => run.TryAsync(step, cancellation)));
+
+        await EachAsync(runs, run => run.CheckAsync(helpers[runs.IndexOf(run)], cancellation));
+        await EachAsync(Healthy(), run => run.PrepareAsync(cancellation));
+        var (time, pause) = (context.Now, default(PauseResult));
+        var ready = Healthy().ToList();
+        if (ready.FindAll(run => run.Stops) is [_, ..] stopping)
+        {
+            try
+            {
+                pause = await new ServicePause(context).RunAsync([.. stopping.Select(run => run.Plan)], stop =>
+                {
+                    time = context.Now;
+                    return Task.WhenAll(stopping.Select(run => run.CopyLastChangesAsync(stop)));
+                }, cancellation);
+            }
+            catch (CommandException e) when (!cancellation.IsCancellationRequested)
+            {
+                (IsAllOrNothing ? ready : stopping).ForEach(run => run.Fail(e));
+            }
+        }
+        await EachAsync(ready.Where(run => run.Error is null), run => run.UploadAsync(time, run.Stops ? pause : null, cancellation));
+        foreach (var run in runs.Except(ready).Where(run => run.Error is null).ToList())
+            run.Fail(new("not backed up, because another volume of its project has failed"));
+        return await Task.WhenAll(runs.Select(run => run.FinishAsync(cancellation)));
+    }
+}

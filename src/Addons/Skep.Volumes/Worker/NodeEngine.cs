@@ -1,0 +1,69 @@
+using System.Text.Json.Nodes;
+using Skep.View;
+using Skep.Volumes.Helpers;
+
+namespace Skep.Volumes.Worker;
+
+/// <summary>What a helper asks of the engine of its own node.</summary>
+internal static class NodeEngine
+{
+    /// <summary>So many bytes of a hook's errors are reported.</summary>
+    private const int MaxErrorLength = 300;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Runs a hook as docker exec does. Engines cannot stop it, so it may outlast its timeout.</summary>
+    /// <exception cref="IOException">It fails.</exception>
+    public static async Task RunAsync(HelperRequest.RunHook hook)
+    {
+        using var limit = new CancellationTokenSource(hook.Timeout);
+        try
+        {
+            using var engine = Connect();
+            var label = ("label", $"com.docker.swarm.service.id={hook.ServiceId}");
+            if (await engine.ListAsync<Types.IdResponse>("/containers/json", limit.Token, label) is not [var container, ..])
+                throw new CommandException("no container of the service runs");
+            var exec = new Types.ExecConfig { AttachStderr = true, Cmd = [.. hook.Command] };
+            var id = await engine.CreateAsync($"/containers/{container.ID}/exec", exec, limit.Token);
+            byte[] errors = [];
+            await using (var output = await engine.FollowAsync($"/exec/{id}/start", new JsonObject(), limit.Token))
+            {
+                await foreach (var (_, part) in LogStream.ReadFramesAsync(output, limit.Token))
+                    errors = [.. errors.Concat(part).TakeLast(MaxErrorLength)];
+            }
+            JsonNode? code;
+            while ((code = (await engine.GetAsync($"/exec/{id}/json", limit.Token))["ExitCode"]) is null)
+                await Task.Delay(PollInterval, limit.Token);
+            if (code.GetValue<int>() != 0)
+                throw new CommandException($"exit code {code}. {Encoding.UTF8.GetString(errors)}".Trim());
+        }
+        catch (Exception e) when (e is CommandException or OperationCanceledException)
+        {
+            throw new IOException(limit.IsCancellationRequested
+                ? $"{hook.Title} timed out after {Quantities.Time(hook.Timeout.Ticks * TimeSpan.NanosecondsPerTick)}. See x-backup's timeout"
+                : $"{hook.Title} failed: {e.Message}");
+        }
+    }
+
+    /// <returns>False if there is no such volume.</returns>
+    /// <exception cref="CommandException">A container uses it.</exception>
+    public static async Task<bool> RemoveVolumeAsync(string volume)
+    {
+        using var engine = Connect();
+        var path = $"/volumes/{Uri.EscapeDataString(volume)}";
+        if (await engine.FindAsync<JsonNode>(path, CancellationToken.None) is null)
+            return false;
+        // Swarm leaves the containers of its last tasks, and they hold the volume.
+        var users = await engine.ListAsync<Types.ContainerSummary>("/containers/json?all=1", CancellationToken.None, ("volume", volume));
+        bool IsEndedTask(Types.ContainerSummary container) =>
+            container.State is "exited" or "dead" && container.Labels?.ContainsKey("com.docker.swarm.task.id") == true;
+        if (users.FirstOrDefault(container => !IsEndedTask(container)) is { } user)
+            throw new CommandException($"the container {user.Names?[0].TrimStart('/')} uses {volume}. Remove it first");
+        foreach (var container in users)
+            await engine.EnsureDeletedAsync($"/containers/{container.Id}", CancellationToken.None);
+        await engine.EnsureDeletedAsync(path, CancellationToken.None);
+        return true;
+    }
+
+    private static DockerApi Connect() => DockerApi.Connect($"unix://{VolumeProgram.UsualSocket}");
+}

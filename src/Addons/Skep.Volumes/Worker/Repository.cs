@@ -1,0 +1,171 @@
+using System.Text.Json.Nodes;
+using Skep.Volumes.Files;
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Saving;
+
+namespace Skep.Volumes.Worker;
+
+/// <summary>The restic repository of one volume. Each snapshot has one folder, with the volume's name.</summary>
+internal sealed class Repository(string volume, Restic restic)
+{
+    private const int DumpBufferSize = 48 << 10;
+
+    /// <summary>On append-only storage tagging fails, but leaves the tagged snapshot, which stands for the other one.</summary>
+    private static readonly TimeSpan TagTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Snapshots of one volume belong together, on whatever node it was.</summary>
+    private static readonly string[] s_host = ["--host", "skep"];
+
+    /// <summary>Labels of security modules belong to a host.</summary>
+    private static readonly string[] s_foreignAttributes = ["security.selinux", "security.ima", "security.evm", "trusted.*", CopyMark.Attribute];
+
+    public void Abort() => restic.Abort();
+
+    /// <inheritdoc cref="HelperRequest.OpenRepository"/>
+    public RepositoryReport Open(bool writes, bool creates)
+    {
+        // Its lock is the test of writing.
+        var (result, config) = Read(["cat", "config", .. writes ? [] : (string[])["--no-lock"]], isQuick: true);
+        if (result.ExitCode == ResticResult.NoRepository && creates)
+        {
+            var created = Read(["init"], isQuick: true).Result;
+            // Some sftp servers, such as rclone's, end a session without an exit code.
+            if (!created.Reason.Contains("Close: ssh", StringComparison.Ordinal))
+                created.Check();
+            return Open(writes, creates: false);
+        }
+        if (result.ExitCode is ResticResult.NoRepository or ResticResult.WrongPassword)
+            return new(result.ExitCode == ResticResult.NoRepository ? RepositoryState.Missing : RepositoryState.WrongPassword, "", []);
+        result.Check();
+        return new(RepositoryState.Open, $"{JsonNode.Parse(config)?["id"]}", Snapshots());
+    }
+
+    /// <param name="folder">Has the volume, or its copy.</param>
+    public UploadReport Upload(string folder, HelperRequest.Upload upload, Action<long, long> progress)
+    {
+        // A program's writes to a mapped file change its times only once they are on the disk.
+        if (!upload.IsStaged)
+            Disk.Flush($"{folder}/{volume}");
+        string[] excluded = [$"{volume}/{VolumeLayout.Incoming}", $"{volume}/{VolumeLayout.Aside}", .. upload.Excluded.Select(path => $"{path}/*")];
+        JsonNode? summary = null;
+        var result = restic.Try(new(
+        [
+            "backup", "--json", .. s_host, .. upload.Tags.ToList().Select(tag => $"--tag={tag}"),
+            "--time", upload.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture),
+            .. excluded.Select(path => $"--exclude={folder}/{path}"),
+            // A copy has new inodes and change times, by which restic would tell what is unchanged.
+            .. upload.IsStaged ? (string[])["--force"] : [],
+            "--", volume,
+        ])
+        { Folder = folder, Output = output => summary = ReadProgress(output, "bytes_done", progress) });
+        if (result.ExitCode != ResticResult.Incomplete)
+            result.Check();
+        if ((string?)summary?["snapshot_id"] is not { } id)
+            throw new IOException("restic did not say what it backed up");
+        if (!upload.IsStaged && HasForeignFiles(id, $"{folder}/{volume}"))
+        {
+            restic.Try(new("tag", "--add", SnapshotTags.Unsafe, id) { RetryTimeout = TagTimeout });
+            throw new IOException($"a symbolic link led the backup out of {volume}, so that snapshot will not be used");
+        }
+        if (result.Unreadable is { } fault)
+        {
+            restic.Try(new("tag", "--add", SnapshotTags.Incomplete, id) { RetryTimeout = TagTimeout });
+            throw new IOException($"the backup of {volume} is incomplete: {fault}");
+        }
+        return new(new(id, upload.Time, upload.Tags) { Size = (long?)summary["total_bytes_processed"] }, (long?)summary["data_added"] ?? 0);
+    }
+
+    public long Measure(string snapshot)
+    {
+        var (result, stats) = Read(["stats", "--json", "--no-lock", snapshot]);
+        result.Check();
+        return (long?)JsonNode.Parse(stats)?["total_size"] ?? 0;
+    }
+
+    /// <summary>Takes no lock, so it works with storage that is full or read-only.</summary>
+    public void Download(string snapshot, string folder, Action<long, long> progress) => restic.Run(new(
+    [
+        "restore", "--json", "--no-lock", "--sparse", .. s_foreignAttributes.Select(name => $"--exclude-xattr={name}"),
+        "--target", folder, snapshot,
+    ])
+    { Output = output => ReadProgress(output, "bytes_restored", progress) });
+
+    public void Dump(string snapshot, string path, Action<byte[]> write) =>
+        restic.Run(new("dump", "--no-lock", $"{snapshot}:/{volume}", $"/{path.Trim('/')}")
+        {
+            Output = output =>
+            {
+                var buffer = new byte[DumpBufferSize];
+                for (int read; (read = output.BaseStream.Read(buffer)) > 0;)
+                    write(buffer[..read]);
+            },
+        });
+
+    /// <inheritdoc cref="HelperRequest.Forget"/>
+    public void Forget(IReadOnlyList<string> snapshots, bool prunes)
+    {
+        if (snapshots.Count > 0)
+        {
+            var result = restic.Try(new(["forget", .. snapshots]) { RetryTimeout = TimeSpan.FromSeconds(20) });
+            result.Check();
+            // restic exits with 0 if the storage refuses.
+            if (Snapshots().Exists(snapshot => snapshots.Contains(snapshot.Id)))
+                throw new IOException($"the storage does not allow deleting: {result.Reason}");
+        }
+        if (prunes)
+            restic.Run(new("prune"));
+    }
+
+    private List<Snapshot> Snapshots()
+    {
+        var (result, list) = Read(["snapshots", "--json", "--no-lock", .. s_host]);
+        result.Check();
+        var all = (JsonNode.Parse(list)?.AsArray() ?? []).OfType<JsonNode>().ToList();
+        var retagged = all.Select(snapshot => (string?)snapshot["original"]).ToHashSet();
+        return [.. all.Where(snapshot => !retagged.Contains((string?)snapshot["id"])).Select(SnapshotOf).OrderBy(snapshot => snapshot.Time)];
+    }
+
+    private static Snapshot SnapshotOf(JsonNode json) => new(
+        $"{json["id"]}",
+        DateTimeOffset.Parse($"{json["time"]}", CultureInfo.InvariantCulture),
+        SnapshotTags.Parse([.. (json["tags"]?.AsArray() ?? []).Select(tag => $"{tag}")]))
+    {
+        Size = (long?)json["summary"]?["total_bytes_processed"],
+        Files = (long?)json["summary"]?["total_files_processed"] ?? 0,
+    };
+
+    /// <summary>See <see cref="SnapshotDevices"/>.</summary>
+    private bool HasForeignFiles(string snapshot, string folder)
+    {
+        HashSet<ulong> devices = [];
+        restic.Run(new("find", "--json", "--no-lock", "--snapshot", snapshot, "*")
+        {
+            Output = output => devices = SnapshotDevices.In(output.BaseStream),
+        });
+        return devices.Overlaps(SnapshotDevices.OfHelper(restic.Home, folder));
+    }
+
+    /// <param name="isQuick">Whether it is the first contact, for which somebody may be waiting.</param>
+    private (ResticResult Result, string Output) Read(IReadOnlyList<string> arguments, bool isQuick = false)
+    {
+        var text = "";
+        var call = new ResticCall(arguments) { Output = output => text = output.ReadToEnd() };
+        var result = restic.Try(isQuick ? call with { RetryTimeout = TimeSpan.FromSeconds(15), Timeout = TimeSpan.FromMinutes(2) } : call);
+        return (result, text);
+    }
+
+    /// <returns>The summary.</returns>
+    private static JsonNode? ReadProgress(StreamReader output, string doneField, Action<long, long> progress)
+    {
+        JsonNode? summary = null;
+        while (output.ReadLine() is { } line)
+        {
+            var message = line.StartsWith('{') ? JsonNode.Parse(line) : null;
+            if ((string?)message?["message_type"] == "summary")
+                summary = message;
+            else if ((long?)message?["total_bytes"] is { } total)
+                progress((long?)message[doneField] ?? 0, total);
+        }
+        return summary;
+    }
+}

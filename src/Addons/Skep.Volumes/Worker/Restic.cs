@@ -1,0 +1,129 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Skep.Volumes.Storage;
+
+namespace Skep.Volumes.Worker;
+
+/// <summary>One call of restic.</summary>
+internal sealed record ResticCall(params IReadOnlyList<string> Arguments)
+{
+    public string Folder { get; init; } = "/";
+
+    /// <summary>Reads its output.</summary>
+    public Action<StreamReader> Output { get; init; } = output => output.BaseStream.CopyTo(Stream.Null);
+
+    /// <summary>How long the storage may fail. By itself, restic retries for 15 minutes.</summary>
+    public TimeSpan RetryTimeout { get; init; } = TimeSpan.FromMinutes(3);
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.MaxValue;
+}
+
+/// <summary>Runs restic on one repository.</summary>
+/// <param name="settings">Lines NAME=VALUE. See <see cref="BackupStorage.KeyOf"/>.</param>
+internal sealed class Restic(string settings, WorkerFolders folders)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private Process? _running;
+
+    public string Home => folders.Home;
+
+    /// <exception cref="IOException">It fails.</exception>
+    public void Run(ResticCall call) => Try(call).Check();
+
+    public ResticResult Try(ResticCall call)
+    {
+        var result = TryOnce(call);
+        if (result.ExitCode != ResticResult.Locked)
+            return result;
+        // A volume has one helper at a time, so another helper's lock is left from a killed command.
+        var isOurs = result.Reason.Contains($" on {VolumeProgram.Stack} ", StringComparison.Ordinal);
+        TryOnce(new(isOurs ? ["unlock", "--remove-all"] : ["unlock"]));
+        return TryOnce(call);
+    }
+
+    public void Abort()
+    {
+        try
+        {
+            _running?.Kill(entireProcessTree: true);
+            _running?.WaitForExit();
+        }
+        catch (InvalidOperationException)
+        {
+            // It has just ended.
+        }
+    }
+
+    private ResticResult TryOnce(ResticCall call)
+    {
+        using var process = _running = Start(call);
+        var (errors, began) = (new ResticErrors(), Stopwatch.GetTimestamp());
+        Task[] readers = [InBackground(() => call.Output(process.StandardOutput)), InBackground(() => errors.Read(process.StandardError))];
+        var isTimedOut = false;
+        while (!process.WaitForExit(PollInterval))
+        {
+            isTimedOut = Stopwatch.GetElapsedTime(began) > call.Timeout || errors.FailingFor > call.RetryTimeout;
+            if (isTimedOut || readers[0].IsFaulted)
+                Abort();
+        }
+        _running = null;
+        Task.WhenAll(readers).GetAwaiter().GetResult();
+        return new(process.ExitCode, isTimedOut ? errors.TimeoutReason : errors.Reason ?? $"exit code {process.ExitCode}")
+        {
+            Unreadable = errors.Unreadable,
+        };
+    }
+
+    private static Task InBackground(Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private Process Start(ResticCall call)
+    {
+        var start = new ProcessStartInfo(folders.Restic, ["--cleanup-cache", .. call.Arguments])
+        {
+            WorkingDirectory = call.Folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        var variables = BackupStorage.SettingsIn(settings);
+        if (variables.Remove(BackupStorage.SshKey, out var key) && variables.Remove(BackupStorage.KnownHosts, out var hosts))
+            PrepareSsh(key, hosts);
+        foreach (var (name, value) in variables)
+        {
+            start.Environment[name] = value;
+            if (name.StartsWith(BackupStorage.FilePrefix, StringComparison.Ordinal))
+                start.Environment[name[BackupStorage.FilePrefix.Length..]] = WritePrivate($"{folders.Home}/{name}", value);
+        }
+        start.Environment["RESTIC_CACHE_DIR"] = folders.Cache;
+        start.Environment["RESTIC_PROGRESS_FPS"] = "1";
+        start.Environment["TMPDIR"] = folders.Home;
+        start.Environment["TZ"] = "UTC";
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception)
+        {
+            throw new IOException("the image has no restic: leave out --image, or name a copy of Skep's system image");
+        }
+    }
+
+    private void PrepareSsh(string key, string hosts)
+    {
+        var folder = Directory.CreateDirectory($"{folders.Home}/.ssh").FullName;
+        WritePrivate($"{folder}/known_hosts", hosts);
+        File.WriteAllLines($"{folder}/config",
+        [
+            $"IdentityFile {WritePrivate($"{folder}/key", key)}", "BatchMode yes", "StrictHostKeyChecking yes",
+            "ConnectTimeout 20", "ServerAliveInterval 20",
+        ]);
+    }
+
+    private static string WritePrivate(string path, string base64)
+    {
+        File.WriteAllBytes(path, Convert.FromBase64String(base64));
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        return path;
+    }
+}

@@ -1,0 +1,149 @@
+using System.Text;
+using Skep.Client;
+using Skep.Simulation.Deployments.Cluster;
+using Skep.Volumes;
+using Skep.Volumes.Helpers;
+using static Skep.Volumes.Helpers.HelperRequest;
+
+namespace Skep.Simulation.Deployments.Volumes;
+
+/// <summary>
+/// Stands for the program beside the data. A copy takes time, and has the content that its source had when it began. A
+/// swap goes on without its command, and a power loss leaves it half done.
+/// </summary>
+internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, HelperSpec spec)
+{
+    private readonly SimulatedDisks _disks = world.Disks;
+    private readonly Dictionary<string, VolumeCopy> _volumes = spec.Volumes.ToDictionary(mount => mount.Source, mount => host.EnsureVolume(mount.Source));
+    private readonly int _boots = host.Boots;
+    private Dictionary<string, List<string>> _staged = [];
+    private SimulatedHelper? _source;
+    private bool _discardsAtEnd;
+    private bool _hasEnded;
+
+    public string Name { get; } = world.Cluster.NewId();
+
+    public SimulatedHost Host => host;
+
+    public IEnumerable<string> Volumes => _volumes.Keys;
+
+    public bool HasPower => host.IsUp && host.Boots == _boots;
+
+    public bool IsAlive => HasPower && !_hasEnded;
+
+    public void End()
+    {
+        if (IsAlive)
+            Apply(new Finish(), []);
+        _hasEnded = true;
+    }
+
+    /// <returns>The reply; null if the helper has ended meanwhile.</returns>
+    public async Task<object?> DoAsync(HelperRequest request)
+    {
+        if (!IsAlive)
+            return null;
+        if (request is Swap swap)
+            return await SwapAsync(swap);
+        var before = (request is Receive ? _source! : this)._volumes.ToDictionary(volume => volume.Key, volume => volume.Value.Writes.ToList());
+        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, request is Inspect or Mark ? 0.2 : 4));
+        return IsAlive ? Apply(request, before) : null;
+    }
+
+    private async Task<object?> SwapAsync(Swap swap)
+    {
+        var (copy, state) = (_volumes[swap.Volume], _disks.StateOf(_volumes[swap.Volume]));
+        var incoming = state.Incoming ?? throw new CommandException("there is no incoming data");
+        (state.Mark, state.Incoming) = (null, null);
+        _disks.Replace(copy, [SimulatedDisks.Torn]);
+        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, 2));
+        if (!HasPower)
+            return null;
+        _disks.Replace(copy, incoming);
+        state.Mark = swap.Lineage is null ? null : new(swap.Lineage, _disks.Inspect(copy).Fingerprint);
+        return new Done();
+    }
+
+    private object Apply(HelperRequest request, Dictionary<string, List<string>> before)
+    {
+        if (request is Receive or Download or LoadKept or Stage or Seed { Moves: false } or Keep { Volumes.Count: > 0 } && _disks.FillingUp.Contains(host))
+            throw new CommandException("No space left on device");
+        switch (request)
+        {
+            case Inspect:
+                return _disks.Inspect(host, _volumes.Values);
+            case Send send:
+                world.Helpers.Single(helper => helper.Name == send.To.Hostname)._source = this;
+                break;
+            case Receive:
+                if (!_source!.IsAlive)
+                    throw new CommandException("the node with the data does not answer");
+                foreach (var (volume, writes) in before)
+                    StateOf(volume).Incoming = writes;
+                return new Skep.Volumes.Copying.PassResult(1, 1, 1);
+            case Seed seed:
+                StateOf(seed.Volume).Incoming = [.. _volumes[seed.Volume].Writes];
+                if (seed.Moves)
+                    _disks.Replace(_volumes[seed.Volume], []);
+                break;
+            case Keep keep:
+                return keep.Name is null || keep.Volumes.All(volume => before[volume].Count == 0) ? "" : KeepAs(keep, before);
+            case ListKept:
+                return _disks.Kept.Where(kept => kept.Key.Host == host)
+                    .Select(kept => new KeptCopy(kept.Key.Volume, kept.Key.Name, SimulatedDisks.SizeOf(kept.Value))).ToArray();
+            case LoadKept load:
+                StateOf(load.Into).Incoming = [.. _disks.Kept.GetValueOrDefault((host, load.Volume, load.Name)) ?? throw new CommandException("no such copy")];
+                break;
+            case RemoveKept remove:
+                world.Referee.Lose(() => _disks.Kept.Remove((host, remove.Volume, remove.Name)));
+                break;
+            case RemoveVolume remove:
+                var existed = host.Volumes.ContainsKey(remove.Volume);
+                world.Referee.Lose(() => host.Volumes.Remove(remove.Volume));
+                return existed;
+            case Discard { IsDeferred: true }:
+                _discardsAtEnd = true;
+                break;
+            case Discard:
+            case Finish when _discardsAtEnd:
+                _volumes.Keys.ToList().ForEach(volume => StateOf(volume).Incoming = null);
+                break;
+            case Finish:
+                break;
+            case Mark mark:
+                StateOf(mark.Volume).Mark = mark.As;
+                break;
+            case Stage:
+                _staged = before;
+                break;
+            case OpenRepository open:
+                return world.Storage.Open(open.Volume, open.Creates);
+            case Upload upload:
+                return world.Storage.Upload(upload, (upload.IsStaged ? _staged : before)[upload.Volume]);
+            case Download download:
+                StateOf(download.Into).Incoming = [.. world.Storage.Download(download.Volume, download.Snapshot)];
+                break;
+            case Forget forget:
+                world.Storage.Forget(forget);
+                break;
+            case ReadSecret read:
+                var id = spec.Secrets.Single(secret => secret.File!.Name == read.Name).SecretID;
+                return Encoding.UTF8.GetString(world.Cluster.State.Secrets.GetValueOrDefault(id)!.Spec.Data.Span);
+            default:
+                throw new NotSupportedException($"{request}");
+        }
+        return new Done();
+    }
+
+    private string KeepAs(Keep keep, Dictionary<string, List<string>> content)
+    {
+        var name = keep.Name!;
+        while (keep.Volumes.Any(volume => _disks.Kept.ContainsKey((host, volume, name))))
+            name += "-2";
+        foreach (var volume in keep.Volumes)
+            _disks.Kept[(host, volume, name)] = content[volume];
+        return name;
+    }
+
+    private DirectoryState StateOf(string volume) => _disks.StateOf(_volumes[volume]);
+}

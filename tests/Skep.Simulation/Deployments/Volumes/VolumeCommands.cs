@@ -1,0 +1,73 @@
+using Skep.Client;
+using Skep.Volumes;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
+using Skep.Volumes.Saving;
+using Skep.Volumes.Storage;
+
+namespace Skep.Simulation.Deployments.Volumes;
+
+/// <summary>Stands for the command line: it takes the words that a user types, or that Skep's advice has.</summary>
+internal static class VolumeCommands
+{
+    public static async Task RunAsync(string line, VolumeContext context, CancellationToken cancellation)
+    {
+        var words = line.Split(' ');
+        string? Option(string name) => words.SkipWhile(word => word != name).Skip(1).FirstOrDefault();
+        var replaces = words.Contains("--replace");
+        await new PauseRecovery(context).RunAsync(volumes: null, cancellation);
+        switch (words)
+        {
+            case ["volume", "move", var volume, var node, ..]:
+                if (await MovePlan.ReadAsync(context.Api, volume, node, isSaved: false, cancellation) is { Stays: false } move)
+                    await new VolumeMove(context, replaces).RunAsync(move, cancellation);
+                break;
+            case ["volume", "backup", var volume, ..]:
+                await BackUpAsync(context, volume, Option("--project"), words.Contains("--force"), cancellation);
+                break;
+            case ["volume", "restore", var volume, ..]:
+                var planner = new RestorePlanner(context);
+                var volumes = Option("--project") is { } project ? await planner.VolumesOfAsync(project, cancellation) : [volume];
+                var plans = await planner.PlanAsync(new(volumes, new(Option("--snapshot"))) { Node = Option("--to") }, cancellation);
+                await new VolumeRestore(context) { Replaces = replaces }.RunAsync(plans, cancellation);
+                break;
+            case ["volume", "use", var volume, var node]:
+                var place = await MovePlan.ReadAsync(context.Api, volume, node, isSaved: true, cancellation);
+                await new VolumeRestore(context).RunAsync([RestorePlan.InPlace(place)], cancellation);
+                break;
+            case ["volume", "rm", var volume, ..]:
+                var removal = new CopyRemoval(context, _ => true);
+                await (Option("--snapshot") is { } id
+                    ? removal.RemoveSnapshotAsync(volume, id, Option("--node"), cancellation)
+                    : removal.RemoveVolumeAsync(volume, Option("--node"), cancellation));
+                break;
+            case ["node", "recover", var node]:
+                await RecoverAsync(context, node, cancellation);
+                break;
+            default:
+                throw new NotSupportedException(line);
+        }
+    }
+
+    private static async Task BackUpAsync(VolumeContext context, string volume, string? project, bool isForced, CancellationToken cancellation)
+    {
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        var plans = (project is null ? [volume] : map.VolumesOf(project))
+            .Select(name => map.Plan(name, to: null, isSaved: false)).DistinctBy(plan => plan.VolumeNames).ToList();
+        var locations = await ClusterStorage.LocateAsync(context, [.. plans.SelectMany(plan => plan.Names)], cancellation);
+        var backup = new VolumeBackup(context) { IsForced = isForced, IsAllOrNothing = project is not null };
+        var results = await backup.RunAsync(plans.ConvertAll(plan => new BackupJob(plan, [.. plan.Names.Select(name => locations[name])])), cancellation);
+        if (results.FirstOrDefault(result => result.Error is not null) is { } failed)
+            throw failed.Error!;
+    }
+
+    private static async Task RecoverAsync(VolumeContext context, string node, CancellationToken cancellation)
+    {
+        var recovery = new NodeRecovery(context);
+        var all = await recovery.PlanAsync(node, to: null, cancellation);
+        foreach (var plan in all.Plans)
+            await recovery.RunAsync(all, plan, replaces: false, cancellation);
+        if (all.Faults is [var fault, ..])
+            throw new CommandException(fault);
+    }
+}

@@ -1,0 +1,30 @@
+using Skep.Simulation.Deployments.Cluster;
+
+namespace Skep.Simulation.Deployments.Volumes;
+
+/// <summary>All that the commands of one sequence share.</summary>
+internal sealed class VolumeWorld
+{
+    public VolumeWorld(SimulatedCluster cluster, bool isStock, VolumeMutant mutant, Violated violated)
+    {
+        (Cluster, Mutant) = (cluster, mutant);
+        (Api, Disks, Storage) = (new(cluster, isStock), new(cluster), new(cluster));
+        Referee = new(cluster, Disks, violated);
+        Storage.Pruned += Referee.CheckPruned;
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    public InMemoryApi Api { get; }
+
+    public SimulatedDisks Disks { get; }
+
+    public SimulatedStorage Storage { get; }
+
+    public VolumeReferee Referee { get; }
+
+    public VolumeMutant Mutant { get; }
+
+    /// <summary>All that were ever started.</summary>
+    public List<SimulatedHelper> Helpers { get; } = [];
+}
