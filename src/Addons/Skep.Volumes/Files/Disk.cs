@@ -47,6 +47,9 @@ internal static class Disk
     public static void MakeLike(string path, FileFacts facts, IReadOnlyDictionary<string, byte[]> attributes) =>
         Working.MakeLike(path, facts, attributes);
 
+    /// <inheritdoc cref="OpenFolder.SetDate"/>
+    public static void SetDate(string path, FileFacts facts) => Working.SetDate(path, facts);
+
     /// <inheritdoc cref="ExtendedAttributes.ReadAll"/>
     public static Dictionary<string, byte[]> AttributesOf(string path) => Working.Attributes(path).ReadAll();
 
@@ -91,12 +94,5 @@ internal static class Disk
         Span<long> fields = stackalloc long[16];
         Check(statvfs(Bytes(path), fields), path);
         return fields[1] * fields[4];
-    }
-
-    /// <summary>From now on this process sees nothing but a folder, wherever links in it lead.</summary>
-    public static void StayIn(string folder)
-    {
-        Check(chroot(Bytes(folder)), folder);
-        Check(chdir(Bytes("/")), folder);
     }
 }

@@ -176,10 +176,4 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fsync(SafeFileHandle file);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int chroot(byte[] path);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int chdir(byte[] path);
 }

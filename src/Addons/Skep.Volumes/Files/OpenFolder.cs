@@ -10,7 +10,7 @@ namespace Skep.Volumes.Files;
 /// </summary>
 /// <remarks>
 /// openat2 would need Linux 5.6. Extended attributes and chmod have no such calls on older kernels either, so they go
-/// through /proc/self/fd. Without /proc, as after <see cref="Disk.StayIn"/>, these two use plain paths.
+/// through /proc/self/fd.
 /// </remarks>
 internal sealed class OpenFolder : IDisposable
 {
@@ -23,17 +23,16 @@ internal sealed class OpenFolder : IDisposable
     private readonly SafeFileHandle _handle;
     private readonly string _prefix;
     private readonly string _procPrefix;
-    private readonly bool _hasProc;
     private readonly int _depth;
 
-    private OpenFolder(SafeFileHandle handle, string prefix, bool hasProc, int depth)
+    private OpenFolder(SafeFileHandle handle, string prefix, int depth)
     {
-        (_handle, _prefix, _hasProc, _depth) = (handle, prefix, hasProc, depth);
-        _procPrefix = hasProc ? $"{ProcPath(handle)}/" : prefix;
+        (_handle, _prefix, _depth) = (handle, prefix, depth);
+        _procPrefix = handle.DangerousGetHandle() == AT_FDCWD ? "" : $"{ProcPath(handle)}/";
     }
 
     /// <summary>The working directory, which takes whole paths for <see cref="Disk"/>.</summary>
-    public static OpenFolder Working { get; } = new(new SafeFileHandle(AT_FDCWD, ownsHandle: false), "", hasProc: false, 0);
+    public static OpenFolder Working { get; } = new(new SafeFileHandle(AT_FDCWD, ownsHandle: false), "", 0);
 
     /// <summary>Whether its file system has no disk (tmpfs, ramfs or hugetlbfs).</summary>
     public bool IsInMemory
@@ -57,7 +56,7 @@ internal sealed class OpenFolder : IDisposable
         var trusted = names.TakeWhile(name => !VolumeLayout.IsReserved(name)).ToArray();
         var prefix = string.Concat(trusted.Select(name => $"{name}/"));
         var handle = Working.Open($"{prefix}.", O_DIRECTORY) ?? throw Failure(path);
-        var folder = new OpenFolder(handle, prefix, hasProc: Stat(Working._handle, ProcPath(handle)) is not null, 0);
+        var folder = new OpenFolder(handle, prefix, 0);
         foreach (var name in names[trusted.Length..].Where(name => name.Length > 0))
         {
             using var parent = folder;
@@ -79,7 +78,7 @@ internal sealed class OpenFolder : IDisposable
         if (_depth == MaxDepth)
             throw Failure(PathOf(name), $"more than {MaxDepth} levels of directories");
         if (Open(name, O_DIRECTORY | O_NOFOLLOW) is { } handle)
-            return new OpenFolder(handle, $"{PathOf(name)}/", _hasProc, _depth + 1);
+            return new OpenFolder(handle, $"{PathOf(name)}/", _depth + 1);
         return Errno is ENOENT or ENOTDIR or ELOOP ? null : throw Failure(PathOf(name));
     }
 
@@ -186,8 +185,13 @@ internal sealed class OpenFolder : IDisposable
         isChanged |= Attributes(name).Replace(attributes);
         if (there.Kind != FileKind.Link && (isChanged || there.Permissions != facts.Permissions))
             SetPermissions(name, facts.Permissions);
-        if (there.Modified == facts.Modified)
-            return;
+        if (there.Modified != facts.Modified)
+            SetDate(name, facts);
+    }
+
+    /// <summary>Gives a file the date of another one.</summary>
+    public void SetDate(string name, FileFacts facts)
+    {
         var (seconds, nanoseconds) = facts.ModifiedParts;
         Check(utimensat(_handle, Bytes(name), [seconds, nanoseconds, seconds, nanoseconds], AT_SYMLINK_NOFOLLOW), PathOf(name));
     }
@@ -202,9 +206,6 @@ internal sealed class OpenFolder : IDisposable
     private void SetPermissions(string name, uint permissions)
     {
         using var file = Open(name, O_PATH | O_NOFOLLOW) ?? throw Failure(PathOf(name));
-        var result = fchmodat(_handle, Bytes(ProcPath(file)), permissions, 0);
-        if (result != 0 && !_hasProc && Errno is ENOENT or ENOTDIR)
-            result = fchmodat(_handle, Bytes(name), permissions, 0);
-        Check(result, PathOf(name));
+        Check(fchmodat(_handle, Bytes(ProcPath(file)), permissions, 0), PathOf(name));
     }
 }

@@ -112,6 +112,8 @@ internal sealed record VolumeDirectory(string Name, string Path)
         var folder = Disk.Look(Path)!.Value;
         Discard();
         Disk.Make(IncomingRoot, folder);
+        // It is part of the data that may yet be kept.
+        Disk.SetDate(Path, folder);
         // Restored files would inherit it.
         if (Disk.AttributeOf(IncomingRoot, DefaultAcl) is not null)
             Disk.RemoveAttribute(IncomingRoot, DefaultAcl);

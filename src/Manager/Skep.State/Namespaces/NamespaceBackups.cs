@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using Skep.Wire;
 
 namespace Skep.State.Namespaces;
@@ -24,7 +25,7 @@ public sealed record NamespaceBackups(bool HasScheduler, IReadOnlyList<IReadOnly
         ]);
     }
 
-    private static Dictionary<string, string> Narrow(IReadOnlyDictionary<string, string> labels, string volume)
+    private static Dictionary<string, string> Narrow(MapField<string, string> labels, string volume)
     {
         var narrow = new Dictionary<string, string> { [VolumeLabel] = volume };
         foreach (var key in s_figures.Concat(s_failures))

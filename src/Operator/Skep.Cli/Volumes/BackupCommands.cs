@@ -140,13 +140,13 @@ internal static class BackupCommands
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, IReadOnlyList<string>? names, string? project, CancellationToken cancellation)
+    private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, string[]? names, string? project, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(work.Api, cancellation);
         if (project is not null)
         {
-            names = names is [_, ..] ? throw new CommandException("name either volumes or a project") : map.VolumesOf(project);
-            if (names.Count == 0)
+            names = names is [_, ..] ? throw new CommandException("name either volumes or a project") : [.. map.VolumesOf(project)];
+            if (names.Length == 0)
                 throw new CommandException($"no service of a project {project} has a named volume. See: skep volume ls");
         }
         else if (names is null or [])
@@ -158,7 +158,7 @@ internal static class BackupCommands
             var scheduled = await ClusterStorage.ExistsAsync(work.Api, cancellation) ? VolumeUse.Scheduled(map.Services) : [];
             names = [.. records.Keys.Where(used.Contains).Union(scheduled).Order(StringComparer.Ordinal)];
         }
-        if (names.Count == 0)
+        if (names.Length == 0)
             throw new CommandException("no volume has a place for backups yet: give a service x-backup after 'skep volume enable-backups', or type skep volume backup VOLUME --to STORAGE");
         var plans = new List<MovePlan>();
         await work.EachAsync(names.Where(name => !plans.Exists(plan => plan.Names.Contains(name))), name =>

@@ -3,7 +3,6 @@ using Skep.Cli.Deploy;
 using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Images;
-using Skep.View;
 using Skep.Volumes;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Scheduling;
