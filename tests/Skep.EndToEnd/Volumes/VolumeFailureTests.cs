@@ -1,0 +1,102 @@
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd.Volumes;
+
+/// <summary>Moves, backups and restores that fail half way.</summary>
+[Trait("Category", "long")]
+public sealed class VolumeFailureTests
+{
+    /// <summary>On h3 it acknowledges a write, and then fails.</summary>
+    private const string FailsOnH3 = """
+        services:
+          app:
+            image: box:1
+            command: [sh, -c, 'echo $$NODE >>/data/rows; test $$NODE != h3 && sleep 1d']
+            environment: { NODE: "{{.Node.Hostname}}" }
+            restart: always
+            stop_signal: SIGKILL
+            volumes: ["data:/data"]
+            deploy: { restart_policy: { delay: 1s }, placement: { constraints: [node.hostname==h4] } }
+        volumes: { data: {} }
+        """;
+
+    [Fact]
+    public async Task A_failed_move_brings_back_what_was_written_and_a_used_copy_is_never_overwritten()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("rows", FailsOnH3.Replace("{{.Node.Hostname}}", "unset", StringComparison.Ordinal));
+        await cluster.DockerAsync("service update -q --no-resolve-image --env-add NODE={{.Node.Hostname}} rows_app");
+        await cluster.RefusesAsync("is back on h4", "move rows_data h3 --yes");
+        Assert.Matches(@"\Aunset\nh4\n(h3\n)+h4\z", await cluster.ExecAsync("rows_app", "cat /data/rows"));
+
+        await cluster.VolumeAsync("move rows_data h2 --yes");
+        await File.WriteAllTextAsync($"{cluster.DataOf("rows_data", "h4")}/stray", "written on the old copy");
+        await cluster.RefusesAsync("h4 has other data", "move rows_data h4 --yes");
+        var moved = await cluster.VolumeAsync("move rows_data h4 --replace --yes");
+        Assert.Equal("rows", await cluster.ExecAsync("rows_app", "ls -A /data"));
+        await cluster.FollowAdviceAsync(moved, "to restore it:");
+        Assert.Equal("written on the old copy", await cluster.ExecAsync("rows_app", "cat /data/stray"));
+    }
+
+    [Fact]
+    public async Task A_service_that_fails_on_restored_data_gets_its_former_data_back()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4", "stop: false", "test ! -e /data/broken && sleep 1d"));
+        await cluster.EnableBackupsAsync("node:h2");
+        await cluster.ExecAsync("notes_app", "touch /data/broken");
+        await cluster.VolumeAsync("backup --yes");
+        await cluster.ExecAsync("notes_app", "rm /data/broken; echo good >/data/note");
+
+        await cluster.RefusesAsync("The former data is back", "restore notes_data --yes");
+        Assert.Equal("note good", await cluster.ExecAsync("notes_app", "echo $(ls -A /data) $(cat /data/note)"));
+    }
+
+    [Fact]
+    public async Task A_hanging_hook_times_out_and_blocks_no_other_volume()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4"));
+        await cluster.DeployAsync("slow", Projects.Notes("h4", "before: touch /tmp/began; sleep 1d, after: touch /tmp/ended, timeout: 1h"));
+        await cluster.EnableBackupsAsync("node:h2");
+        await cluster.ExecAsync("notes_app", "echo saved >/data/note");
+
+        string[] backup = ["-H", cluster.Socket, "volume", "backup", "slow_data", "--yes", "--image", cluster.Image];
+        using (var hanging = new BackgroundProgram(SkepTool.Program, backup))
+        {
+            await WaitForFileAsync("began");
+            await cluster.VolumeAsync("backup notes_data --yes");
+            await cluster.VolumeAsync("restore notes_data --yes");
+            hanging.MustRun();
+        }
+        // The command was killed, and its helper still runs the other hook.
+        await WaitForFileAsync("ended");
+
+        await cluster.DeployAsync("slow", Projects.Notes("h4", "before: sleep 1d, timeout: 2s"));
+        await cluster.RefusesAsync("'before' of slow_app timed out after 2", "backup slow_data --yes");
+
+        Task WaitForFileAsync(string name) => Eventually.SeeAsync($"/tmp/{name}", 120,
+            () => cluster.ExecAsync("slow_app", "ls /tmp"), files => files.Contains(name, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_move_that_is_killed_while_its_service_is_stopped_is_finished_through_another_manager()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4"));
+        await cluster.ExecAsync("notes_app", "echo kept >/data/note");
+        using (new BackgroundProgram(SkepTool.Program, ["-H", cluster.Socket, "volume", "move", "notes_data", "h3", "--yes", "--image", cluster.Image]))
+        {
+            await Eventually.SeeAsync("the pause", 120, () => cluster.DockerAsync("service ls -q --filter label=skep.volume.pause"),
+                paused => paused.Length > 0);
+        }
+        await cluster.Hosts.Kill("h1", VolumeCluster.IsStock ? "dockerd" : "skepd");
+        cluster.Manager = "h2";
+        await Eventually.SeeAsync("a new leader", 60, () => cluster.TrySkepAsync("volume ls"), result => result.ExitCode == 0);
+
+        await cluster.VolumeAsync("move notes_data h3 --yes");
+        Assert.Equal("h3", (await cluster.ContainerAsync("notes_app")).Host);
+        Assert.Equal("kept", await cluster.ExecAsync("notes_app", "cat /data/note"));
+    }
+}
