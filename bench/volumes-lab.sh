@@ -85,19 +85,22 @@ ask() {
     esac
 }
 
-# KIND MEGABYTES: rows of 1 KB, each with a content that follows from its number; or 50 files of random bytes for each megabyte.
+# KIND MEGABYTES [FILES]: rows of 1 KB, each with a content that follows from its number; or files of random bytes, by
+# default 50 for each megabyte.
 fill() {
     local rows=$(($2 * 900)) tables='create table written (id bigint primary key, sum text); create table big (id int primary key, n int, filler text);'
+    local files=${3:-$(($2 * 50))} size
+    size=$(($2 * 1024000 / files))
     case $1 in
         postgres) echo "$tables insert into big select i, 0, repeat(md5(i::text), 32) from generate_series(1, $rows) i; vacuum; checkpoint;" ;;
         mariadb) echo "$tables insert into big select seq, 0, repeat(md5(seq), 32) from seq_1_to_$rows;" ;;
-        files) for ((d = 0; d < $2 / 20; d++)); do
-            mkdir -p "$(data_of files h2)/big/$d"; head -c 20000k /dev/urandom | split -a 3 -b 20k - "$(data_of files h2)/big/$d/"
+        files) for ((d = 0; d < files / 1000; d++)); do
+            mkdir -p "$(data_of files h2)/big/$d"; head -c $((size * 1000)) /dev/urandom | split -a 3 -b "$size" - "$(data_of files h2)/big/$d/"
         done ;;
     esac | { statements=$(cat); quietly ask "$1" <<<"$statements"; }
     echo "$rows" >"$lab/$1/rows"
     contents "$1" >"$lab/$1/contents"
-    (($(wc -l <"$lab/$1/contents") >= $2 * 50)) || fail "$1 was not filled"
+    (($(wc -l <"$lab/$1/contents") >= (files < rows ? files : rows))) || fail "$1 was not filled"
 }
 
 # A checksum of each row or file that fill made.
