@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Docker;
+using Skep.Planning.Projects;
+using Skep.Planning.Specs;
 using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes;
@@ -21,6 +24,15 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
 
     /// <summary>The name of a kept copy; null for the volume itself.</summary>
     public string? Kept { get; init; }
+
+    public string UsedBy => this switch
+    {
+        { Services.Count: > 0 } => string.Join(", ", Services) + (VolumeLabels.IsFiles(Volume) ? " (shipped folder)" : ""),
+        { Volume: NodeStorage.Volume } => "the backups of other volumes",
+        { Kept: not null } => $"nobody: {Kept}",
+        { IsCopy: true } => "nobody: an old copy",
+        _ => "nobody",
+    };
 
     public JsonObject ToJson() => new()
     {
@@ -54,7 +66,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     {
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
         var records = await new VolumeRecordStore(api).ReadAllAsync(cancellation);
-        var used = VolumeUse.Of(await api.ListAsync<Types.Service>("/services", cancellation),
+        var used = UsesOf(await api.ListAsync<Types.Service>("/services", cancellation),
             await api.ListAsync<Types.Task>("/tasks", cancellation), nodes, records);
         var unused = records.Values.Where(record => !used.Any(use => (use.Volume, use.Node) == (record.Volume, record.NodeId)));
         List<VolumeUse> uses = [.. used, .. unused.Select(record => new VolumeUse(record.Volume, record.NodeId, []))];
@@ -74,9 +86,34 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
             + "After upgrading skep, run: skep image up", records);
     }
 
+    /// <summary>Named volumes, and those that skep deploy names: an image's volumes and shipped folders.</summary>
+    public static List<VolumeUse> UsesOf(IReadOnlyList<Types.Service> services, IReadOnlyList<Types.Task> tasks,
+        IReadOnlyList<Types.Node> nodes, IReadOnlyDictionary<string, VolumeRecord> records)
+    {
+        var placed = tasks.Where(task => task.NodeID.Length > 0).ToLookup(task => task.ServiceID);
+        // They have no record. While a service has no task, its last one shows where they are.
+        IEnumerable<Types.Task> TasksOf(Types.Service service) => placed[service.ID].Any(task => task.IsWanted())
+            ? placed[service.ID].Where(task => task.IsWanted())
+            : placed[service.ID].OrderByDescending(task => task.CreatedAt).Take(1);
+        var unnamed =
+            from service in services
+            where !service.Spec.IsOneOff()
+            from mount in service.Spec.Mounts()
+            where VolumeLabels.IsUnprotected(mount) || (mount.Type == "volume" && VolumeLabels.IsFiles(mount.Source))
+            from task in TasksOf(service)
+            let volume = mount.Source.Replace(VolumeLabels.Slot, $"{task.Slot}", StringComparison.Ordinal)
+            select new VolumeUse(volume, task.NodeID, [service]);
+        return
+        [
+            .. VolumeUse.Of(services, tasks, nodes, records).Concat(unnamed)
+                .GroupBy(use => (use.Volume, use.Node))
+                .Select(same => same.First() with { Services = [.. same.SelectMany(use => use.Services).Distinct()] }),
+        ];
+    }
+
     public static VolumeList Of(IReadOnlyList<VolumeUse> uses, IReadOnlyDictionary<string, NodeVolumes> said,
         IReadOnlyDictionary<string, string> names, IReadOnlyDictionary<string, BackupState> saved, string unknown,
-        IReadOnlyDictionary<string, Docker.VolumeRecord>? records = null)
+        IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
         var users = uses.ToDictionary(use => (use.Volume, use.Node), use => (IReadOnlyList<string>)[.. use.Services.Select(service => service.Spec.Name).Order(StringComparer.Ordinal)]);
         var found = said.SelectMany(node => node.Value.Volumes, (node, volume) => (Node: node.Key, Volume: volume)).ToDictionary(volume => (volume.Volume.Volume, volume.Node), volume => volume.Volume);
@@ -103,9 +140,11 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     {
         TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "CURRENT", "USED BY"], Rows.Select(row => new[]
         {
-            row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?", row.Services.Count == 0 ? "" : Ago(row.Backup?.Saved), row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
+            row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?",
+            row.Services.Count == 0 || VolumeLabels.IsFiles(row.Volume) ? "" : Ago(row.Backup?.Saved),
+            row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
             row.IsCurrent switch { true => row.IsIncomplete ? "incomplete" : "yes", false => "no", null => "" },
-            row.Services.Count > 0 ? string.Join(", ", row.Services) : row.Volume == NodeStorage.Volume ? "the backups of other volumes" : row.Kept is not null ? $"nobody: {row.Kept}" : row.IsCopy ? "nobody: an old copy" : "nobody",
+            row.UsedBy,
         }));
         foreach (var (text, command) in Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? []).Distinct())
             Console.WriteLine($"{text}\n  -> {command}");
