@@ -81,6 +81,19 @@ public sealed class FollowRepositoriesTests
     [InlineData("gitea", "https://example.com/git/a/b.git", "https://example.com/git/api/v1/repos/a/b/statuses/c1")]
     public void Each_forge_has_its_address(string forge, string repository, string address) => Assert.Equal(address, ForgeStatus.AddressOf(forge, new(repository), "c1").AbsoluteUri);
 
+    [Fact]
+    public void A_long_note_ends_after_a_whole_word()
+    {
+        static string Words(int count) => string.Join(' ', Enumerable.Repeat("volume", count));
+        Assert.Equal(Words(71), FollowRepositories.Shorten(Words(71)));
+        Assert.Equal($"{Words(71)} ...", FollowRepositories.Shorten(Words(72)));
+        Assert.Equal($"{new string('x', 496)} ...", FollowRepositories.Shorten(new('x', 501)));
+    }
+
+    [Fact]
+    public void A_failure_names_the_leader_and_not_the_machine_of_its_reader() => Assert.Equal(
+        "docker is not installed on the leader (m1)", LeaderCommand.OnLeader("docker is not installed on this machine", "m1"));
+
     private sealed class Repositories : IRepositories
     {
         public ConcurrentQueue<ByteString> Looks { get; } = new();

@@ -1,3 +1,4 @@
+using System.Text;
 using Google.Protobuf;
 using Skep.Wire;
 using static Skep.Wire.FollowedRepository;
@@ -20,7 +21,7 @@ public interface IRepositories
 public sealed class FollowRepositories(IRepositories repositories, TimeProvider time) : IErrand
 {
     private const int AtOnce = 4;
-    private const int LongestWords = 500;
+    private const int MaxLabelLength = 500;
 
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
@@ -76,9 +77,21 @@ public sealed class FollowRepositories(IRepositories repositories, TimeProvider 
         }
     }
 
+    /// <summary>One line that fits a label. A longer text ends after its last whole word, with an ellipsis.</summary>
+    internal static string Shorten(string text)
+    {
+        const string Ellipsis = " ...";
+        var runes = text.Trim().EnumerateRunes().Where(rune => !Rune.IsControl(rune)).ToList();
+        if (runes.Count <= MaxLabelLength)
+            return string.Concat(runes).Trim();
+        var room = MaxLabelLength - Ellipsis.Length;
+        var end = runes.FindLastIndex(room, Rune.IsWhiteSpace);
+        return string.Concat(runes.Take(end > 0 ? end : room)).Trim() + Ellipsis;
+    }
+
     private static async Task NoteAsync(ErrandRun run, string id, params (string Name, string Value)[] labels)
     {
-        labels = [.. labels.Select(label => (label.Name, string.Concat(label.Value.EnumerateRunes().Where(rune => !System.Text.Rune.IsControl(rune)).Take(LongestWords)).Trim()))];
+        labels = [.. labels.Select(label => (label.Name, Shorten(label.Value)))];
         while (Find(run, id) is { } secret && labels.Any(label => (secret.Spec.Annotations.Label(label.Name) ?? "") != label.Value))
         {
             try

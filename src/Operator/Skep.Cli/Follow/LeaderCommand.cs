@@ -48,6 +48,10 @@ internal static class LeaderCommand
         });
     }
 
+    /// <summary>The messages of skep deploy are for a user at the same machine, and these are read elsewhere.</summary>
+    internal static string OnLeader(string message, string hostname) =>
+        message.Replace("this machine", $"the leader ({hostname})", StringComparison.Ordinal);
+
     private static FollowSettings? Read(string text)
     {
         try
@@ -118,7 +122,7 @@ internal static class LeaderCommand
         }
         catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException && !cancellation.IsCancellationRequested)
         {
-            return (null, e.Message.ReplaceLineEndings(" "), []);
+            return (null, OnLeader(e.Message.ReplaceLineEndings(" "), Environment.MachineName), []);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
