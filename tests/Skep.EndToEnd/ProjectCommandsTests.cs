@@ -33,6 +33,8 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
         Assert.Equal(["day_db.1@h2 | from db", "day_web.1@h1 | from web"], (await _shell.RunAsync("skep logs | sort")).Split('\n'));
         Assert.Equal("from web", await _shell.RunAsync("mkdir below; cd below; skep logs web.1"));
         Assert.Equal("piped", await _shell.RunAsync("echo piped | skep exec web cat"));
+        Assert.Equal("first", await _shell.RunAsync("skep exec --index 1 web echo first"));
+        await _shell.RefusesAsync("skep exec --index 2 web true", "day_web has no task 'day_web.2'. Running: day_web.1.");
         Assert.Equal("", await _shell.RunAsync("skep exec day_web cat <compose.yaml"));
         Assert.Equal("services:", await _shell.RunAsync("skep service cp compose.yaml web:/tmp/; skep exec web head -1 /tmp/compose.yaml"));
         await _shell.RefusesAsync("skep restart wbe", "no service wbe is deployed in day. It has: db, job, web");

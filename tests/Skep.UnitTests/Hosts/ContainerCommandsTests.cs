@@ -31,7 +31,7 @@ public sealed class ContainerCommandsTests
 
     [Theory]
     [InlineData("web.3", "web.3 is not running: its newest task is pending, and the last error was 'task: non-zero exit (1)'")]
-    [InlineData("web.4", "web has no task 'web.4'")]
+    [InlineData("web.4", "web has no task 'web.4'. Running: web.1, web.2. See: docker service ps web")]
     [InlineData("web.2.aaa1", "web has no task 'web.2.aaa1'")]
     public void What_does_not_run_says_why(string name, string why) => Assert.StartsWith(why, Assert.Throws<CommandException>(() => Choose(name).Running()).Message);
 
@@ -40,6 +40,16 @@ public sealed class ContainerCommandsTests
     [InlineData("eb", "no such service or task: eb. See: docker service ls")]
     public void A_compose_name_points_to_the_services_of_that_name(string name, string message) =>
         Assert.Equal(message, TaskChoice.NotFound(name, ["shop_web", "shop_db", "blog_web"]).Message);
+
+    [Fact]
+    public void An_index_chooses_a_slot()
+    {
+        var arguments = ExecCommand.Parse(SkepCommand.Create(), ["exec", "--index", "1", "web", "sh"]);
+        Assert.Equal(["exec", "c1", "sh"], ExecCommand.ForDocker(
+            arguments, Choose(ExecCommand.InSlot("web", arguments.GetValue<int?>("--index"))).Running().ContainerId!));
+        Assert.Equal("--index must be 1 or more", Assert.Throws<CommandException>(() => ExecCommand.InSlot("web", 0)).Message);
+        Assert.EndsWith("web.2 is a task", Assert.Throws<CommandException>(() => ExecCommand.InSlot("web.2", 1)).Message);
+    }
 
     [Fact]
     public void A_service_without_tasks_says_how_to_get_one() =>

@@ -29,6 +29,11 @@ internal static class ExecCommand
     public static Command Create(Option<string?> host)
     {
         var tty = new Option<bool>("--tty", "-t") { Description = "Allocate a pseudo-TTY" };
+        var index = new Option<int?>("--index")
+        {
+            Description = "Use the service's task in this slot, as web.2 does",
+            HelpName = "slot",
+        };
         var task = ContainerOptions.Task();
         var container = new ContainerOptions(host);
         var command = new Command(Name, """
@@ -48,6 +53,7 @@ internal static class ExecCommand
             User(),
             Workdir(),
             Variables(),
+            index,
             task,
             new Argument<string[]>("COMMAND") { Description = "The command and its arguments", Arity = ArgumentArity.OneOrMore },
         };
@@ -57,7 +63,7 @@ internal static class ExecCommand
             var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
             var flags = FlagsOf(arguments, isShortName: name != arguments.GetValue(task), IsTerminal);
             using var found = await container.FindAsync(
-                arguments, name, isInteractive: flags.Contains("--tty"), cancellation);
+                arguments, InSlot(name, arguments.GetValue(index)), isInteractive: flags.Contains("--tty"), cancellation);
             return await NodeDocker.RunAsync(found, ForDocker(arguments, found.Id, flags), cancellation);
         }));
         return command;
@@ -82,6 +88,16 @@ internal static class ExecCommand
         }
         return root.Parse(arguments);
     }
+
+    /// <param name="slot">The value of --index.</param>
+    internal static string InSlot(string name, int? slot) => slot switch
+    {
+        null => name,
+        < 1 => throw new CommandException("--index must be 1 or more"),
+        _ when name.Contains('.', StringComparison.Ordinal) =>
+            throw new CommandException($"--index needs a service, and {name} is a task"),
+        _ => $"{name}.{slot}",
+    };
 
     /// <summary>Short names have Compose's defaults. Full names keep docker's, on which scripts depend.</summary>
     internal static List<string> FlagsOf(ParseResult arguments, bool isShortName, bool isTerminal)

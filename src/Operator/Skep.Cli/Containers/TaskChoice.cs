@@ -11,6 +11,11 @@ namespace Skep.Cli.Containers;
 /// <param name="Tasks">The tasks, newest first.</param>
 internal sealed record TaskChoice(string Name, string ServiceId, string ServiceName, bool IsService, IReadOnlyList<ServiceTask> Tasks)
 {
+    private const int MaxNamedTasks = 5;
+
+    /// <summary>The names of the service's running tasks, for a user who has asked for another.</summary>
+    private IReadOnlyList<string> RunningNames { get; init; } = [];
+
     /// <exception cref="CommandException">Nothing has this name, or several tasks have ids that begin with it.</exception>
     public static async Task<TaskChoice> FindAsync(DockerApi api, string name, CancellationToken cancellation)
     {
@@ -56,8 +61,12 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
     internal static TaskChoice From(string name, string serviceId, string serviceName, IEnumerable<Types.Task> tasks)
     {
         var isService = !name.Contains('.', StringComparison.Ordinal);
-        return new TaskChoice(name, serviceId, serviceName, isService,
-            [.. tasks.Select(task => ServiceTask.From(task, serviceName)).Where(task => isService || task.IsCalled(name)).OrderByDescending(task => task.Created)]);
+        var all = tasks.OrderBy(task => task.Slot).Select(task => ServiceTask.From(task, serviceName)).ToList();
+        var meant = all.Where(task => isService || task.IsCalled(name)).OrderByDescending(task => task.Created);
+        return new(name, serviceId, serviceName, isService, [.. meant])
+        {
+            RunningNames = [.. all.Where(task => task.IsRunning).Select(task => task.Name).Distinct()],
+        };
     }
 
     /// <summary>The newest task that runs.</summary>
@@ -71,8 +80,14 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
 
     private string WhyNoneRuns()
     {
+        if (Tasks.Count == 0 && IsService)
+            return $"{ServiceName} has no tasks. If it is scaled to 0: docker service scale {ServiceName}=1";
         if (Tasks.Count == 0)
-            return IsService ? $"{ServiceName} has no tasks. If it is scaled to 0: docker service scale {ServiceName}=1" : $"{ServiceName} has no task '{Name}'. See: docker service ps {ServiceName}";
+        {
+            var more = RunningNames.Count > MaxNamedTasks ? $" and {RunningNames.Count - MaxNamedTasks} more" : "";
+            var running = string.Join(", ", RunningNames.Take(MaxNamedTasks).DefaultIfEmpty("none"));
+            return $"{ServiceName} has no task '{Name}'. Running: {running}{more}. See: docker service ps {ServiceName}";
+        }
         // The newest task of a failing service has often just been created. An older one says why the service fails.
         var error = Tasks.Select(task => task.Error).FirstOrDefault(error => error.Length > 0);
         return $"{Name} is not running: its newest task is "
