@@ -78,6 +78,10 @@ public sealed record DeployPlan
     /// <summary>Whether whoever approved the other plan has approved this one.</summary>
     public bool IsSameAs(DeployPlan other) => other is not null && Summary().SequenceEqual(other.Summary());
 
+    /// <summary>The removed services that a new one may be under another name: those with its image's repository.</summary>
+    internal IEnumerable<ServiceSpec> RenamedFrom(ServiceStep step) =>
+        Removed.Select(service => service.Spec).Where(spec => spec.Repository() == step.Spec.Repository());
+
     private IEnumerable<string> Summary() =>
     [
         .. Services.Where(step => step.IsChange).Select(step => $"{step.Action} {step.Name} {string.Join(' ', step.Changes)}"),

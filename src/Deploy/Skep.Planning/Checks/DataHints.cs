@@ -19,9 +19,8 @@ internal static class DataHints
         foreach (var step in plan.Services.Where(step => step is { Action: ServiceAction.Create, Wanted.Home: null }))
         {
             var targets = MountsOf(step.Spec).Select(mount => mount.Target).ToHashSet();
-            var renamed = plan.Removed.Select(service => service.Spec).Where(spec => spec.Repository() == step.Spec.Repository());
             var place = $"services.{step.Wanted.Key}.volumes";
-            foreach (var mount in renamed.SelectMany(MountsOf).Where(mount => targets.Contains(mount.Target)))
+            foreach (var mount in plan.RenamedFrom(step).SelectMany(MountsOf).Where(mount => targets.Contains(mount.Target)))
             {
                 yield return new(place, $"{mount.Target} starts empty. To keep the data of the removed service, mount a volume "
                     + $"with 'name: {UnprotectedHome.NameOf(mount)}' there", IsRefusal: false);

@@ -32,8 +32,7 @@ internal static class MountChecks
     /// <summary>A bind mount has no record, so nothing else notices that its data is left behind.</summary>
     private static IEnumerable<Finding> ReplacedBinds(ServiceStep step, DeployPlan plan, ClusterFacts cluster, PlanOptions options)
     {
-        var running = step.Present?.Spec
-            ?? plan.Removed.Select(service => service.Spec).FirstOrDefault(spec => spec.Repository() == step.Spec.Repository());
+        var running = step.Present?.Spec ?? plan.RenamedFrom(step).FirstOrDefault();
         if ((running ?? cluster.Releases.Current?.FindService(step.Name)?.Spec) is not { } former)
             yield break;
         var place = $"services.{step.Wanted.Key}.volumes";

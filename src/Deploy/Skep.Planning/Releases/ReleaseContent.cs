@@ -28,10 +28,12 @@ public static class ReleaseContent
         // Outside ToJson, because another node alone makes no new release.
         json["bindNodes"] = new JsonObject(deployment.Services.Where(service => service.BindNode is not null)
             .Select(service => KeyValuePair.Create(service.Key, (JsonNode?)service.BindNode)));
-        var withoutData = Pack(json);
         json["configData"] = new JsonObject(deployment.Configs.Where(config => config.Content.Length > 0)
             .Select(config => KeyValuePair.Create(config.Name, (JsonNode?)Convert.ToBase64String(config.Content))));
-        return Pack(json) is { Length: <= MaxBytesWithConfigs } packed ? packed : withoutData;
+        if (Pack(json) is { Length: <= MaxBytesWithConfigs } packed)
+            return packed;
+        json.Remove("configData");
+        return Pack(json);
     }
 
     public static bool AreEqual(Deployment? first, Deployment second) =>
