@@ -178,6 +178,33 @@ public sealed class ProjectFolderTests : IAsyncLifetime
         Assert.Contains("health check", broken.Err, StringComparison.Ordinal);
     }
 
+    /// <summary>Stock managers leave the containers of a removed job.</summary>
+    [Fact]
+    public async Task A_running_job_ends_when_it_is_removed_or_becomes_a_server_and_with_its_project()
+    {
+        static string Service(string name, string mode) =>
+            $$"""{{name}}: { image: "box:1", command: sleep 1d, stop_signal: SIGKILL, deploy: { mode: {{mode}} } }""";
+        async Task DeployAsync(params string[] services) =>
+            (await _folder.DeployAsync($"name: shop\nservices:\n  {string.Join("\n  ", services)}")).OrFail();
+        async Task<string> RunningAsync() => (await ShellAsync($$$"""
+            for h in h1 h2; do docker -H unix://{{{_cluster.Hosts.Folder}}}/$h/docker.sock ps --format '{{.Names}}'; done |
+                cut -d. -f1 | sort | xargs
+            """)).Out.Trim();
+        Task SeeAsync(string expected) => Eventually.SeeAsync(expected, 60, RunningAsync, running => running == expected);
+
+        await DeployAsync(
+            Service("all", "global-job"), Service("kept", "global-job"),
+            Service("one", "replicated-job"), Service("worker", "replicated-job"));
+        await SeeAsync("shop_all shop_all shop_kept shop_kept shop_one shop_worker");
+
+        await DeployAsync(Service("kept", "global-job"), Service("worker", "replicated"));
+        await SeeAsync("shop_kept shop_kept shop_worker");
+
+        string[] down = ["-H", _cluster.Peer.Socket(_cluster.Hosts), "down", "-p", "shop", "--yes", "--timeout", "60"];
+        (await Command.Run(SkepTool.Program, down, _folder.Timeout)).OrFail();
+        Assert.Equal("", await RunningAsync());
+    }
+
     private async Task<CommandResult> ShellAsync(string script) =>
         (await Command.Run("bash", ["-ec", $"cd {_folder.FullName}; {script}"], TimeSpan.FromMinutes(2))).OrFail();
 

@@ -20,6 +20,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void Fixed_sequences_hold() => Hold(11, 140);
 
     [Theory]
+    [InlineData(97)] // An undo removes a running job with stock managers.
     [InlineData(3441)] // New ports together with new constraints.
     [InlineData(3829)] // A job of a failed deployment still runs when the next one fails.
     [InlineData(6441)] // A job's node is lost before it starts.

@@ -59,8 +59,12 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             if (!tasks[job.ID].Any(task => task.IsRunning()))
                 return;
             if (context.Clock.GetElapsedTime(began) > options.Timeout)
+            {
+                // See StockJobs.
+                var stop = before.HasSkepManagers || job.Spec.IsGlobal() ? $"rm {job.Spec.Name}" : $"scale -d {job.Spec.Name}=0";
                 throw new CommandException($"the job {job.Spec.Name} is still running, so nothing was changed. "
-                    + $"Try again when it has ended, or stop it: docker service rm {job.Spec.Name}");
+                    + $"Try again when it has ended, or stop it: docker service {stop}");
+            }
             context.Progress.Waiting($"waiting until the last run of {job.Spec.Name} has ended");
         }
     }

@@ -160,6 +160,11 @@ internal sealed class Rollout(
     {
         if (!_removed.Add(service.ID))
             return;
+        if (!cluster.HasSkepManagers && service.Spec.IsJob())
+        {
+            writer.Written.Add(service.Spec.Name);
+            await new StockJobs(context, leases, timeout).StopAsync(service, cancellation);
+        }
         await writer.RemoveAsync(service.Spec.Name, service.ID, cancellation);
         context.Progress.Report($"removed {service.Spec.Name}");
     }

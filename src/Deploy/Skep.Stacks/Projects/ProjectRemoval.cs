@@ -104,10 +104,9 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
                 : [.. left];
             foreach (var service in next)
             {
+                if (!cluster.HasSkepManagers)
+                    await new StockJobs(context, leases, timeout).StopAsync(service, cancellation);
                 await leases.KeepAsync(cancellation);
-                if (!cluster.HasSkepManagers && service.Spec.Mode.ReplicatedJob is not null
-                    && cluster.Tasks[service.ID].Any(task => !task.HasEnded()))
-                    await StopJobAsync(service, leases, cancellation);
                 await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
                 left.Remove(service);
             }
@@ -116,16 +115,6 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             foreach (var service in next.Where(service => !service.Spec.IsFileService()))
                 context.Progress.Report($"removed {service.Spec.Name}");
         }
-    }
-
-    /// <summary>
-    /// Stock managers let the tasks of a removed job run on (seen with 20.10.24), but end those of an earlier run.
-    /// </summary>
-    private async Task StopJobAsync(Types.Service job, Leases leases, CancellationToken cancellation)
-    {
-        await _api.UpdateAsync<Types.ServiceSpec>(
-            $"/services/{job.ID}", spec => spec.Mode.ReplicatedJob!.TotalCompletions = 0, cancellation);
-        await UntilStoppedAsync([job.ID], job.Spec.Name, leases, cancellation);
     }
 
     /// <param name="services">Their IDs.</param>

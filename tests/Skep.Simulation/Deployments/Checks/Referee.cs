@@ -12,6 +12,9 @@ internal sealed class Referee
     private readonly Violated _violated;
     private readonly List<Command> _commands = [];
     private readonly HashSet<string> _everMounted = [];
+
+    /// <summary>The runs of jobs that a command has begun only to stop them, by service ID and iteration.</summary>
+    private readonly Dictionary<(string Service, ulong Iteration), Command> _emptyRuns = [];
     private readonly DataWatch _data;
     private readonly PlanChecks _plans;
     private readonly OutcomeChecks _outcomes;
@@ -25,6 +28,7 @@ internal sealed class Referee
         _plans = new(_data, violated);
         _outcomes = new(cluster, Releases, violated);
         cluster.ContainerStarting += _data.Starting;
+        cluster.ContainerStarting += CheckStart;
         cluster.ConfigCreated += Releases.ConfigCreated;
     }
 
@@ -108,10 +112,22 @@ internal sealed class Referee
         _lastWriter = command;
         if (write.Result is not { IsJob: true } job)
             return;
-        // Every write of a job starts it.
+        // Every write of a job begins a run. CheckStart verifies that an empty one starts no container.
+        if (write.EmptyRun is { } run)
+        {
+            _emptyRuns[run] = command;
+            return;
+        }
         var isAsked = !command.IsRollback && command.Target.Find(job.Name)?.Accepts(job) == true
-            && !command.ServiceWrites.Exists(earlier => earlier.Name == job.Name && earlier.Result is not null);
+            && !command.ServiceWrites.Exists(earlier => earlier.Name == job.Name && earlier is { Result: not null, EmptyRun: null });
         if (!isAsked)
             _violated(Invariant.NoJobAgain, $"{command} starts {job}");
+    }
+
+    private void CheckStart(Container container)
+    {
+        if (container.Task.Spec is { JobIteration: { } iteration } task
+            && _emptyRuns.TryGetValue((task.ServiceId, iteration), out var command))
+            _violated(Invariant.NoJobAgain, $"{command} starts {container} by stopping its job");
     }
 }

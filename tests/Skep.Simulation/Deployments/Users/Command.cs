@@ -20,7 +20,11 @@ internal enum Outcome
 
 /// <summary>A change of one of the project's services that the manager has accepted.</summary>
 /// <param name="Result">Null if the service was removed.</param>
-internal sealed record ServiceWrite(string Name, bool IsCreation, ServiceShape? Result);
+internal sealed record ServiceWrite(string Name, bool IsCreation, ServiceShape? Result)
+{
+    /// <summary>The run of a job that it has begun, if that has no completions and so only ends the former run.</summary>
+    public (string Service, ulong Iteration)? EmptyRun { get; init; }
+}
 
 /// <summary>One run of skep deploy or skep rollback: what was asked, what goes wrong, and what came of it.</summary>
 /// <param name="file">The file to deploy, or that of the release which a rollback must restore; null if there is no such release.</param>

@@ -153,7 +153,10 @@ internal sealed class SkepProcess(SimulatedCluster cluster, InMemoryApi api, Com
             && (old ?? now)?.Spec.Annotations.Labels.GetValueOrDefault(DockerLabels.Stack) == ComposeFile.Stack)
         {
             var write = new ServiceWrite(name!, IsCreation: old is null,
-                now is null ? null : ServiceShape.Of(now, cluster.State));
+                now is null ? null : ServiceShape.Of(now, cluster.State))
+            {
+                EmptyRun = now?.Spec.ReplicatedJob?.TotalCompletions == 0 ? (now.Id, now.JobStatus.JobIteration.Index) : null,
+            };
             ServiceWritten?.Invoke(write);
             command.ServiceWrites.Add(write);
         }
