@@ -17,6 +17,7 @@ internal static class PlanChecks
         .. EndedRollback(plan, cluster, options),
         .. MissingObjects(plan, cluster),
         .. Networks(plan, cluster),
+        .. AddressChecks.Of(plan, cluster),
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
