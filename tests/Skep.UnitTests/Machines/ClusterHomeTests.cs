@@ -38,10 +38,10 @@ public sealed class ClusterHomeTests : IDisposable
     [Fact]
     public void Without_a_choice_the_clusters_are_named()
     {
-        Assert.Contains("skep machine template create", Assert.Throws<CommandException>(() => Home.Chosen).Message, StringComparison.Ordinal);
+        Assert.Contains("skep machine template create", Assert.Throws<NoMachineException>(() => Home.Chosen).Message, StringComparison.Ordinal);
         Home.Save("a1", "local", MachineTemplate.Empty);
         Home.Save("b1", "local", MachineTemplate.Empty);
-        Assert.EndsWith("a1, b1", Assert.Throws<CommandException>(() => Home.Chosen).Message, StringComparison.Ordinal);
+        Assert.EndsWith("a1, b1", Assert.Throws<NoMachineException>(() => Home.Chosen).Message, StringComparison.Ordinal);
         Assert.EndsWith("a1, b1", Assert.Throws<CommandException>(() => Home.Use("c1")).Message, StringComparison.Ordinal);
         Home.Use("b1");
         File.Delete(Home.ConfigOf("b1"));

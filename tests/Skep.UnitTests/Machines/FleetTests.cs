@@ -36,7 +36,7 @@ public sealed class FleetTests : IDisposable
         _provider.Machines = [Up("mg0", 1, "other"), Up("mg0", 2, tag), Up("mg1", 3)];
         Assert.Equal(["2", "3"], (await _fleet.FindAsync(["mg[0:1]"], End)).Select(machine => machine.Id));
         Assert.Equal(["2"], (await _fleet.OwnAsync(End)).Select(machine => machine.Id));
-        var error = await Assert.ThrowsAsync<CommandException>(() => _fleet.FindAsync(["mg[0:20]"], End));
+        var error = await Assert.ThrowsAsync<NoMachineException>(() => _fleet.FindAsync(["mg[0:20]"], End));
         Assert.StartsWith("there are no machines mg2, mg3, ", error.Message, StringComparison.Ordinal);
         Assert.Contains("and 9 more", error.Message, StringComparison.Ordinal);
     }

@@ -28,7 +28,7 @@ internal sealed class ClusterHome(string folder)
     public string? Active => Read(Path.Combine(Root, "active"), "cluster") is { } name && File.Exists(ConfigOf(name)) ? name : null;
 
     /// <exception cref="CommandException">No cluster is chosen.</exception>
-    public string Chosen => Active ?? throw new CommandException(Names.Count == 0
+    public string Chosen => Active ?? throw new NoMachineException(Names.Count == 0
         ? "no machine template in this directory. To create one: skep machine template create NAME --driver digitalocean"
         : $"no machine template is selected. Run 'skep machine template use NAME' with one of: {string.Join(", ", Names)}");
 

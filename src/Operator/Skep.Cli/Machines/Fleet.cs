@@ -59,7 +59,7 @@ internal sealed class Fleet(string file, string cluster, IMachineDriver driver) 
         var missing = names.Where(name => !machines[name].Any()).ToList();
         return missing.Count == 0
             ? [.. names.Select(name => machines[name].OrderByDescending(machine => machine.Tags.Contains(tag)).First())]
-            : throw new CommandException($"there {(missing.Count == 1 ? "is no machine" : "are no machines")} {Shorten(missing)}. See: skep machine ls");
+            : throw new NoMachineException($"there {(missing.Count == 1 ? "is no machine" : "are no machines")} {Shorten(missing)}. See: skep machine ls");
     }
 
     public static IReadOnlyList<string> Names(IEnumerable<string> patterns) => [.. patterns.SelectMany(HostPattern.Expand).Select(target => target.Host).Distinct()];

@@ -130,7 +130,7 @@ internal static partial class MachineCommands
               skep machine rm --all
             """) { names, all };
         options.AddTo(command);
-        return command.Does(async (arguments, cancellation) =>
+        return command.Does(ServiceAdvice.Around(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var spec = fleet.Spec();
@@ -207,7 +207,7 @@ internal static partial class MachineCommands
             CommonOptions.TextOutput(isJson).WriteLine($"{Amounts.Say((found.Count, "machine"))} destroyed");
             if (isJson && !hasReported)
                 Console.WriteLine(new JsonObject { ["destroyed"] = new JsonArray([.. found.Select(machine => (JsonNode)machine.Name)]) }.ToJsonString());
-        });
+        }));
     }
 
     /// <summary>Whether nothing would be left of the cluster.</summary>

@@ -53,7 +53,7 @@ internal static class PowerCommands
             command.Add(options.Yes);
         command.Add(options.DryRun);
         command.Add(options.Json);
-        return command.Does(async (arguments, cancellation) =>
+        return command.Does(ServiceAdvice.Around(async (arguments, cancellation) =>
         {
             using var fleet = Fleet.Open(arguments.GetValue(options.DryRun));
             var machines = await fleet.FindAsync(arguments.GetValue(names)!, cancellation);
@@ -105,7 +105,7 @@ internal static class PowerCommands
                 output.WriteLine(machine.Name);
             });
             PrintJson();
-        });
+        }));
     }
 
     private static async Task ReportDataAsync(Fleet fleet, IEnumerable<Machine> machines, NodeAction action, NodeGuard guard, CancellationToken cancellation)

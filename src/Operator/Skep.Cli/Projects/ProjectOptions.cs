@@ -68,6 +68,25 @@ internal sealed class ProjectOptions(bool hasShortFile = true)
         return AreGiven(arguments) ? throw new CommandException($"{name.Name} cannot be used with -p or -f") : given;
     }
 
+    /// <summary>A service of the Compose file, in any profile.</summary>
+    /// <returns>Also null if there is no file, if it cannot be read, or if it is another project's.</returns>
+    public async Task<Compose.Model.Service?> FindServiceAsync(
+        ParseResult arguments, string project, string key, CancellationToken cancellation)
+    {
+        IEnumerable<string> Words(string name, Option<string[]> option) =>
+            (arguments.GetValue(option) ?? []).SelectMany(value => new[] { name, value });
+        try
+        {
+            string[] options = [.. Words("-f", _files), .. Words(VariableFiles.Option, _variables)];
+            var found = (await ComposeReader.LoadAsync(options, [key], cancellation)).Project;
+            return found.Name == project ? found.Services.GetValueOrDefault(key) : null;
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
+    }
+
     public static CommandException NoProject() =>
         new("no Compose file in this directory or above. Name the project with -p, or its file with --file");
 }

@@ -27,8 +27,9 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
             throw new CommandException($"the project {project} is not deployed. See: docker stack ls");
         if (names.Count == 0)
             return (project, services);
-        var named = names.Select(name => Match(project, name, services) ?? throw NotFound(project, name, services));
-        return (project, [.. named.Distinct()]);
+        if (names.FirstOrDefault(name => Match(project, name, services) is null) is { } missing)
+            throw await NotFoundAsync(project, missing, services, cancellation);
+        return (project, [.. names.Select(name => Match(project, name, services)!).Distinct()]);
     }
 
     /// <summary>
@@ -67,15 +68,27 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
             if (Match(project, string.Join('.', parts[..count]), services) is { } service)
                 return string.Join('.', [service.Spec.Name, .. parts[count..]]);
         }
-        return isChosen && !await IsTaskAsync(name, cancellation) ? throw NotFound(project, name, services) : name;
+        return isChosen && !await IsTaskAsync(name, cancellation)
+            ? throw await NotFoundAsync(project, name, services, cancellation)
+            : name;
     }
 
     internal static Types.Service? Match(string project, string name, IReadOnlyList<Types.Service> services) =>
         services.FirstOrDefault(service => service.Spec.Name == ClusterName.Of(project, name))
         ?? services.FirstOrDefault(service => service.Spec.Name == name);
 
-    private static CommandException NotFound(string project, string name, IEnumerable<Types.Service> services)
+    private async Task<CommandException> NotFoundAsync(
+        string project, string name, IEnumerable<Types.Service> services, CancellationToken cancellation)
     {
+        if (await options.FindServiceAsync(arguments, project, name, cancellation) is { } service)
+        {
+            var profile = service.Profiles?.EnumerateArray().Select(profile => $"{profile}").FirstOrDefault();
+            return new($"{name}{(profile is null ? "" : $" (profile {profile})")} is in the Compose file, but is not deployed. "
+                + $"Deploy it first: skep deploy {name}")
+            {
+                Details = profile is null ? [] : ["For a service that only skep run starts, set deploy.replicas to 0"],
+            };
+        }
         var names = services.Select(service => service.Spec).Where(spec => !spec.IsFileService() && !spec.IsOneOff())
             .Select(spec => ProjectServices.ShortName(project, spec.Name))
             .Order(StringComparer.Ordinal);
