@@ -38,6 +38,7 @@ internal static partial class ContainerTranslation
             Secrets = [],
             Healthcheck = service.Healthcheck is { } check ? HealthOf(check) : null,
         };
+        MisreadVariables.Note(context);
         if (service.Entrypoint is [] && !context.IsLegacy)
             ClearEntrypoint(context, spec);
         if (service.Dns is not null || service.DnsSearch is not null || service.DnsOpt is not null)

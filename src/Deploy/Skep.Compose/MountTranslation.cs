@@ -81,8 +81,21 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         return nested;
     }
 
+    /// <summary>Compose reads d:/data as one Windows path, which is the target, or with :ro behind it the source.</summary>
+    private char? DriveOf(Mounted mounted) =>
+        (mounted.Source.Length == 0 ? mounted.Target : mounted.Source) is [var letter, ':', '/', ..]
+        && (mounted.Source.Length == 0 || !mounted.Target.Contains('/', StringComparison.Ordinal))
+        && context.Service.Platform?.StartsWith("windows", StringComparison.Ordinal) != true
+            ? letter
+            : null;
+
     private void Add(Mounted mounted, List<string> targets)
     {
+        if (DriveOf(mounted) is { } drive)
+        {
+            context.Refuse("volumes", $"Compose takes {drive}: for a Windows drive. Give the volume {drive} a longer name");
+            return;
+        }
         switch (mounted.Type, mounted.Type == "bind" ? context.Folders.Find(mounted.Source) : null)
         {
             case (_, ShippedPath shipped):
@@ -120,6 +133,8 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             mount.Source = volume.Name;
             // A driver of its own, or a share on the network, is on every node.
             var isShared = volume.Driver is { Length: > 0 } and not "local" || volume.DriverOpts?.GetValueOrDefault("type") is { } type && type.StartsWith("nfs", StringComparison.Ordinal) || volume.DriverOpts?.GetValueOrDefault("type") == "cifs";
+            if (volume is { Name.Length: 1, Driver: null or "" or "local" })
+                context.Refuse("volumes", $"Docker needs at least two characters in a volume's name. Rename {volume.Name}");
             if (!isShared)
                 _data.Add(volume.Name);
             if (volume.External && !isShared)

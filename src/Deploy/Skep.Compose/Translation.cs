@@ -7,6 +7,9 @@ namespace Skep.Compose;
 /// <summary>Makes of a Compose project what a cluster runs. Nothing changes its meaning without a word about it.</summary>
 public static class Translation
 {
+    /// <summary>The top-level key that lists the folders that are data, whatever they hold.</summary>
+    public const string DataFoldersKey = "x-data-folders";
+
     /// <param name="state">Null for a cluster that knows nothing of the project.</param>
     public static Deployment Of(Project project, IProjectFiles files, ProjectState? state = null)
     {

@@ -30,6 +30,12 @@ public sealed class ComposeExtensionsTests
     }
 
     [Fact]
+    public void Data_folders_under_a_service_are_refused() => Assert.Equal(
+        "services.web.x-data-folders belongs at the top level of the file, beside services",
+        Assert.Throws<FormatException>(() => ComposeExtensions.Add(
+            Project.Parse("""{ "services": { "web": {} } }"""), "services:\n  web:\n    x-data-folders: [up]\n")).Message);
+
+    [Fact]
     public void What_is_no_list_is_refused() =>
         Assert.Contains("services.web.x-ports must be a list", Assert.Throws<FormatException>(() => ComposeExtensions.Add(Project.Parse("""{ "services": { "web": {} } }"""), "services:\n  web:\n    x-ports: app.example.com\n")).Message, StringComparison.Ordinal);
 }

@@ -13,6 +13,8 @@ namespace Skep.UnitTests.Compose;
 /// <summary>Which mounted paths are code and which are data, and how each reaches the container.</summary>
 public sealed class ProjectFoldersTests
 {
+    private const string UploadsVolume = """, "volumes": { "uploads": { "name": "shop_uploads" } }""";
+
     private readonly FakeProject _project = new();
 
     [Theory]
@@ -256,6 +258,56 @@ public sealed class ProjectFoldersTests
         _project.State = _project.State with { Images = new Dictionary<string, ImageSettings?>() };
         Assert.Equal(VersionOf(first), VersionOf(_project.Translate(Service("redis"))));
     }
+
+    [Fact]
+    public void A_named_volume_and_a_folder_of_its_name_are_two_volumes()
+    {
+        var both = _project.Deploy(WithFolderAndVolume("/named"), UploadsVolume);
+        Assert.DoesNotContain(both.Findings, finding => finding.IsRefusal);
+        Assert.Collection(MountsOf(both.Services[0]),
+            folder => Assert.Matches("^volume shop_uploads.+ /folder$", folder),
+            named => Assert.Equal("volume shop_uploads /named", named));
+    }
+
+    [Fact]
+    public void A_new_named_volume_that_would_be_a_deployed_folder_is_refused()
+    {
+        _project.Deploy(Service("web", "uploads:/folder"));
+        var refusal = Assert.Single(_project.Translate(WithFolderAndVolume("/named"), UploadsVolume).Findings, one => one.IsRefusal);
+        Assert.Equal("the volume uploads and the folder uploads are both shop_uploads in the cluster. Rename the volume", refusal.Text);
+    }
+
+    [Theory]
+    [InlineData("/named")]
+    [InlineData("/moved")]
+    public void A_volume_that_an_earlier_release_made_of_both_stays_one(string target)
+    {
+        Run("""
+            { "Mounts": [{ "Type": "volume", "Source": "shop_uploads", "Target": "/folder" },
+                { "Type": "volume", "Source": "shop_uploads", "Target": "/named" }] }
+            """);
+        var deployment = _project.Translate(WithFolderAndVolume(target), UploadsVolume);
+        Assert.Equal(["volume shop_uploads /folder", $"volume shop_uploads {target}"], MountsOf(deployment.Services[0]));
+        Assert.False(Assert.Single(deployment.Findings).IsRefusal);
+    }
+
+    /// <summary>The first two are what Compose makes of d:/data and d:/data:ro.</summary>
+    [Theory]
+    [InlineData("""{ "type": "volume", "target": "d:/data" }""", "Compose takes d: for a Windows drive. Give the volume d a longer name")]
+    [InlineData("""{ "type": "bind", "source": "d:/data", "target": "ro" }""", "Compose takes d: for a Windows drive. Give the volume d a longer name")]
+    [InlineData("""{ "type": "volume", "source": "data", "target": "/data" }""", "Docker needs at least two characters in a volume's name. Rename d")]
+    public void A_volume_name_of_one_letter_is_refused(string mount, string refusal)
+    {
+        var deployment = _project.Translate(
+            $$""" "web": { "image": "web:1", "volumes": [{{mount}}] }""", """, "volumes": { "data": { "name": "d" } }""");
+        Assert.Equal(refusal, Assert.Single(deployment.Findings).Text);
+        Assert.True(deployment.Findings[0].IsRefusal);
+    }
+
+    private static string WithFolderAndVolume(string target) => $$"""
+        "web": { "image": "web:1",
+            "volumes": [{{Bind("uploads:/folder")}}, { "type": "volume", "source": "uploads", "target": "{{target}}" }] }
+        """;
 
     private static IEnumerable<string> MountsOf(WantedService service) =>
         service.Spec.Mounts().Select(mount => $"{mount.Type} {mount.Source} {mount.Target}{(mount.ReadOnly ? " ro" : "")}");

@@ -34,8 +34,7 @@ internal sealed partial class FolderVolumes(Project project, IEnumerable<string>
                 from service in project.Services
                 from mounted in service.Value.Volumes ?? []
                 where mounted.Type == "volume" && project.Volumes!.GetValueOrDefault(mounted.Source)?.Name == folder.Volume
-                let running = state.Last(ClusterName.Of(project.Name, service.Key))
-                select (service.Key, mounted.Source, IsNew: running?.TaskTemplate.Sources().Contains(folder.Volume) != true);
+                select (service.Key, mounted.Source, IsNew: !IsDeployed(service.Key, mounted, folder.Volume));
             foreach (var (key, source, isNew) in users)
             {
                 Action<string, string> report = isNew ? findings.Refuse : findings.Note;
@@ -43,6 +42,15 @@ internal sealed partial class FolderVolumes(Project project, IEnumerable<string>
                     $"the volume {source} and the folder {folder.Name} are both {folder.Volume} in the cluster. Rename the volume");
             }
         }
+    }
+
+    /// <summary>Whether a service has the named volume already. It may have the same one only for the folder.</summary>
+    private bool IsDeployed(string key, Mounted named, string volume)
+    {
+        bool IsOfFolder(string target) => project.Services[key].Volumes!.Any(mounted => mounted.Type == "bind"
+            && $"{target}/".StartsWith($"{mounted.Target.TrimEnd('/')}/", StringComparison.Ordinal));
+        return state.Last(ClusterName.Of(project.Name, key))?.Mounts()
+            .Any(mount => mount.Source == volume && (mount.Target == named.Target || !IsOfFolder(mount.Target))) == true;
     }
 
     private static string PlainName(Project project, string folder) =>

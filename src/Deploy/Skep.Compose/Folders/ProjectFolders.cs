@@ -8,8 +8,7 @@ namespace Skep.Compose.Folders;
 /// <summary>Decides for each mounted path of a project whether it is code or data. A choice in the cluster stands.</summary>
 internal sealed class ProjectFolders
 {
-    /// <summary>Lists the folders that are data, whatever they hold.</summary>
-    public const string DataKey = "x-data-folders";
+    private const string DataKey = Translation.DataFoldersKey;
 
     /// <summary>Git keeps no empty folder.</summary>
     private static readonly string[] s_placeholders = [".gitkeep", ".keep", ".gitignore", ".placeholder", ".empty", ".DS_Store"];
@@ -93,7 +92,10 @@ internal sealed class ProjectFolders
     /// <summary>Compose mounts an empty folder for a missing path. Here, one checkout would do that to everybody's code.</summary>
     private void CheckMissing(MountedPath path, IGrouping<string, Use> uses, Findings findings)
     {
-        foreach (var use in uses.Where(use => (path is ShippedPath || use.HasShippedFiles) && Look(uses.Key) is null))
+        var asCode = uses.Where(use => path is ShippedPath || use.HasShippedFiles).ToList();
+        if (asCode.Count == 0 || Look(uses.Key) is not null)
+            return;
+        foreach (var use in asCode)
         {
             var (place, problem) = ($"services.{use.Key}.volumes", $"{path.Name} does not exist here");
             if (use.HasShippedFiles)

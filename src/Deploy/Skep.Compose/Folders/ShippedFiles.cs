@@ -31,7 +31,7 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         if (shipped.Content.Problem is { } problem)
         {
             context.Refuse("volumes", $"{name} cannot be shipped, because {problem}. Put it into the image, or list it "
-                + $"under {ProjectFolders.DataKey} and copy it with skep volume import");
+                + $"under {Translation.DataFoldersKey} and copy it with skep volume import");
             return;
         }
         if (context.IsLegacy)
@@ -43,7 +43,7 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         {
             context.Note("volumes", shipped.Content.IsFolder
                 ? $"{name} is taken for code, so it is read-only and edits are deployed. Add :ro to confirm that. If the "
-                    + $"service writes there, add this at the top level: {ProjectFolders.DataKey}: [{Listed(name)}]"
+                    + $"service writes there, add this at the top level: {Translation.DataFoldersKey}: [{Listed(name)}]"
                 : $"{name} is read-only. Add :ro to confirm that. If the service writes to it, mount its folder instead");
         }
         var below = nested.Where(path => path.StartsWith($"{target}/", StringComparison.Ordinal))
@@ -136,7 +136,7 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         if (shipped.Content.IsFolder)
         {
             context.Note("volumes", $"until the service changes, the image's files show in {mounted.Target}, and what it writes "
-                + $"there is lost with its task. Then {shipped.Name} is read-only, unless you list it under {ProjectFolders.DataKey}");
+                + $"there is lost with its task. Then {shipped.Name} is read-only, unless you list it under {Translation.DataFoldersKey}");
         }
         foreach (var file in shipped.Content.Files.Take(MaxConfigs + 1))
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Skep.Compose;
 using Skep.Compose.Model;
 using YamlDotNet.RepresentationModel;
 
@@ -22,6 +23,9 @@ internal static class ComposeExtensions
         {
             if (stream.Documents[0].RootNode["services"][name] is not YamlMappingNode { Children: var settings })
                 continue;
+            if (settings.ContainsKey(Translation.DataFoldersKey))
+                throw new FormatException(
+                    $"services.{name}.{Translation.DataFoldersKey} belongs at the top level of the file, beside services");
             if (settings.TryGetValue(Ports, out var addresses))
                 service.Addresses = Words(addresses) ?? throw new FormatException(
                     $"services.{name}.{Ports} must be a list, such as {Ports}: [\"app.example.com:8000/https\"]");

@@ -36,7 +36,10 @@ internal sealed record ComposeProbe(IReadOnlyDictionary<string, string> Variable
             [.. command, "--project-directory", folders[0], "-p", "probe", "-f", "-", "config", "--format", "json"],
             project.ToJsonString(), cancellation);
         if (code != 0)
-            throw new CommandException($"docker compose refuses this project: {ComposeOutput.Error(errors)}");
+        {
+            throw new CommandException(
+                VariableFiles.EncodingFault(errors) ?? $"docker compose refuses this project: {ComposeOutput.Error(errors)}");
+        }
 
         var service = JsonNode.Parse(ComposeOutput.Unescape(output))!["services"]!["probe"]!;
         var variables = (service["environment"]?.AsObject() ?? [])

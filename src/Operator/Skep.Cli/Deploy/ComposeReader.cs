@@ -109,6 +109,8 @@ internal static class ComposeReader
         var (code, output, errors) = await compose.RunAsync([.. command, "config", .. arguments], sources.Input, cancellation);
         if (code == 0)
             return (ComposeOutput.Unescape(output), ComposeOutput.Warnings(errors));
+        if (VariableFiles.EncodingFault(errors) is { } encoding)
+            throw new CommandException(encoding);
         var cause = FirstFault(sources, SourceFaults.Loud) is { } fault ? $"{fault}. It says: " : "";
         throw new CommandException(
             $"docker compose refuses this project: {cause}{ComposeOutput.Error(errors)}{compose.UpgradeAdvice}");

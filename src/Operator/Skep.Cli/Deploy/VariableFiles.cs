@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using Skep.Client;
 using Skep.Compose;
 
 namespace Skep.Cli.Deploy;
 
 /// <summary>The files with variables for a project, as docker compose can read them: UTF-16 and old ends of lines become usual text, in copies that go again.</summary>
-internal sealed class VariableFiles : IDisposable
+internal sealed partial class VariableFiles : IDisposable
 {
     public const string Option = "--env-file";
 
@@ -35,6 +36,17 @@ internal sealed class VariableFiles : IDisposable
         }
     }
 
+    /// <summary>
+    /// Explains Compose's error about a file that no copy can stand in for, such as an env_file. That error quotes the
+    /// file's first line, which may hold a password.
+    /// </summary>
+    /// <returns>Null if the error has another cause.</returns>
+    public static string? EncodingFault(string errors) =>
+        UnreadableFile().Match(errors).Groups["path"].Value is var path && File.Exists(path)
+        && File.ReadAllBytes(path) is [0xff, 0xfe, ..] or [0xfe, 0xff, ..] or [_, 0, _, 0, ..] or [0, _, 0, _, ..]
+            ? $"{path} is in UTF-16, which docker compose cannot read. Save the file as UTF-8"
+            : null;
+
     public void Dispose() => _copies.ForEach(File.Delete);
 
     /// <returns>The file, or its copy.</returns>
@@ -55,4 +67,7 @@ internal sealed class VariableFiles : IDisposable
         File.WriteAllText(copy, text);
         return copy;
     }
+
+    [GeneratedRegex(@"failed to (read|load) (env file )?(?<path>.+?): line \d+: ")]
+    private static partial Regex UnreadableFile();
 }
