@@ -110,6 +110,7 @@ public sealed class FromComposeTests(SecondCluster second) : SecondClusterTest(s
 
         await _shell.RunAsync($"skep down --yes; mkdir other; echo new >other/only; {import} --replace old_imported other");
         Assert.Equal("only", await _shell.RunAsync($"ls -A {volume}"));
+        await _shell.RunAsync($"test -s {volume}/../../skep-volumes_kept/_data/old_imported/kept-*/PG_VERSION");
     }
 
     private static string Project(string data, string web) => $$"""

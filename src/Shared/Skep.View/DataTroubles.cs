@@ -101,7 +101,7 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
     {
         if (service.Labels?.GetValueOrDefault(VolumeLabels.Restoring) is { } restored)
             yield return About(service, "critical", $"{service.Name} is stopped until the restore of {restored} is complete.",
-                $"if the restore was interrupted, `skep volume restore {restored}`");
+                $"if the restore was interrupted, repeat it with the same options; `skep volume restore {restored}` takes the newest backup");
         if (!hasScheduler && VolumeLabels.HasSchedule(service.Labels))
             yield return About(service, "warning",
                 $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", $"`{VolumeLabels.UpCommand}`");

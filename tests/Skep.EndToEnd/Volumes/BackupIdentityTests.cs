@@ -36,6 +36,7 @@ public sealed class BackupIdentityTests
         await cluster.VolumeAsync("restore mail_data --to h2 --yes");
         await cluster.DeployAsync("mail", Projects.Notes(host: null));
         Assert.Equal("hello", await cluster.ExecAsync("mail_app", "cat /data/inbox"));
+        Assert.Contains("another cluster's", await cluster.VolumeAsync("snapshots mail_data"), StringComparison.Ordinal);
 
         await cluster.DeployAsync("notes", Projects.Notes("h4", "keep: 1"));
         await cluster.ExecAsync("notes_app", "echo initialized >/data/note");

@@ -52,6 +52,34 @@ public sealed class BackupStorageTests
     }
 
     [Fact]
+    public async Task A_volume_with_its_own_storage_keeps_its_password_through_other_storages()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        using var s3 = await StorageServer.S3Async(cluster);
+        await cluster.DeployAsync("notes", Projects.Notes("h4"));
+        await cluster.ExecAsync("notes_app", "echo one >/data/note");
+        Assert.Contains("only the cluster has the password", await cluster.VolumeAsync($"backup notes_data --yes --to {s3.Options}"), StringComparison.Ordinal);
+        var first = Assert.Single(await cluster.SnapshotsAsync("notes_data"));
+
+        await cluster.RefusesAsync("connection refused", $"backup notes_data --yes --to rest:http://{cluster.Hosts.Address("h254")}:8001/");
+        Assert.Equal([first], await cluster.SnapshotsAsync("notes_data"));
+        await cluster.VolumeAsync("backup notes_data --yes --to node:h2");
+        await cluster.VolumeAsync($"rm notes_data --yes --snapshot {Assert.Single(await cluster.SnapshotsAsync("notes_data"))}");
+        Assert.Contains("has no backup", (await cluster.TrySkepAsync("why notes_app")).Out, StringComparison.Ordinal);
+
+        await cluster.VolumeAsync($"backup notes_data --yes --to {s3.Options} --key-file {cluster.KeyFile}");
+        Assert.Contains(first, await cluster.SnapshotsAsync("notes_data"));
+        Assert.Contains("RESTIC_PASSWORD=", await File.ReadAllTextAsync(cluster.KeyFile), StringComparison.Ordinal);
+
+        // A volume without a backup does not block the restore of its service's other one.
+        await cluster.DeployAsync("notes", Projects.Notes("h4").Replace("\"data:/data\"", "data:/data, more:/more", StringComparison.Ordinal)
+            .Replace("data: {}", "data: {}, more: {}", StringComparison.Ordinal));
+        await cluster.ExecAsync("notes_app", "echo two | tee /data/note >/more/note");
+        Assert.Contains("notes_more has no backup", await cluster.VolumeAsync("restore notes_data --yes"), StringComparison.Ordinal);
+        Assert.Equal("one\ntwo", await cluster.ExecAsync("notes_app", "cat /data/note /more/note"));
+    }
+
+    [Fact]
     public async Task A_project_is_restored_from_one_moment_and_the_restore_can_be_undone()
     {
         await using var cluster = await VolumeCluster.StartAsync();

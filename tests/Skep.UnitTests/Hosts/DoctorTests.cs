@@ -63,6 +63,11 @@ public sealed class DoctorTests
         ["a constraint that nobody meets"] = (seen => Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { Impossible = ["rack==large"] }] }), "web", "rack==large", "--constraint-add 'node.labels.rack==large' web"),
         ["data that nothing saves"] = (seen => Volume(seen, []), "data", "no backup is configured for db_data", "skep volume backup db_data"),
         ["an old backup"] = (seen => Volume(seen, new() { ["db_data"] = Now.AddDays(-12) }), "db_data", "last backup was on 2026-12-05", "skep volume backup db_data"),
+        ["an anonymous volume beside a backup"] = (
+            seen => Cluster(Volume(seen, new() { ["db_data"] = Now }), cluster => cluster with
+            {
+                Services = [.. cluster.Services.Select(service => service with { UnnamedVolumes = ["/cache"] })],
+            }), "web", "at /cache is in no backup", "named volume"),
         ["a service stopped for its data"] = (seen => Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { StoppedSince = Now.AddHours(-1) }] }), "web", "did not finish", "repeat that command"),
         ["data in another site"] = (seen => Tasks(Node(Node(seen, "w1", Site("ams")), "w2", Site("fra")), Task("db", "w1"), Task("web", "w2")), "web", "1 of its 2 tasks run in fra", "node.labels.site==ams web"),
     };

@@ -29,6 +29,7 @@ public sealed class BackupIdentityTests
         Assert.True(Of($"{Saved}|size=5242880", s_legacy).Knows(Volume("any")));
         Assert.NotNull(Of($"{Saved}|size=5242880", s_legacy).SizeDrop(Volume("any", 1 << 20)));
         Assert.False(Of("", s_legacy).Knows(Volume("any")));
+        Assert.Equal("legacy", Of($"{Saved}|size=5242880", s_legacy).TagsFor(Volume("any")).Series);
     }
 
     [Theory]
@@ -74,6 +75,19 @@ public sealed class BackupIdentityTests
     {
         Snapshot[] snapshots = [.. ((long[])[900_000, 900_000, 10, 20, 30]).Select((size, day) => new Snapshot($"{day}", DateTimeOffset.UnixEpoch.AddDays(day), new()) { Size = size })];
         Assert.Equal(["0", "3"], Retention.Expired(snapshots[..^1], snapshots[^1], new Dictionary<string, int> { ["last"] = 1 }, null).Select(snapshot => snapshot.Id));
+    }
+
+    [Fact]
+    public void Clusters_that_share_a_repository_prune_only_their_own_snapshots()
+    {
+        static Snapshot Day(int day, string cluster) => new($"{day}", DateTimeOffset.UnixEpoch.AddDays(day), new() { Cluster = cluster });
+        Snapshot[] snapshots = [Day(1, "live"), Day(2, "live"), Day(3, "drill"), Day(4, "live"), Day(5, "drill")];
+        IEnumerable<string> Expired(string cluster) => Retention
+            .Expired(Snapshot.SeenBy(cluster, snapshots), Day(6, cluster), new Dictionary<string, int> { ["last"] = 2 }, null)
+            .Select(snapshot => snapshot.Id);
+        Assert.Equal(["1", "2"], Expired("live"));
+        Assert.Equal(["3"], Expired("drill"));
+        Assert.Empty(Expired("new"));
     }
 
     private static VolumeReport Volume(string directory, long bytes = 5 << 20) => new("data", directory, "") { Bytes = bytes, IsEmpty = bytes == 0 };

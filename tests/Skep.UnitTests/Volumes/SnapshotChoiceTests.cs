@@ -1,6 +1,7 @@
 using System.Globalization;
 using Skep.Cli.Volumes;
 using Skep.Client;
+using Skep.Volumes.Helpers;
 using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
 using Xunit;
@@ -30,6 +31,26 @@ public sealed class SnapshotChoiceTests
         Assert.Contains("no snapshot", Assert.Throws<CommandException>(() => Choose(new(""), snapshots)).Message);
     }
 
+    [Fact]
+    public void A_snapshot_of_a_second_cluster_is_taken_only_by_its_ID()
+    {
+        static List<Snapshot> Shared(string volume) => Snapshot.SeenBy("live",
+            [.. Days(volume, 1, 2).Zip(["live", "drill"], (snapshot, cluster) => snapshot with { Tags = new() { Cluster = cluster } })]);
+        Assert.Equal(["a1", "b1"], Choose(new(), Shared("a"), Shared("b")));
+        Assert.Equal(["a2", "b2"], Choose(new("a2"), Shared("a"), Shared("b")));
+        Assert.EndsWith("For its newest backup: --snapshot a2", Assert.Single(Notes(new(), Shared("a"))), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_backup_that_the_choice_has_passed_over_is_named()
+    {
+        var snapshots = Days("a", 1, 2, 3);
+        Assert.EndsWith("--snapshot a3", Assert.Single(Notes(new(), snapshots)), StringComparison.Ordinal);
+        Assert.EndsWith("--snapshot a2", Assert.Single(Notes(new(Until: snapshots[1].Time.AddMinutes(-2)), snapshots)), StringComparison.Ordinal);
+        Assert.Empty(Notes(new(Until: snapshots[1].Time.AddHours(-2)), snapshots));
+        Assert.Empty(Notes(new("a1"), snapshots));
+    }
+
     [Theory]
     [InlineData("2026-12-25T11:49", true)]
     [InlineData("2026-12-25 11:49:04 UTC", true)]
@@ -54,6 +75,10 @@ public sealed class SnapshotChoiceTests
 
     private static IEnumerable<string> Choose(SnapshotChoice choice, params List<Snapshot>[] volumes) =>
         choice.Choose(volumes.ToDictionary(list => list[0].Id[..1], IReadOnlyList<Snapshot> (list) => list)).Values.Select(snapshot => snapshot.Id);
+
+    /// <summary>Those for restoring the first snapshot.</summary>
+    private static IEnumerable<string> Notes(SnapshotChoice choice, List<Snapshot> snapshots) =>
+        RestoreNotes.Of(new("a", "/backups/a"), new(RepositoryState.Open, "id", snapshots), choice, snapshots[0]);
 
     private static List<Snapshot> Days(string volume, params int[] days) =>
         [.. days.Select(day => new Snapshot($"{volume}{day}", DateTimeOffset.UnixEpoch.AddDays(day), new()))];

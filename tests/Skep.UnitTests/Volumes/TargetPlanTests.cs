@@ -24,6 +24,13 @@ public sealed class TargetPlanTests
     }
 
     [Fact]
+    public void An_earlier_state_is_kept_if_the_data_has_lost_more_than_half_since()
+    {
+        Assert.Equal("copy", Describe(new("ours", "same"), bytes: Size / 2));
+        Assert.Equal("keep move", Describe(new("ours", "same"), bytes: Size / 3));
+    }
+
+    [Fact]
     public void Other_data_needs_the_flag_and_room_for_its_copy()
     {
         Assert.Contains("--replace", Assert.Throws<NodeRefusalException>(() => Describe(null)).Message);
@@ -32,11 +39,11 @@ public sealed class TargetPlanTests
         Assert.StartsWith("the disk of w2 is too full", Assert.Throws<NodeRefusalException>(() => Describe(null, Size, replaces: true)).Message);
     }
 
-    private static string Describe(CopyMark? mark, long free = 10 * Size, bool replaces = false)
+    private static string Describe(CopyMark? mark, long free = 10 * Size, bool replaces = false, long bytes = Size)
     {
-        var volume = new VolumeReport("data", "id", "same") { Allocated = Size };
-        var plan = TargetPlan.Of(new() { Description = new() { Hostname = "w2" } }, new(0, 0, [volume]), new(free, 0, [volume with { Mark = mark }]),
-            new Dictionary<string, string> { ["data"] = "ours" }, replaces);
+        var volume = new VolumeReport("data", "id", "same") { Allocated = Size, Bytes = Size };
+        var plan = TargetPlan.Of(new() { Description = new() { Hostname = "w2" } }, new(0, 0, [volume with { Bytes = bytes }]),
+            new(free, 0, [volume with { Mark = mark }]), new Dictionary<string, string> { ["data"] = "ours" }, replaces);
         return string.Join(' ', plan.Kept.Select(_ => "keep").Concat(plan.Seeds.Select(seed => seed.Moves ? "move" : "copy")));
     }
 }

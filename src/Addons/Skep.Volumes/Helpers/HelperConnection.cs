@@ -44,7 +44,7 @@ internal sealed class HelperConnection(Stream stream, HelperAddress address, Fun
                 case [Fault, var reason]:
                     _awaitsReply = false;
                     throw new CommandException(reason.StartsWith("this version of skep cannot", StringComparison.Ordinal)
-                        ? "the helper's image is of an older release. Leave out --image, or run: skep upgrade addons"
+                        ? "the helper's image is of an older release. Leave out --image, or run: skep volume enable-backups"
                         : reason);
             }
         }

@@ -22,6 +22,7 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
     private readonly HelperLeftovers _leftovers = new(context);
     private readonly Lock _gate = new();
     private Task<VolumeProgram>? _program;
+    private string? _hostname;
 
     public async Task<IHelperConnection> StartAsync(HelperSpec spec, CancellationToken cancellation)
     {
@@ -71,6 +72,7 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
         var name = NamePrefix + context.NewId();
         var fullName = _objects.FullName(name);
         var spec = SpecOf(program, helper);
+        spec.TaskTemplate.ContainerSpec!.Hostname = _hostname ??= await HostnameAsync(cancellation);
         var secrets = new List<Types.SecretReference>();
         async Task RemoveAsync()
         {
@@ -92,7 +94,7 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
             var keySpec = new Types.SecretSpec { Name = fullName, Data = Encoding.ASCII.GetBytes(key.Text) };
             secrets.Add(StackObjects.Secret(await _api.CreateAsync("/secrets/create", keySpec, cancellation), fullName, HelperKey.Path));
             secrets.Add(await new LegacyLock(context).JoinAsync(cancellation));
-            spec.TaskTemplate.ContainerSpec!.Secrets!.AddRange(secrets);
+            spec.TaskTemplate.ContainerSpec.Secrets!.AddRange(secrets);
             spec.TaskTemplate.Networks = [new() { Target = network }];
             await program.StartAsync(_api, name, spec, cancellation);
             var stream = await ConnectAsync(program, fullName, key, HelperSockets.Client, cancellation);
@@ -107,6 +109,10 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
             throw;
         }
     }
+
+    /// <summary>Tells the snapshots and locks of this cluster from those of another one with the same storage.</summary>
+    private async Task<string> HostnameAsync(CancellationToken cancellation) =>
+        $"skep-{(await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.Cluster?.ID}".TrimEnd('-');
 
     private static Types.ServiceSpec SpecOf(VolumeProgram program, HelperSpec helper)
     {

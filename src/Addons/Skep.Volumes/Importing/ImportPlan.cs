@@ -64,7 +64,7 @@ public sealed partial record ImportPlan(
             .Order(StringComparer.Ordinal).ToList();
         if (hostnames.Count > 0 && !replaces)
             throw new CommandException(
-                $"{volume} exists on {string.Join(", ", hostnames)}. To replace its data, back it up and add --replace");
+                $"{volume} exists on {string.Join(", ", hostnames)}. Add --replace, which keeps a copy of its data");
         return new(mount, target, record, hostnames) { IsUsed = users.Count > 0 };
     }
 

@@ -3,6 +3,7 @@ using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Helpers;
+using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Importing;
 
@@ -11,7 +12,7 @@ namespace Skep.Volumes.Importing;
 /// node's disk, the volume's record says that it is incomplete.
 /// </summary>
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-/// <param name="replaces">Whether data in the volume may be lost.</param>
+/// <param name="replaces">Whether data in the volume may be replaced. It is kept all the same.</param>
 public sealed class VolumeImport(DeployContext context, string? host, bool replaces)
 {
     private const int BufferSize = 256 << 10;
@@ -43,7 +44,7 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         {
             await helpers.RemoveAsync([plan.Volume], locked);
             await using var receiver = await Helper.StartAsync(
-                new(context, helpers), new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)] }, locked);
+                new(context, helpers), new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)], HasKeptCopies = replaces }, locked);
             return await ImportAsync(plan, folder, receiver, helpers, locked);
         }, cancellation);
     }
@@ -58,9 +59,11 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
                 $"another command has changed {plan.Volume} meanwhile, so nothing was imported. Try again");
         // Some nodes cannot answer before a helper runs there.
         var isResumed = plan.Record is { IsImporting: true } && plan.Record.NodeId == plan.Node.ID;
-        if (!(await receiver.AskAsync(new HelperRequest.Inspect(), cancellation)).Of(plan.Volume).IsEmpty && !replaces && !isResumed)
-            throw new CommandException(
-                $"{plan.Volume} has data on {plan.Hostname}. To replace it, back it up and add --replace");
+        var disk = await receiver.AskAsync(new HelperRequest.Inspect(), cancellation);
+        if (!disk.Of(plan.Volume).IsEmpty && !isResumed)
+            await KeepAsync(plan, disk, receiver, cancellation);
+        if ((await BackupRecord.ListAsync(_api, cancellation)).GetValueOrDefault(plan.Volume) is { } backups)
+            await backups.AddSourceAsync(_api, disk.Of(plan.Volume).DirectoryId, hasDiverged: true, cancellation);
 
         var store = new VolumeRecordStore(_api);
         var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname);
@@ -79,6 +82,16 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
             throw new CommandException(
                 $"{reason}. {plan.Volume} is incomplete, and cannot be deployed. Repeat the command to continue");
         }
+    }
+
+    private async Task KeepAsync(ImportPlan plan, DiskReport disk, Helper receiver, CancellationToken cancellation)
+    {
+        if (!replaces)
+            throw new CommandException($"{plan.Volume} has data on {plan.Hostname}. Add --replace, which keeps a copy of that data");
+        disk.Require(disk.Of(plan.Volume).Allocated, plan.Node, "a copy of the present data");
+        var keep = new HelperRequest.Keep([plan.Volume], KeptCopy.NameAt(context.Clock.GetUtcNow()));
+        var name = await receiver.AskAsync(keep, cancellation, "keeping the present data");
+        context.Progress.Report(KeptCopy.Describe([plan.Volume], name, plan.Hostname));
     }
 
     private static async Task<PassResult> CopyAsync(

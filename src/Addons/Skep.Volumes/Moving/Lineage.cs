@@ -1,4 +1,5 @@
 using Skep.Volumes.Helpers;
+using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Moving;
 
@@ -20,8 +21,9 @@ internal sealed record Lineage(string Name, string Source, string Target, string
     public static string? NameOf(VolumeRecord? record, VolumeReport current) =>
         Of(record) is { } lineage && (current.DirectoryId == lineage.Source || current.DirectoryId == lineage.Target) ? lineage.Name : null;
 
-    /// <summary>Whether a copy is an earlier state of the data, and so need not be kept.</summary>
-    public static bool Supersedes(string name, VolumeReport copy) => copy.IsOldCopy && copy.Mark!.Lineage == name;
+    /// <summary>Whether a copy is an earlier state of the data, and so need not be kept. After a great loss it may be the best one.</summary>
+    public static bool Supersedes(string name, VolumeReport current, VolumeReport copy) =>
+        copy.IsOldCopy && copy.Mark!.Lineage == name && !Retention.IsSharpDrop(copy.Bytes, current.Bytes);
 
     public override string ToString() => $"{Name} {Source} {Target} {SourceNodeId} {Moved:O}";
 }

@@ -113,9 +113,11 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             Users = moved,
             Records = mounts.Select(mount => records?.GetValueOrDefault(mount.Source)).OfType<VolumeRecord>().ToDictionary(found => found.Volume),
         };
-        return isSaved || !plan.IsMixed ? plan
-            : throw new CommandException($"a restore of {volume} has not ended. If it was interrupted, repeat it: skep volume restore {volume}");
+        return isSaved || !plan.IsMixed ? plan : throw UnfinishedRestore(volume);
     }
+
+    internal static CommandException UnfinishedRestore(string volume) => new($"a restore of {volume} has not ended. "
+        + $"If it was interrupted, repeat it with the same options. For the newest backup: skep volume restore {volume}");
 
     /// <summary>Whether services of one node may run on another. Of a removed node that is not known.</summary>
     private static bool MayFollow(Types.Node source, Types.Node target, IReadOnlyList<Types.Node> nodes) => DockerLabels.NamespaceOf(source) == DockerLabels.NamespaceOf(target) || !nodes.Contains(source);

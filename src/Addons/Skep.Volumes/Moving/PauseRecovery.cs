@@ -67,7 +67,8 @@ public sealed class PauseRecovery(VolumeContext context)
         var stopped = pause.Stopped.ToList();
         var names = stopped.Count == 0 ? "its services" : string.Join(", ", stopped.Select(one => one.Service.Spec.Name));
         if (pause.IsRestoring)
-            return $"The data may be half restored, so {names} cannot start. Repeat the restore: skep volume restore {pause.Volumes[0].Source}";
+            return $"The data may be half restored, so {names} cannot start. "
+                + $"Repeat the restore with the same options. For the newest backup: skep volume restore {pause.Volumes[0].Source}";
 
         await leases.KeepAsync(CancellationToken.None);
         var target = pause.Target;

@@ -15,7 +15,7 @@ internal sealed record TargetPlan(IReadOnlyList<string> Kept, IReadOnlyList<Help
         if (!replaces)
             RefuseOtherData(node, target.Volumes);
         var present = target.Volumes.Where(volume => !volume.IsEmpty).ToList();
-        var superseded = present.FindAll(volume => Lineage.Supersedes(lineages[volume.Volume], volume));
+        var superseded = present.FindAll(volume => Lineage.Supersedes(lineages[volume.Volume], source.Of(volume.Volume), volume));
         // The volumes of a kept copy belong together.
         var kept = superseded.Count == present.Count ? [] : target.Volumes;
         var incoming = target.Volumes.Sum(volume => Math.Max(0, source.Of(volume.Volume).Allocated - volume.Incoming));

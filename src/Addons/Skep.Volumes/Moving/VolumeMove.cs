@@ -125,7 +125,7 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
             await Task.WhenAll(inspecting, receiving);
             (_left, LastPass) = (await inspecting, await receiving);
             var present = await target.AskAsync(new Inspect(), cancellation);
-            if (present.Volumes.Any(volume => !volume.IsEmpty && !Lineage.Supersedes(lineages[volume.Volume], volume)))
+            if (present.Volumes.Any(volume => !volume.IsEmpty && !Lineage.Supersedes(lineages[volume.Volume], _left.Of(volume.Volume), volume)))
                 await KeepAsync([.. plan.Names], cancellation);
             foreach (var volume in plan.Names)
                 await target.AskAsync(new Swap(volume, lineages[volume]), CancellationToken.None);

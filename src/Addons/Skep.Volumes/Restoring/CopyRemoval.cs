@@ -17,11 +17,18 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
     /// <exception cref="CommandException">A service uses that copy, or there is none.</exception>
     public async Task<string> RemoveVolumeAsync(string volume, string? node, CancellationToken cancellation)
     {
-        var (place, isCurrent) = Locate(volume, node, await VolumeMap.ReadAsync(context.Api, cancellation));
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        var (place, isCurrent) = Locate(volume, node, map);
         var name = place.Description.Hostname;
         var saved = (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume)?.State.Saved;
         var backups = saved is { } time ? $"Its backups stay; the newest is from {Snapshot.Format(time)}" : "It has no backup";
-        if (!approve($"DELETE  {volume}  on {name}{(isCurrent ? $", which has its current data. {backups}" : "")}"))
+        var risk = isCurrent ? $", which has its current data. {backups}" : map.NodeOf(volume) switch
+        {
+            null => $", which may have its only copy. {backups}",
+            { Status.State: "ready" } home => $". Its current data stays on {home.Description.Hostname}",
+            var home => $", which may have its last copy, since {home.Description.Hostname} is {home.Status.State}. {backups}",
+        };
+        if (!approve($"DELETE  {volume}  on {name}{risk}"))
             return name;
 
         await using var leases = new Leases(context.Deploy, "skep volume rm");
@@ -55,6 +62,12 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         await using var leases = new Leases(context.Deploy, "skep volume rm");
         await leases.LockDataAsync([volume], context.Timeout, cancellation);
         await leases.KeepDuringAsync(locked => browser.Helper.AskAsync(request, locked, $"deleting {id}"), cancellation);
+        if (request is Forget && (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume) is { } record)
+        {
+            var newest = (await browser.ReadAsync(volume, cancellation)).Snapshots.LastOrDefault(snapshot => snapshot.IsUsable);
+            if (!(record.State.Saved - newest?.Time < TimeSpan.FromSeconds(1)))
+                await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Opened, "true"), (VolumeLabels.Saved, newest?.Time), (VolumeLabels.Verified, null));
+        }
         return name;
 
         async Task<(string, HelperRequest<Done>)> FindKeptAsync() =>

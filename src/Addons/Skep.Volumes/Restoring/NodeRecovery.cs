@@ -42,13 +42,17 @@ public sealed class NodeRecovery(VolumeContext context)
                     plans.Add(newer);
                     continue;
                 }
-                plans.AddRange(await new RestorePlanner(context).PlanAsync(new([place.Volumes[0].Source], new()) { Node = place.To.ID }, cancellation));
+                var request = new RestoreRequest([place.Volumes[0].Source], new()) { Node = place.To.ID, NeedsAll = true };
+                plans.AddRange(await new RestorePlanner(context).PlanAsync(request, cancellation));
             }
             catch (NoBackupException e)
             {
                 unsaved.Add(e.Volume);
+                var without = place.Names.FirstOrDefault(volume => records.GetValueOrDefault(volume)?.State.Saved is not null && volume != e.Volume) is { } saved
+                    ? $"To restore the other volumes without it: skep volume restore {saved} --to NODE"
+                    : $"To start empty: skep deploy {PlanOptions.AbandonOption} {e.Volume}";
                 faults.Add($"{place.ServiceNames} goes on waiting for {name}, since {e.Volume} has no backup. "
-                    + $"If another node has an old copy: skep volume use {e.Volume} NODE. To start empty: skep deploy {PlanOptions.AbandonOption} {e.Volume}");
+                    + $"If another node has an old copy: skep volume use {e.Volume} NODE. {without}");
             }
             catch (CommandException e)
             {
@@ -86,7 +90,7 @@ public sealed class NodeRecovery(VolumeContext context)
         if (map.Nodes.FirstOrDefault(node => node.ID == move.SourceNodeId) is not { } node || !node.TakesTasks())
             return null;
         bool IsAsLeft(VolumeReport copy) => copy.DirectoryId == lineages[copy.Volume]!.Source && (copy.Mark is null || copy.IsOldCopy);
-        if (!(await InspectAsync(place, node, cancellation)).All(IsAsLeft))
+        if ((await InspectAsync(place, node, cancellation))?.All(IsAsLeft) != true)
             return null;
         return RestorePlan.InPlace(map.Plan(place.Volumes[0].Source, node.ID, isSaved: true)) with
         {
@@ -94,8 +98,14 @@ public sealed class NodeRecovery(VolumeContext context)
         };
     }
 
-    private async Task<IReadOnlyList<VolumeReport>> InspectAsync(MovePlan place, Types.Node node, CancellationToken cancellation)
+    /// <returns>Null if the node lacks a volume.</returns>
+    private async Task<IReadOnlyList<VolumeReport>?> InspectAsync(MovePlan place, Types.Node node, CancellationToken cancellation)
     {
+        // A helper would create the volumes, and skep deploy would then take the empty ones for the data.
+        await using var leases = new Leases(context.Deploy, "");
+        var searches = await new VolumeProbe(context.Deploy, leases).SearchAsync([.. place.Names], new ClusterFacts { Nodes = [node] }, cancellation);
+        if (searches.Values.Any(search => search.Missing.Contains(node.ID)))
+            return null;
         await using var helper = await Helper.StartAsync(context, new(node) { Volumes = [.. place.Volumes.Select(HelperSpec.MountOf)] }, cancellation);
         return (await helper.AskAsync(new HelperRequest.Inspect(), cancellation)).Volumes;
     }
@@ -107,12 +117,8 @@ public sealed class NodeRecovery(VolumeContext context)
         if (place.IsMixed)
             return null;
         var intact = await MovePlan.ReadAsync(context.Api, place.Volumes[0].Source, rejoined.ID, isSaved: true, cancellation);
-        // A helper would create the volumes, and skep deploy would then take the empty ones for the data.
-        await using var leases = new Leases(context.Deploy, "");
-        var searches = await new VolumeProbe(context.Deploy, leases).SearchAsync([.. place.Names], new ClusterFacts { Nodes = [rejoined] }, cancellation);
-        if (searches.Values.Any(search => search.Missing.Contains(rejoined.ID)))
+        if (await InspectAsync(place, rejoined, cancellation) is not { } volumes)
             return null;
-        var volumes = await InspectAsync(place, rejoined, cancellation);
         // On a rebuilt host, a service may have filled a new volume by now.
         bool IsNew(VolumeReport volume) => backups.GetValueOrDefault(volume.Volume)?.Sources is [_, ..] known && !known.Contains(volume.DirectoryId);
         return volumes.All(volume => volume.IsEmpty) || volumes.Any(IsNew) ? null : intact;

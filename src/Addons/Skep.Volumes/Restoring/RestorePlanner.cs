@@ -14,6 +14,9 @@ public sealed record RestoreRequest(IReadOnlyList<string> Volumes, SnapshotChoic
 
     /// <summary>A volume that gets the data of the only one named, which stays as it is.</summary>
     public string? As { get; init; }
+
+    /// <summary>Whether it fails if a volume that is used together with the named ones has no backup.</summary>
+    public bool NeedsAll { get; init; }
 }
 
 /// <summary>Finds the snapshots or kept copies of a restore, from the node that will need them. It changes nothing.</summary>
@@ -29,7 +32,7 @@ public sealed class RestorePlanner(VolumeContext context)
         string SourceOf(string volume) => request.As is null ? volume : request.Volumes[0];
         return KeptCopy.IsName(request.Choice.Id)
             ? await FromKeptAsync(places, SourceOf, request.Choice.Id!, cancellation)
-            : await FromBackupsAsync(places, SourceOf, request.Choice, cancellation);
+            : await FromBackupsAsync(places, SourceOf, request, cancellation);
     }
 
     /// <summary>The volumes of a project that have backups. If it is not deployed, those that are named like its volumes.</summary>
@@ -92,28 +95,57 @@ public sealed class RestorePlanner(VolumeContext context)
     }
 
     private async Task<IReadOnlyList<RestorePlan>> FromBackupsAsync(
-        List<MovePlan> places, Func<string, string> sourceOf, SnapshotChoice choice, CancellationToken cancellation)
+        List<MovePlan> places, Func<string, string> sourceOf, RestoreRequest request, CancellationToken cancellation)
     {
         var volumes = places.SelectMany(place => place.Names).Select(sourceOf).ToList();
         var locations = await ClusterStorage.LocateAsync(context, volumes, cancellation);
-        if (volumes.Find(volume => !locations.ContainsKey(volume)) is { } unsaved)
-            throw new NoBackupException(unsaved, place: null);
         var browsers = new Dictionary<string, BackupBrowser>();
         try
         {
             var repositories = new Dictionary<string, RepositoryReport>();
-            foreach (var place in places)
+            foreach (var place in places.Where(place => place.Names.Select(sourceOf).Any(locations.ContainsKey)))
             {
-                var own = place.Names.Select(sourceOf).ToDictionary(volume => volume, volume => locations[volume]);
+                var own = place.Names.Select(sourceOf).Where(locations.ContainsKey).ToDictionary(volume => volume, volume => locations[volume]);
                 var browser = await BackupBrowser.OpenAsync(context, place.To, own, cancellation);
                 own.Keys.ToList().ForEach(volume => browsers[volume] = browser);
                 foreach (var volume in own.Keys)
-                    repositories[volume] = await browser.ReadAsync(volume, cancellation);
+                {
+                    if (await browser.FindAsync(volume, cancellation) is { Snapshots.Count: > 0 } repository)
+                        repositories[volume] = repository;
+                }
             }
-            var chosen = Choose(choice, places.Select(place => place.Names.Select(sourceOf)), repositories);
-            foreach (var volume in volumes)
+            // A volume that was added since the last backup must not block the others, unless its data would be left behind.
+            bool IsNeeded(MovePlan place, string volume) =>
+                request.NeedsAll || repositories.Count == 0 || request.Volumes.SequenceEqual([volume]) || !(place.Stays || place.IsSourceLost);
+            foreach (var (place, volume) in places.SelectMany(place => place.Names.Select(sourceOf), (place, volume) => (place, volume)))
+            {
+                if (repositories.ContainsKey(volume))
+                    continue;
+                if (IsNeeded(place, volume))
+                    throw new NoBackupException(volume, locations.GetValueOrDefault(volume)?.Place);
+                context.Report($"note: {volume} has no backup, and {(place.Stays ? "stays as it is" : "may start empty")}");
+            }
+
+            var groups = places.ConvertAll(place => place.Names.Select(sourceOf).Where(repositories.ContainsKey).ToList());
+            var chosen = Choose(request.Choice, groups.Where(group => group.Count > 0), repositories);
+            foreach (var volume in repositories.Keys)
                 chosen[volume] = await browsers[volume].MeasureAsync(volume, chosen[volume], cancellation);
-            return [.. places.Select(place => PlanOf(place, sourceOf, locations, repositories, chosen))];
+            return [.. places.Select(PlanOf).Where(plan => plan.Sources.Count > 0)];
+
+            RestorePlan PlanOf(MovePlan place)
+            {
+                var (sources, notes) = (new Dictionary<string, RestoreSource>(), new List<string>());
+                foreach (var target in place.Names.Where(name => chosen.ContainsKey(sourceOf(name))))
+                {
+                    var volume = sourceOf(target);
+                    var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
+                    sources[target] = new RestoreSource.Backup(location, snapshot, repository.Snapshots.LastOrDefault(one => one.IsUsable)?.Id == snapshot.Id);
+                    notes.AddRange(RestoreNotes.Of(location, repository, request.Choice, snapshot));
+                }
+                if (chosen.Values.DistinctBy(snapshot => snapshot.Time).Count() > 1)
+                    notes.Add("the volumes have no backup from one moment");
+                return new(place, sources) { Notes = notes };
+            }
         }
         finally
         {
@@ -131,29 +163,5 @@ public sealed class RestorePlanner(VolumeContext context)
         var all = Among(choice, repositories.Keys);
         return choice.Id is not null || all.Values.DistinctBy(snapshot => snapshot.Time).Count() == 1 ? all
             : groups.SelectMany(volumes => Among(choice, volumes)).ToDictionary();
-    }
-
-    internal static RestorePlan PlanOf(MovePlan place, Func<string, string> sourceOf, Dictionary<string, BackupLocation> locations,
-        Dictionary<string, RepositoryReport> repositories, Dictionary<string, Snapshot> chosen)
-    {
-        var (sources, notes) = (new Dictionary<string, RestoreSource>(), new List<string>());
-        foreach (var target in place.Names)
-        {
-            var volume = sourceOf(target);
-            var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
-            var newest = repository.Snapshots.LastOrDefault(other => other.IsComplete);
-            sources[target] = new RestoreSource.Backup(location, snapshot, newest?.Id == snapshot.Id);
-            if (location.Record is { RepositoryId.Length: > 0 } record && record.RepositoryId != repository.Id)
-                notes.Add($"{location.Place} is not the repository that had the backups of {volume}. Check the storage");
-            else if (location.Record?.State.Saved - newest?.Time > TimeSpan.FromSeconds(1))
-                notes.Add($"the backup of {volume} from {Snapshot.Format(location.Record!.State.Saved!.Value)} is no longer in {location.Place}");
-            if (!snapshot.IsComplete)
-                notes.Add($"the snapshot {snapshot.ShortId} lacks files that could not be read");
-            if (Retention.Protected(repository.Snapshots).LastOrDefault(other => other.Time < snapshot.Time) is { Size: { } size } former && size > snapshot.Size * 2)
-                notes.Add($"{volume} had {View.Quantities.Size(size)} at {Snapshot.Format(former.Time)}. For that data: --snapshot {former.ShortId}");
-            if (chosen.Values.Any(other => other.Time != snapshot.Time))
-                notes.Add("the volumes have no backup from one moment");
-        }
-        return new(place, sources) { Notes = [.. notes.Distinct()] };
     }
 }

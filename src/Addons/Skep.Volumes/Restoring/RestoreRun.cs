@@ -34,6 +34,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
     /// <exception cref="NodeRefusalException">The node has other data, no data to use, or too little space.</exception>
     public async Task<long> CheckAsync(bool replaces, long taken, CancellationToken cancellation)
     {
+        if (_place is { Stays: true, IsMixed: true } && _replaced.Count == 0)
+            throw MovePlan.UnfinishedRestore(_place.Volumes[0].Source);
         _disk = await helper.AskAsync(new Inspect(), cancellation);
         if (_replaced.Count == 0 && !replaces && _disk.Volumes.All(volume => volume.IsEmpty))
             throw new NodeRefusalException($"{Node} has no data in {_place.VolumeNames}", "See: skep volume ls");
@@ -71,6 +73,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
             return;
         Kept = [.. _replaced.Select(volume => new KeptCopy(volume, kept, _disk.Of(volume).Allocated))];
         context.Report(KeptCopy.Describe(_replaced, kept, Node));
+        if (_place is { Stays: true, IsMixed: true })
+            context.Report($"note: {kept} is half restored. The copy before it has the data from before the interrupted restore");
     }
 
     /// <summary>Puts the new data in place, and tells the backups that it is theirs.</summary>

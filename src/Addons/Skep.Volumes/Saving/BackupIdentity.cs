@@ -11,7 +11,7 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
 {
     private string Volume => Record.Volume;
 
-    private Snapshot? Newest => Repository.Snapshots.LastOrDefault(snapshot => snapshot.IsComplete);
+    private Snapshot? Newest => Repository.Snapshots.LastOrDefault(snapshot => snapshot.IsUsable);
 
     /// <summary>The size of the volume at its newest backup; null if that is not known.</summary>
     private long? FormerBytes => Newest is null ? null : Newest.Tags.Bytes ?? Newest.Size ?? (Record.State.Saved is null ? null : Record.State.Size);
@@ -61,7 +61,8 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
 
     public SnapshotTags TagsFor(VolumeReport volume)
     {
-        var continues = Knows(volume) && !Record.HasDiverged && SizeDrop(volume) is null;
+        // A snapshot of release 0.2.0 does not say whether this is its data.
+        var continues = Newest?.Tags.Source != "" && Knows(volume) && !Record.HasDiverged && SizeDrop(volume) is null;
         return new()
         {
             Source = volume.DirectoryId,

@@ -9,6 +9,7 @@ namespace Skep.Volumes.Saving;
 public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDictionary<string, string> Labels)
 {
     private const string Prefix = "skep-backup_";
+    private const string SparePrefix = "skep-spare_";
     private const int LongestName = 64;
     private const int MaxSources = 8;
 
@@ -17,6 +18,9 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
     public string Volume => State.Volume;
 
     public bool IsOpened => State.Saved is not null || Labels.ContainsKey(VolumeLabels.Opened);
+
+    /// <summary>Whether it was made by skep volume backup --to, so that no key of the cluster gives its password.</summary>
+    public bool IsManual => !Labels.ContainsKey(VolumeLabels.Origin);
 
     /// <inheritdoc cref="VolumeLabels.RepositoryId"/>
     internal string RepositoryId => Labels.GetValueOrDefault(VolumeLabels.RepositoryId, "");
@@ -54,11 +58,26 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
             ? new(former.Labels)
             : new() { [VolumeLabels.Backup] = volume, [VolumeLabels.Repository] = place };
         Set(labels, [(VolumeLabels.Origin, origin)]);
+        var data = Encoding.UTF8.GetBytes(settings);
+        // A secret cannot be changed, and an interruption must not lose its password.
+        var spare = origin is null ? (await FindSpareAsync(api, volume, cancellation))?.SecretID : null;
+        if (former is not null && origin is null)
+            spare ??= await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = NameOf(volume, SparePrefix), Data = data }, cancellation);
         if (former is not null)
             await api.EnsureDeletedAsync($"/secrets/{former.Id}", cancellation);
-        var spec = new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = Encoding.UTF8.GetBytes(settings) };
-        var id = await api.CreateAsync("/secrets/create", spec, cancellation);
+        var id = await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = data }, cancellation);
+        if (spare is not null)
+            await api.EnsureDeletedAsync($"/secrets/{spare}", cancellation);
         return new(id, (await api.ReadAsync<Types.Secret>($"/secrets/{id}", cancellation)).CreatedAt?.ToDateTimeOffset() ?? default, labels);
+    }
+
+    /// <summary>The settings that an interrupted replacement of the record has left; null if there are none.</summary>
+    internal static async Task<Types.SecretReference?> FindSpareAsync(DockerApi api, string volume, CancellationToken cancellation)
+    {
+        var name = NameOf(volume, SparePrefix);
+        return (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", name))).FirstOrDefault(secret => secret.Spec.Name == name) is { } spare
+            ? StackObjects.Secret(spare.ID, name, $"/run/secrets/{name}")
+            : null;
     }
 
     /// <summary>Notes that Skep has put the volume's data into another directory.</summary>
@@ -85,6 +104,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         }
     }
 
-    private static string NameOf(string volume) => Prefix.Length + volume.Length <= LongestName && char.IsAsciiLetterOrDigit(volume.LastOrDefault()) ? Prefix + volume
-        : $"{Prefix}{volume[..Math.Min(volume.Length, 30)]}_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(volume)))[..16]}";
+    private static string NameOf(string volume, string prefix = Prefix) =>
+        prefix.Length + volume.Length <= LongestName && char.IsAsciiLetterOrDigit(volume.LastOrDefault()) ? prefix + volume
+        : $"{prefix}{volume[..Math.Min(volume.Length, 30)]}_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(volume)))[..16]}";
 }

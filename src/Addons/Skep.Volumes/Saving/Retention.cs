@@ -13,7 +13,7 @@ internal static class Retention
     /// <param name="snapshots">The oldest first.</param>
     public static IEnumerable<Snapshot> Protected(IEnumerable<Snapshot> snapshots)
     {
-        var complete = snapshots.Where(snapshot => snapshot.IsComplete).ToList();
+        var complete = snapshots.Where(snapshot => snapshot.IsUsable).ToList();
         foreach (var (before, after) in complete.Zip(complete.Skip(1)))
         {
             if (before.Tags.Series != after.Tags.Series)
@@ -36,13 +36,13 @@ internal static class Retention
     public static IReadOnlyList<Snapshot> Expired(
         IReadOnlyList<Snapshot> snapshots, Snapshot newest, IReadOnlyDictionary<string, int> counts, DateTimeOffset? lastVerified)
     {
-        List<Snapshot> complete = [.. snapshots.Where(snapshot => snapshot.IsComplete), newest];
+        List<Snapshot> complete = [.. snapshots.Where(snapshot => snapshot.IsUsable), newest];
         var kept = Protected(complete).ToHashSet();
         if (complete.LastOrDefault(snapshot => snapshot.Time <= lastVerified) is { } verified)
             kept.Add(verified);
         foreach (var (period, count) in counts)
             kept.UnionWith(Enumerable.Reverse(complete).DistinctBy(snapshot => PeriodOf(snapshot, period)).Take(count));
-        return [.. snapshots.Where(snapshot => !kept.Contains(snapshot))];
+        return [.. snapshots.Where(snapshot => snapshot.Origin == SnapshotOrigin.Own && !kept.Contains(snapshot))];
     }
 
     private static string PeriodOf(Snapshot snapshot, string period)

@@ -2,6 +2,19 @@ using System.Text.Json.Serialization;
 
 namespace Skep.Volumes.Saving;
 
+/// <summary>Which cluster has made a snapshot. Several share a repository after a disaster, or in a drill.</summary>
+public enum SnapshotOrigin
+{
+    /// <summary>This one, or release 0.2.0.</summary>
+    Own,
+
+    /// <summary>Another one, before this one's first. It is never pruned.</summary>
+    Inherited,
+
+    /// <summary>Another one, later. It is never pruned, and restored only by its ID.</summary>
+    Foreign,
+}
+
 /// <summary>One backup of a volume.</summary>
 /// <param name="Time">The moment that the data shows.</param>
 public sealed record Snapshot(string Id, DateTimeOffset Time, SnapshotTags Tags)
@@ -11,11 +24,26 @@ public sealed record Snapshot(string Id, DateTimeOffset Time, SnapshotTags Tags)
 
     public long Files { get; init; }
 
+    public SnapshotOrigin Origin { get; init; }
+
     [JsonIgnore]
     public string ShortId => Id[..Math.Min(Id.Length, 8)];
 
     [JsonIgnore]
     public bool IsComplete => Tags is { IsIncomplete: false, IsUnsafe: false };
+
+    /// <summary>Whether it counts as a backup of this cluster's data.</summary>
+    [JsonIgnore]
+    public bool IsUsable => IsComplete && Origin != SnapshotOrigin.Foreign;
+
+    /// <summary>Gives each snapshot its origin.</summary>
+    /// <param name="snapshots">The oldest first.</param>
+    internal static List<Snapshot> SeenBy(string cluster, IReadOnlyList<Snapshot> snapshots)
+    {
+        var first = snapshots.FirstOrDefault(snapshot => snapshot.Tags.Cluster == cluster);
+        return [.. snapshots.Select(snapshot => snapshot.Tags.Cluster == "" || snapshot.Tags.Cluster == cluster ? snapshot
+            : snapshot with { Origin = snapshot.Time > first?.Time ? SnapshotOrigin.Foreign : SnapshotOrigin.Inherited })];
+    }
 
     public static string Format(DateTimeOffset time) =>
         string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
@@ -26,6 +54,9 @@ public sealed record SnapshotTags
 {
     internal const string Incomplete = "incomplete";
     internal const string Unsafe = "unsafe";
+
+    /// <summary>Names the cluster that has made it.</summary>
+    public string Cluster { get; init; } = "";
 
     /// <summary>The directory from which it was made. See <see cref="BackupIdentity"/>.</summary>
     public string Source { get; init; } = "";
@@ -51,6 +82,7 @@ public sealed record SnapshotTags
         long? Number(string name) => long.TryParse(Text(name), CultureInfo.InvariantCulture, out var number) ? number : null;
         return new()
         {
+            Cluster = Text("cluster") ?? "",
             Source = Text("source") ?? "",
             Series = Text("series") ?? "",
             Bytes = Number("bytes"),
@@ -61,6 +93,6 @@ public sealed record SnapshotTags
     }
 
     internal IEnumerable<string> ToList() =>
-        ((FormattableString[])[$"source={Source}", $"series={Series}", $"bytes={Bytes}", $"allocated={Allocated}"])
+        ((FormattableString[])[$"cluster={Cluster}", $"source={Source}", $"series={Series}", $"bytes={Bytes}", $"allocated={Allocated}"])
             .Select(FormattableString.Invariant).Where(tag => !tag.EndsWith('='));
 }

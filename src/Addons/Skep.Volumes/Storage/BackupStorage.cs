@@ -88,6 +88,8 @@ public sealed partial class BackupStorage
 
     internal static Dictionary<string, string> SettingsIn(string text) => text.Split('\n').Select(line => line.Split('=', 2)).Where(setting => setting.Length == 2).ToDictionary(setting => setting[0], setting => setting[1]);
 
+    internal static string PasswordIn(string settings) => SettingsIn(settings)["RESTIC_PASSWORD"];
+
     internal static string WithoutPassword(string text) => Access().Replace(text, "//");
 
     private static string TextOf(IEnumerable<KeyValuePair<string, string>> settings) => string.Concat(settings.Select(setting => $"{setting.Key}={setting.Value}\n"));

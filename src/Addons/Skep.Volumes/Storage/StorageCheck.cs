@@ -25,7 +25,7 @@ public sealed class StorageCheck(VolumeContext context)
         ArgumentNullException.ThrowIfNull(storage);
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
         var manual = (await BackupRecord.ListAsync(context.Api, cancellation)).Values
-            .Where(record => !record.Labels.ContainsKey(VolumeLabels.Origin)).Select(record => record.Volume);
+            .Where(record => record.IsManual).Select(record => record.Volume);
         var volumes = VolumeUse.Scheduled(map.Services).Where(volume => !VolumeUse.IsTemplate(volume)).Except(manual).ToList();
         var nodes = volumes.Select(map.NodeOf).OfType<Types.Node>().Where(node => node.TakesTasks()).Distinct().Take(MaxNodes).ToList();
         if (nodes.Count == 0)

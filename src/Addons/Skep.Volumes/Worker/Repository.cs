@@ -50,7 +50,7 @@ internal sealed class Repository(string volume, Restic restic)
         JsonNode? summary = null;
         var result = restic.Try(new(
         [
-            "backup", "--json", .. s_host, .. upload.Tags.ToList().Select(tag => $"--tag={tag}"),
+            "backup", "--json", .. s_host, .. (upload.Tags with { Cluster = restic.Cluster }).ToList().Select(tag => $"--tag={tag}"),
             "--time", upload.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture),
             .. excluded.Select(path => $"--exclude={folder}/{path}"),
             // A copy has new inodes and change times, by which restic would tell what is unchanged.
@@ -63,15 +63,9 @@ internal sealed class Repository(string volume, Restic restic)
         if ((string?)summary?["snapshot_id"] is not { } id)
             throw new IOException("restic did not say what it backed up");
         if (!upload.IsStaged && HasForeignFiles(id, $"{folder}/{volume}"))
-        {
-            restic.Try(new("tag", "--add", SnapshotTags.Unsafe, id) { RetryTimeout = TagTimeout });
-            throw new IOException($"a symbolic link led the backup out of {volume}, so that snapshot will not be used");
-        }
-        if (result.Unreadable is { } fault)
-        {
-            restic.Try(new("tag", "--add", SnapshotTags.Incomplete, id) { RetryTimeout = TagTimeout });
-            throw new IOException($"the backup of {volume} is incomplete: {fault}");
-        }
+            throw Reject(id, SnapshotTags.Unsafe, $"a symbolic link led the backup out of {volume}");
+        if (result.Unreadable is not null || (result.ExitCode == ResticResult.Incomplete && !result.HasVanishedFiles))
+            throw Reject(id, SnapshotTags.Incomplete, $"the backup of {volume} is incomplete: {result.Unreadable ?? result.Reason}");
         return new(new(id, upload.Time, upload.Tags) { Size = (long?)summary["total_bytes_processed"] }, (long?)summary["data_added"] ?? 0);
     }
 
@@ -122,7 +116,16 @@ internal sealed class Repository(string volume, Restic restic)
         result.Check();
         var all = (JsonNode.Parse(list)?.AsArray() ?? []).OfType<JsonNode>().ToList();
         var retagged = all.Select(snapshot => (string?)snapshot["original"]).ToHashSet();
-        return [.. all.Where(snapshot => !retagged.Contains((string?)snapshot["id"])).Select(SnapshotOf).OrderBy(snapshot => snapshot.Time)];
+        var snapshots = all.Where(snapshot => !retagged.Contains((string?)snapshot["id"])).Select(SnapshotOf);
+        return Snapshot.SeenBy(restic.Cluster, [.. snapshots.OrderBy(snapshot => snapshot.Time)]);
+    }
+
+    /// <summary>Tags a snapshot, so that it does not pass for a backup.</summary>
+    private IOException Reject(string id, string tag, string reason)
+    {
+        restic.Try(new("tag", "--add", tag, id) { RetryTimeout = TagTimeout });
+        return new(Snapshots().Find(snapshot => snapshot.Id == id) is not { } untagged ? reason
+            : $"{reason}. Its snapshot could not be marked, so delete it: skep volume rm {volume} --snapshot {untagged.ShortId}");
     }
 
     private static Snapshot SnapshotOf(JsonNode json) => new(

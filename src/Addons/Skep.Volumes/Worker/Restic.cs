@@ -28,6 +28,9 @@ internal sealed class Restic(string settings, WorkerFolders folders)
 
     public string Home => folders.Home;
 
+    /// <summary>The hostname of this cluster's helpers, which restic writes into its locks.</summary>
+    public string Cluster { get; } = Environment.MachineName;
+
     /// <exception cref="IOException">It fails.</exception>
     public void Run(ResticCall call) => Try(call).Check();
 
@@ -36,8 +39,8 @@ internal sealed class Restic(string settings, WorkerFolders folders)
         var result = TryOnce(call);
         if (result.ExitCode != ResticResult.Locked)
             return result;
-        // A volume has one helper at a time, so another helper's lock is left from a killed command.
-        var isOurs = result.Reason.Contains($" on {VolumeProgram.Stack} ", StringComparison.Ordinal);
+        // A volume has one helper at a time in a cluster, so its lock is left from a killed command, or from release 0.2.0.
+        var isOurs = ((string[])[Cluster, VolumeProgram.Stack]).Any(host => result.Reason.Contains($" on {host} ", StringComparison.Ordinal));
         TryOnce(new(isOurs ? ["unlock", "--remove-all"] : ["unlock"]));
         return TryOnce(call);
     }
@@ -72,6 +75,7 @@ internal sealed class Restic(string settings, WorkerFolders folders)
         return new(process.ExitCode, isTimedOut ? errors.TimeoutReason : errors.Reason ?? $"exit code {process.ExitCode}")
         {
             Unreadable = errors.Unreadable,
+            HasVanishedFiles = errors.HasVanishedFiles,
         };
     }
 

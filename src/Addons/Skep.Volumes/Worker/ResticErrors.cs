@@ -16,6 +16,8 @@ internal sealed record ResticResult(int ExitCode, string Reason)
     /// <summary>The first file that it could not read or write, with the cause. Files that have vanished do not count.</summary>
     public string? Unreadable { get; init; }
 
+    public bool HasVanishedFiles { get; init; }
+
     /// <exception cref="IOException">It has failed.</exception>
     public void Check()
     {
@@ -41,6 +43,8 @@ internal sealed class ResticErrors
 
     /// <inheritdoc cref="ResticResult.Unreadable"/>
     public string? Unreadable { get; private set; }
+
+    public bool HasVanishedFiles { get; private set; }
 
     /// <summary>For how long no request to the storage has been retried with success.</summary>
     public TimeSpan FailingFor => Interlocked.Read(ref _failingSince) is > 0 and var since ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero;
@@ -74,7 +78,11 @@ internal sealed class ResticErrors
     {
         if ((string?)message["message_type"] == "exit_error")
             Array.ForEach($"{message["message"]}".Split('\n', StringSplitOptions.RemoveEmptyEntries), Add);
-        else if ((string?)message["error"]?["message"] is { } error && !error.EndsWith("no such file or directory", StringComparison.Ordinal))
+        else if ((string?)message["error"]?["message"] is not { } error)
+            return;
+        else if (error.EndsWith("no such file or directory", StringComparison.Ordinal))
+            HasVanishedFiles = true;
+        else
             Unreadable ??= error;
     }
 

@@ -101,7 +101,7 @@ internal sealed record VolumeLocation(string Source)
         {
             return location with
             {
-                Doubt = $"a restore of {name} has not finished. Wait for it, or repeat it: skep volume restore {name}. "
+                Doubt = $"a restore of {name} has not finished. Wait for it, or repeat it with the same options: skep volume restore {name}. "
                     + $"To use the incomplete data: {PlanOptions.AbandonOption} {name}",
             };
         }

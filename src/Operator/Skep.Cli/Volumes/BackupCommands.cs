@@ -54,7 +54,7 @@ internal static class BackupCommands
                     + $"For instance: skep volume backup {without} --to s3:https://s3.example.com/backups");
             }
             foreach (var plan in plans)
-                Show(work, plan, backup.MayStop && VolumeBackup.Stops(plan), plan.Names.Select(known.GetValueOrDefault).Where(record => !Stays(record)));
+                Show(work, plan, backup.MayStop && VolumeBackup.Stops(plan), plan.Names.Select(known.GetValueOrDefault).Where(IsLeft));
             if (!work.Proceed(plans))
                 return;
 
@@ -66,23 +66,23 @@ internal static class BackupCommands
                     Report(work, result);
             }, together => string.Join(", ", together.Select(job => job.Plan.VolumeNames)));
 
-            // Until a repository has been made with its password, a record may be replaced, for other credentials.
-            bool Stays(BackupRecord? record) =>
-                record is not null && (storage is null || (record.IsOpened && record.State.Repository == storage.PlaceOf(record.Volume)));
+            bool IsLeft(BackupRecord? record) => record is not null && storage is not null && record.State.Repository != storage.PlaceOf(record.Volume);
 
             async Task<Dictionary<string, BackupLocation>> LocateAsync()
             {
-                if (!names.TrueForAll(name => Stays(known.GetValueOrDefault(name))))
-                    await StorageOptions.PrepareAsync(work, await work.SavingProgramAsync(cancellation), storage, cancellation);
-                return names.ToDictionary(name => name, name => Stays(known.GetValueOrDefault(name)) ? BackupLocation.Of(known[name]) : Create(name));
+                await StorageOptions.PrepareAsync(work, await work.SavingProgramAsync(cancellation), storage, cancellation);
+                var own = new List<BackupLocation>();
+                foreach (var plan in plans)
+                    own.AddRange(await new OwnStorage(work.Context, storage).LocateAsync(plan, Keep, cancellation));
+                return own.ToDictionary(location => location.Volume);
             }
 
-            BackupLocation Create(string volume)
+            void Keep(BackupLocation location)
             {
-                var location = BackupLocation.In(storage, volume, Passwords.Make(), known.GetValueOrDefault(volume));
                 if (arguments.GetValue(key) is { } file)
-                    KeyFile.Append(file, $"# {volume}\n{location.Settings}");
-                return location;
+                    KeyFile.Ensure(file, $"# {location.Volume}\n{location.Settings}");
+                else if (!known.ContainsKey(location.Volume))
+                    work.Say($"warning: only the cluster has the password of {location.Place}. To keep it elsewhere, add --key-file FILE");
             }
         });
     }
@@ -116,7 +116,7 @@ internal static class BackupCommands
         if (stops)
             work.SayNotes(plan);
         foreach (var former in replaced.OfType<BackupRecord>().Where(record => record.State.Saved is not null))
-            work.Say($"note: the backups of {former.Volume} in {former.State.Repository} stay there, and only a key file opens them");
+            work.Say($"note: the backups of {former.Volume} in {former.State.Repository} stay there. To use them, give that storage with --to again");
         work.Say($"back up  {plan.VolumeNames}  on {plan.From.Description.Hostname}");
         if (stops)
             work.Say($"stop  {plan.ServiceNames}  for the final sync, then restart it");
@@ -154,7 +154,7 @@ internal static class BackupCommands
             var used = map.Services.SelectMany(VolumeUse.Volumes).Select(volume => volume.Source).ToHashSet();
             var records = await BackupRecord.ListAsync(work.Api, cancellation);
             foreach (var record in records.Values.Where(record => !used.Contains(record.Volume)))
-                work.Say($"note: no service uses {record.Volume} any more, so it is left out. To forget it: docker secret rm {record.Name}");
+                work.Say($"note: no service uses {record.Volume} any more, so it is left out");
             var scheduled = await ClusterStorage.ExistsAsync(work.Api, cancellation) ? VolumeUse.Scheduled(map.Services) : [];
             names = [.. records.Keys.Where(used.Contains).Union(scheduled).Order(StringComparer.Ordinal)];
         }

@@ -24,7 +24,7 @@ internal static class ImportCommand
         {
             Description = "Node for the volume (default: where it is, or the node with the fewest volumes)",
         };
-        var replace = new Option<bool>("--replace") { Description = "Delete the data that the volume has" };
+        var replace = new Option<bool>("--replace") { Description = "Replace the data that the volume has. A copy of it is kept" };
         var (image, json) = (VolumeOptions.Image(), CommonOptions.Json());
         var (confirmation, ssh) = (new Confirmation(), new SshOptions());
         var command = new Command("import", """
@@ -84,7 +84,7 @@ internal static class ImportCommand
         foreach (var hostname in plan.Copies)
         {
             yield return hostname == plan.Hostname
-                ? $"DELETE  the data in {plan.Volume} on {hostname}"
+                ? $"replace the data in {plan.Volume} on {hostname}, and keep a copy of it"
                 : $"leave   the data in {plan.Volume} on {hostname} behind";
         }
         yield return $"import  {folder.Path}  {Amount(folder.Files, folder.Size)} into {plan.Volume} on {plan.Hostname}";

@@ -15,6 +15,12 @@ internal static class KeyFile
     public static void AddKey(string file, string key) => Append(file,
         $"# restic's password for STORAGE/VOLUME: printf %s VOLUME | openssl sha256 -r -hmac \"$SKEP_BACKUP_KEY\" | cut -c-64\n{KeyLine}{key}\n");
 
-    public static void Append(string file, string text) =>
+    public static void Ensure(string file, string text)
+    {
+        if (!File.Exists(file) || !TextFile.Read(file).Contains(text, StringComparison.Ordinal))
+            Append(file, text);
+    }
+
+    private static void Append(string file, string text) =>
         TextFile.Write(file, $"{(File.Exists(file) ? $"{TextFile.Read(file).TrimEnd()}\n" : "")}{text}", UnixFileMode.UserRead | UnixFileMode.UserWrite);
 }

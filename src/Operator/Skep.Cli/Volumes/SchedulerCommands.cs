@@ -57,9 +57,9 @@ internal static class SchedulerCommands
             var plans = new List<DeployPlan>();
             if (await StorageOptions.PrepareAsync(work, program, storage, cancellation) is { } server)
                 plans.Add(server);
-            if (!isDryRun && storage is not null)
-                await SetUpAsync(work.ContextWith(program), storage, file, arguments.GetValue(force), cancellation);
             plans.AddRange(await NodeStorage.UpgradeAsync(work.Api, program, plans, isDryRun, work.Say, cancellation));
+            if (!isDryRun)
+                await SetUpAsync(work.ContextWith(program), storage, file, arguments.GetValue(force), cancellation);
             plans.Add(await scheduler.UpAsync(program, storage, (arguments.IsGiven(options.Timeout) ? null : timeout)
                 ?? work.Context.Timeout, isDryRun, work.Say, cancellation));
             var keep = file is null ? "" : $" Keep {file} outside of the cluster.";
@@ -104,12 +104,14 @@ internal static class SchedulerCommands
     }
 
     /// <summary>Tests the storage and the key, and only then gives the key to its file and to the cluster.</summary>
+    /// <param name="storage">Null for the cluster's storage.</param>
     /// <param name="file">Null for the cluster's key.</param>
-    private static async Task SetUpAsync(VolumeContext context, BackupStorage storage, string? file, bool isForced, CancellationToken cancellation)
+    private static async Task SetUpAsync(VolumeContext context, BackupStorage? storage, string? file, bool isForced, CancellationToken cancellation)
     {
-        var present = file is null ? (await ClusterStorage.ReadAsync(context, cancellation)).Key : KeyFile.FindKey(file);
+        var cluster = storage is null || file is null ? await ClusterStorage.ReadAsync(context, cancellation) : null;
+        var present = file is null ? cluster!.Key : KeyFile.FindKey(file);
         var key = present ?? Passwords.Make();
-        await new StorageCheck(context) { AllowsOtherKey = isForced }.RunAsync(storage, key, beforeWriting: () =>
+        await new StorageCheck(context) { AllowsOtherKey = isForced }.RunAsync(storage ?? cluster!.Storage, key, beforeWriting: () =>
         {
             if (present is not null)
                 return;

@@ -23,7 +23,9 @@ internal static class SnapshotCommands
             {
                 var (isComplete, isProtected) = (snapshot.IsComplete, guarded.Contains(snapshot));
                 var size = snapshot.Size is { } bytes ? Quantities.Size(bytes) : "?";
-                rows.Add([snapshot.ShortId, Snapshot.Format(snapshot.Time), size, !isComplete ? "incomplete" : isProtected ? "protected" : ""]);
+                var isOwn = snapshot.Origin == SnapshotOrigin.Own;
+                var note = !isComplete ? "incomplete" : !isOwn ? "another cluster's" : isProtected ? "protected" : "";
+                rows.Add([snapshot.ShortId, Snapshot.Format(snapshot.Time), size, note]);
                 work.Record(new()
                 {
                     ["id"] = snapshot.Id,
@@ -31,6 +33,7 @@ internal static class SnapshotCommands
                     ["size"] = snapshot.Size,
                     ["complete"] = isComplete,
                     ["protected"] = isProtected,
+                    ["own"] = isOwn,
                 });
             }
             foreach (var copy in listing.Kept)

@@ -76,6 +76,9 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
     /// <summary>The names of its volumes. Those of skep's own services can be made again.</summary>
     public IReadOnlyList<string> Volumes { get; init; } = [];
 
+    /// <summary>Where it mounts writable volumes that have no name of the user's.</summary>
+    public IReadOnlyList<string> UnnamedVolumes { get; init; } = [];
+
     /// <summary>The node to which it is tied; null if to none.</summary>
     public string? Node { get; init; }
 
@@ -124,6 +127,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
             HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
             IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
             Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(VolumeLabels.IsNamed).Select(mount => mount.Source)],
+            UnnamedVolumes = [.. mounts.Where(mount => mount is { Type: "volume", ReadOnly: false } && !VolumeLabels.IsNamed(mount)).Select(mount => mount.Target)],
             Node = VolumeLabels.NodeIn(template.Placement?.Constraints),
             StoppedSince = service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true ? service.UpdatedAt?.ToDateTimeOffset() : null,
         };

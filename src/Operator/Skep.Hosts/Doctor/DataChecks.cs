@@ -18,9 +18,15 @@ internal static class DataChecks
             yield return new Finding(Severity.Advice, "data",
                 $"no backup is configured for {Checks.Some(never)}: "
                 + $"{(never.Count == 1 ? "if its node is lost, so is the data" : "if their nodes are lost, so is the data")}",
-                    $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://..., or on a "
+                    $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://... --key-file backups.key, or on a "
                     + "schedule: skep volume enable-backups, and 'x-backup: daily' in the Compose file (see "
-                    + "docs/guides/volumes.md)");
+                    + "docs/guides/backups.md)");
+        foreach (var service in cluster.Services.Where(service => service.UnnamedVolumes.Count > 0 && service.Volumes.Any(backups.ContainsKey)))
+        {
+            yield return new Finding(Severity.Advice, service.Name,
+                $"its anonymous volume at {Checks.Some([.. service.UnnamedVolumes])} is in no backup, and the stop for a backup can empty it",
+                "mount a named volume there, if the data matters");
+        }
         foreach (var backup in backups.Values.Where(backup => volumes.Contains(backup.Volume)).OrderBy(backup => backup.Volume, StringComparer.Ordinal))
         {
             foreach (var (text, command) in backup.Faults(NodeOf(seen, cluster.Services.First(service => service.Volumes.Contains(backup.Volume)))?.Hostname, seen.Now))
