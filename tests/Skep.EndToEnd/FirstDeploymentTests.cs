@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>Bare machines to HTTPS with the release archive, then pruned images and a broken registry: lab/first-deployment.</summary>
-[Trait("Category", "slow")]
+[Trait("Category", "long")]
 public sealed class FirstDeploymentTests
 {
     [Fact]

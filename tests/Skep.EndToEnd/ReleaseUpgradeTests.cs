@@ -5,7 +5,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>Three managers of the last release, and a real engine as their worker, are upgraded to this build one by one.</summary>
-[Trait("Category", "slow")]
+[Trait("Category", "long")]
 public sealed class ReleaseUpgradeTests
 {
     private const string Worker = "h4";
