@@ -105,7 +105,7 @@ public sealed class VolumeWorkerTests : IDisposable
         var next = BackUp(isStaged: true);
         Ask(new Forget(Volume, [legacy.Id], Prunes: true));
         var left = Assert.Single(Ask(new OpenRepository(Volume, Writes: false)).Snapshots);
-        Assert.Equal((next.Id, next.Time, next.Tags, 3), (left.Id, left.Time, left.Tags, left.Size));
+        Assert.Equal((next.Id, next.Time, next.Tags with { Cluster = Environment.MachineName }, 3), (left.Id, left.Time, left.Tags, left.Size));
     }
 
     [Fact]
@@ -226,7 +226,8 @@ public sealed class VolumeWorkerTests : IDisposable
 
     private string CopyAs(string name)
     {
-        Run("rsync", "-aHAX", "--modify-window=-1", "--numeric-ids", $"{Data}/", Folder(name));
+        // rsync 3.2.7 loses the group entry of some ACLs.
+        Run("cp", "-aT", Data, Folder(name));
         return Folder(name);
     }
 

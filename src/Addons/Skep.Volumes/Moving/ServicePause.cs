@@ -51,7 +51,10 @@ internal sealed class ServicePause(VolumeContext context)
     /// <summary>While the data may be half restored, only a complete restore starts the services.</summary>
     public async Task SetRestoringAsync(MovePlan plan, bool isRestoring)
     {
-        await _records.UpdateAsync(plan.Names, record => record with { IsRestoring = isRestoring });
+        // skep why reads only the labels, so they come first and go last.
+        Task UpdateRecordsAsync() => _records.UpdateAsync(plan.Names, record => record with { IsRestoring = isRestoring });
+        if (!isRestoring)
+            await UpdateRecordsAsync();
         foreach (var service in plan.Services)
         {
             await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
@@ -62,6 +65,8 @@ internal sealed class ServicePause(VolumeContext context)
                     spec.Labels?.Remove(VolumeLabels.Restoring);
             }, CancellationToken.None);
         }
+        if (isRestoring)
+            await UpdateRecordsAsync();
     }
 
     /// <exception cref="CommandException">Something writes to the data after all.</exception>
