@@ -20,10 +20,25 @@ public sealed class StackObjects(DockerApi api, string stack)
     /// <summary>Returns the id of a network, which is made if it is not there.</summary>
     public async Task<string> NeedNetworkAsync(string name, Types.NetworkCreateRequest options, CancellationToken cancellation)
     {
-        if ((await ListAsync<Types.NetworkResource>("/networks", cancellation)).FirstOrDefault(network => network.Name == FullName(name)) is { } there)
-            return there.Id;
         (options.Name, options.Driver, options.Labels) = (FullName(name), "overlay", Labels);
-        return await api.CreateAsync("/networks/create", options, cancellation);
+        return await FindOrCreateAsync(
+            async () => (await ListAsync<Types.NetworkResource>("/networks", cancellation)).FirstOrDefault(network => network.Name == FullName(name))?.Id,
+            () => api.CreateAsync("/networks/create", options, cancellation));
+    }
+
+    /// <summary>Two commands, or two helpers of one, may create an object at the same time.</summary>
+    private static async Task<string> FindOrCreateAsync(Func<Task<string?>> find, Func<Task<string>> create)
+    {
+        try
+        {
+            return await find() ?? await create();
+        }
+        catch (CommandException e) when (e.IsNameTaken)
+        {
+            if (await find() is { } id)
+                return id;
+            throw;
+        }
     }
 
     /// <summary>Mounts a file, and has no ID yet. Configs cannot change, so its name has a hash of the content.</summary>
@@ -39,8 +54,9 @@ public sealed class StackObjects(DockerApi api, string stack)
         var bytes = Encoding.UTF8.GetBytes(content);
         var file = Config(stack, path, bytes);
         var name = file.ConfigName;
-        file.ConfigID = (await ListAsync<Types.Config>("/configs", cancellation)).FirstOrDefault(config => config.Spec.Name == name)?.ID
-            ?? await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = Labels, Data = bytes }, cancellation);
+        file.ConfigID = await FindOrCreateAsync(
+            async () => (await ListAsync<Types.Config>("/configs", cancellation)).FirstOrDefault(config => config.Spec.Name == name)?.ID,
+            () => api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = Labels, Data = bytes }, cancellation));
         return file;
     }
 

@@ -77,8 +77,10 @@ public sealed record BackupState(string Volume, string Repository)
     /// <param name="node">The name of the volume's node, if it is known.</param>
     public IEnumerable<(string Text, string Command)> Faults(string? node, DateTimeOffset now)
     {
+        // A backup that needs --force would only be refused again.
+        var next = Failure?.Reason.Contains("--force", StringComparison.Ordinal) == true ? "snapshots" : "backup";
         if (Failure is not null)
-            yield return ($"the last backup of {Volume} failed: {Failure.Reason}", $"skep volume backup {Volume}");
+            yield return ($"the last backup of {Volume} failed: {Failure.Reason}", $"skep volume {next} {Volume}");
         else if (Due is { } due && now - due > Late)
             yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", $"docker service logs {VolumeLabels.Scheduler}");
         if (VerifyFailure is not null)

@@ -64,7 +64,8 @@ internal static class WaitingTasks
         {
             VolumeWait.NodeRemoved => $"join {host} to the cluster again, and deploy",
             VolumeWait.NodeForeign => $"ask an admin to give {host} back to the namespace",
-            _ when obstacles[0] is "is down" or "is not responding" => $"start {host} again",
+            _ when obstacles[0] is "is down" or "is not responding" =>
+                $"start {host} again; if it is lost for good, `skep node recover {host}` restores its backups",
             _ when !flags.Contains(null) => $"`docker node update {string.Join(' ', flags)} {host}`, or {move}",
             _ => $"change the service so that it fits {host}, or {move}",
         };

@@ -37,6 +37,14 @@ public sealed class VolumeFailureTests
         Assert.Equal("rows", await cluster.ExecAsync("rows_app", "ls -A /data"));
         await cluster.FollowAdviceAsync(moved, "to restore it:");
         Assert.Equal("written on the old copy", await cluster.ExecAsync("rows_app", "cat /data/stray"));
+
+        // The volume of a removed project moves too, and leaves alone the image trial of a command on another volume.
+        await cluster.SkepAsync("down -p rows --yes");
+        var trial = await cluster.DockerAsync("service create -d --no-resolve-image --name skep-volumes_try-other --replicas 0 "
+            + "--label com.docker.stack.namespace=skep-volumes --label skep.volume.helper=other box:1");
+        await cluster.VolumeAsync("move rows_data h1 --yes");
+        Assert.Equal("written on the old copy", await File.ReadAllTextAsync($"{cluster.DataOf("rows_data", "h1")}/stray"));
+        await cluster.DockerAsync($"service rm {trial}");
     }
 
     [Fact]
@@ -86,10 +94,14 @@ public sealed class VolumeFailureTests
         await using var cluster = await VolumeCluster.StartAsync();
         await cluster.DeployAsync("notes", Projects.Notes("h4"));
         await cluster.ExecAsync("notes_app", "echo kept >/data/note");
-        using (new BackgroundProgram(SkepTool.Program, ["-H", cluster.Socket, "volume", "move", "notes_data", "h3", "--yes", "--image", cluster.Image]))
+        string[] arguments = ["-H", cluster.Socket, "volume", "move", "notes_data", "h3", "--yes", "--image", cluster.Image];
+        using (var move = new BackgroundProgram(SkepTool.Program, arguments))
         {
-            await Eventually.SeeAsync("the pause", 120, () => cluster.DockerAsync("service ls -q --filter label=skep.volume.pause"),
-                paused => paused.Length > 0);
+            await Eventually.SeeAsync("the pause", 120, () =>
+            {
+                move.MustRun();
+                return cluster.DockerAsync("service ls -q --filter label=skep.volume.pause");
+            }, paused => paused.Length > 0);
         }
         await cluster.Hosts.Kill("h1", VolumeCluster.IsStock ? "dockerd" : "skepd");
         cluster.Manager = "h2";

@@ -36,7 +36,8 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
             }
             catch (Exception e) when (e is CommandException or IOException)
             {
-                throw new CommandException($"{node.Description.Hostname}: {e.Message}");
+                var reason = e is IOException ? $"the connection to the helper was lost ({e.Message.TrimEnd('.')})" : e.Message;
+                throw new CommandException($"{node.Description.Hostname}: {reason}");
             }
         }, cancellation);
 

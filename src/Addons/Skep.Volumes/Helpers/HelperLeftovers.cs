@@ -55,13 +55,29 @@ internal sealed class HelperLeftovers(DeployContext context)
 
     private async Task<bool> IsAnyAliveAsync(IEnumerable<Types.Service> services, CancellationToken cancellation)
     {
-        foreach (var helper in services.Where(service => service.Spec.Name.StartsWith(NamePrefix, StringComparison.Ordinal)))
+        foreach (var service in services)
         {
-            var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", helper.ID));
-            if (!IsOld(helper.CreatedAt?.ToDateTimeOffset()) || tasks.Any(task => task.IsWanted() && !task.HasEnded() && task.NodeID.Length > 0))
+            // A restore has a node pull the images before its helper starts.
+            var isHelper = service.Spec.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
+            bool IsActive(Types.Task task) =>
+                task.IsWanted() && (isHelper ? !task.HasEnded() && task.NodeID.Length > 0 : task.Status.State == "preparing");
+            if (!IsOld(service.CreatedAt?.ToDateTimeOffset()) || (await TasksAsync(service, cancellation)).Any(IsActive))
                 return true;
         }
         return false;
+    }
+
+    /// <summary>Managers refuse to list the tasks of a service that its command has just removed.</summary>
+    private async Task<IReadOnlyList<Types.Task>> TasksAsync(Types.Service service, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
+        }
+        catch (CommandException e) when (e.Message.Contains("not found", StringComparison.Ordinal))
+        {
+            return [];
+        }
     }
 
     private bool IsOld(DateTimeOffset? created) => context.Clock.GetUtcNow() - created > MinAge;

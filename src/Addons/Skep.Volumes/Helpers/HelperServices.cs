@@ -90,7 +90,7 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
 
         try
         {
-            var network = await EnsureNetworkAsync(cancellation);
+            var network = await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
             var keySpec = new Types.SecretSpec { Name = fullName, Data = Encoding.ASCII.GetBytes(key.Text) };
             secrets.Add(StackObjects.Secret(await _api.CreateAsync("/secrets/create", keySpec, cancellation), fullName, HelperKey.Path));
             secrets.Add(await new LegacyLock(context).JoinAsync(cancellation));
@@ -141,18 +141,6 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
         container.Labels = new() { [HelperLeftovers.Label] = "true" };
         container.Secrets = [.. helper.Secrets, .. helper.Repositories.Select(location => location.Record).OfType<BackupRecord>().Select(record => record.Secret)];
         return spec;
-    }
-
-    private async Task<string> EnsureNetworkAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            return await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
-        }
-        catch (CommandException e) when (e.IsNameTaken)
-        {
-            return await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
-        }
     }
 
     /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>

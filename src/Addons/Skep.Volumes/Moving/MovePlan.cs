@@ -76,11 +76,13 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     {
         var uses = VolumeUse.Of(services, tasks, nodes, records);
         var (moved, record) = (VolumeUse.Together(volume, services), records?.GetValueOrDefault(volume));
-        if (moved.Count == 0 && (!isSaved || (record is null && to is null)))
+        // A record says where the volume of a removed project is.
+        var isPlaced = isSaved ? record is not null || to is not null : record is not null && to is not null;
+        if (moved.Count == 0 && !isPlaced)
             throw new CommandException($"no service uses a volume {volume}. {(isSaved ? "Name the node for it with --to" : "See: skep volume ls")}");
         var places = moved.SelectMany(service => uses.Where(use => use.Services.Contains(service))).Select(use => use.Node).Distinct().ToList();
         // A restore can give a volume its first place.
-        if (isSaved && places is [] or [""] && (record is not null || to is not null))
+        if (isPlaced && (isSaved || moved.Count == 0) && places is [] or [""])
             places = [record?.NodeId ?? Find(to!, nodes).ID];
         Types.Node NodeOf(string id) => nodes.FirstOrDefault(node => node.ID == id) ?? Removed(id, record);
         // A constraint on the hostname lets some services start on a host that has rejoined, while others wait.
@@ -201,7 +203,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         }
         if (service.Spec.Mode.ReplicatedJob is not null)
             yield return $"the job {name} follows to {there}, which makes it run once more";
-        if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own)
+        if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own
+            && VolumeLabels.NodeIn([own]) != there)
             yield return $"{name} was made with the constraint {own}. Write {there} into its Compose file too, or skep deploy will refuse it";
         foreach (var folder in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "bind" && mount.ReadOnly))
             yield return $"{name} also reads {folder.Source}, which must be on {there} too";

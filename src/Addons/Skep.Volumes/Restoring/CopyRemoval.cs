@@ -79,7 +79,9 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         {
             var snapshots = (await browser.ReadAsync(volume, cancellation)).Snapshots;
             var snapshot = SnapshotChoice.Find(id, volume, snapshots);
-            var only = snapshots.Count == 1 ? ", its only backup" : "";
+            var only = snapshots.Count == 1 ? ", its only backup"
+                : Retention.Protected(snapshots).Contains(snapshot) ? ", which is protected: later ones may lack its data"
+                : "";
             return ($"snapshot {snapshot.ShortId}  of {volume} from {Snapshot.Format(snapshot.Time)}{only}", new Forget(volume, [snapshot.Id], Prunes: true));
         }
     }

@@ -17,6 +17,8 @@ internal static class RestoreNotes
             yield return $"{location.Place} is not the repository that had the backups of {volume}. Check the storage";
         else if (location.Record?.State.Saved is { } saved && saved - usable.LastOrDefault()?.Time > TimeSpan.FromSeconds(1))
             yield return $"the backup of {volume} from {Snapshot.Format(saved)} is no longer in {location.Place}";
+        if (location.Record?.HasDiverged == true)
+            yield return $"{volume} got other data after its last backup, by a restore, import or switch. No backup has that data";
         if (!snapshot.IsComplete)
             yield return $"the snapshot {snapshot.ShortId} lacks files that could not be read";
         if (choice.Id is not null)

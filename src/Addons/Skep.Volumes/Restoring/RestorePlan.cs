@@ -43,7 +43,8 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
     public static RestorePlan InPlace(MovePlan place) => new(place, new Dictionary<string, RestoreSource>());
 
     /// <summary>How many of the last writes the snapshots lack. Nothing was written after a node went down.</summary>
-    public TimeSpan? Lost(DateTimeOffset now) =>
+    /// <returns>Null also if the data was replaced since its last backup, which may then lack older writes too.</returns>
+    public TimeSpan? Lost(DateTimeOffset now) => Sources.Values.Any(source => source is RestoreSource.Backup { Location.Record.HasDiverged: true }) ? null :
         (Place.IsSourceLost && Place.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > Time ? down : now) - Time;
 
     /// <summary>For the user, before the confirmation.</summary>
@@ -56,8 +57,13 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
         foreach (var (service, policy) in excluding)
             yield return $"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups, which will be empty";
         var lost = Lost(now) is { } time && Place.Users.Count > 0 ? $". It lacks the last {Quantities.Time(time.Ticks * TimeSpan.NanosecondsPerTick)}" : "";
+        var stale = from == to ? "" : $", without what was written on {from}";
         foreach (var volume in Place.Names)
-            yield return Sources.TryGetValue(volume, out var source) ? $"restore  {volume}  on {to}, {source}{lost}" : $"use      {volume}  as it is on {to}";
+        {
+            yield return Sources.TryGetValue(volume, out var source)
+                ? $"restore  {volume}  on {to}, {source}{lost}"
+                : $"use      {volume}  as it is on {to}{stale}";
+        }
         if (Place.Services.Count > 0 && !Place.IsSourceLost)
         {
             yield return $"stop     {Place.ServiceNames}  "

@@ -35,7 +35,10 @@ internal static class MoveCommand
     public static async Task MoveAsync(VolumeWork work, MovePlan plan, bool replaces, CancellationToken cancellation)
     {
         var result = await new VolumeMove(work.Context, replaces).RunAsync(plan, cancellation);
-        work.Done(string.Create(CultureInfo.InvariantCulture, $"{plan.ServiceNames} run{(plan.Services.Count == 1 ? "s" : "")} on {plan.To.Description.Hostname}, after {result.Away.TotalSeconds:0.0} s without service"), new() { ["size"] = result.Copy.Size, ["away"] = result.Away.TotalSeconds }, plan);
+        var to = plan.To.Description.Hostname;
+        var outcome = plan.Services.Count == 0 ? $"{plan.VolumeNames} is on {to}" : string.Create(CultureInfo.InvariantCulture,
+            $"{plan.ServiceNames} run{(plan.Services.Count == 1 ? "s" : "")} on {to}, after {result.Away.TotalSeconds:0.0} s without service");
+        work.Done(outcome, new() { ["size"] = result.Copy.Size, ["away"] = result.Away.TotalSeconds }, plan);
         var from = plan.From.Description.Hostname;
         work.Say($"""
             {from} keeps the old copy until you remove it.
@@ -49,7 +52,8 @@ internal static class MoveCommand
         work.SayNotes(plan);
         foreach (var mount in plan.Volumes)
             work.Say($"move  {mount.Source}  from {plan.From.Description.Hostname} to {plan.To.Description.Hostname}");
-        work.Say($"stop  {plan.ServiceNames}  for the final sync, then start it there");
+        if (plan.Services.Count > 0)
+            work.Say($"stop  {plan.ServiceNames}  for the final sync, then start it there");
     }
 
     public static Option<bool> Replace() => new("--replace")

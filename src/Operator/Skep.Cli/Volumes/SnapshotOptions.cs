@@ -35,14 +35,15 @@ internal sealed partial class SnapshotOptions
         var (id, time) => new(id, time is { } until ? new DateTimeOffset(until) : null),
     };
 
-    /// <summary>A time includes all of its minute, or of its second if it has one.</summary>
+    /// <summary>A time includes all of its minute, or of its second if it has one. A date alone is its midnight.</summary>
     /// <returns>In UTC; null if it is neither an ISO 8601 time nor a duration before now.</returns>
     internal static DateTime? ParseTime(string text, DateTime now)
     {
         const DateTimeStyles InUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
         if (IsoTime().Match(text) is { Success: true } match && DateTime.TryParse(text.Replace(" UTC", "", StringComparison.Ordinal), CultureInfo.InvariantCulture, InUtc, out var time))
         {
-            var rest = match.Groups["fraction"].Success ? 1 : match.Groups["second"].Success ? TimeSpan.TicksPerSecond : TimeSpan.TicksPerMinute;
+            var rest = match.Groups["fraction"].Success || !text.Contains(':', StringComparison.Ordinal) ? 1
+                : match.Groups["second"].Success ? TimeSpan.TicksPerSecond : TimeSpan.TicksPerMinute;
             return time.AddTicks(rest - 1);
         }
         return GoDuration.TryParse(text, out var nanoseconds, hasDays: true) ? now.AddTicks(-nanoseconds / TimeSpan.NanosecondsPerTick) : null;

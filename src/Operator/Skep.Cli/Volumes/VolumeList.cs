@@ -82,8 +82,8 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         var silent = names.Where(node => !said.ContainsKey(node.Key)).Select(node => node.Value)
             .Except(said.Keys.Select(names.GetValueOrDefault)).ToList();
         return Of(uses, said, names, saved, silent.Count == 0 ? ""
-            : $"No response from {string.Join(", ", silent)}: down, drained, or without this version's system image. "
-            + "After upgrading skep, run: skep image up", records);
+            : $"No response from {string.Join(", ", silent)}: down, drained, without this version's system image, "
+            + $"or with another data root than {root} (--docker-root). After upgrading skep, run: skep image up", records);
     }
 
     /// <summary>Named volumes, and those that skep deploy names: an image's volumes and shipped folders.</summary>
