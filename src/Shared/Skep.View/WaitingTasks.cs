@@ -58,14 +58,14 @@ internal static class WaitingTasks
         if (about.LostData() is { } lost && lost.Text.Contains($" is on {host}, ", StringComparison.Ordinal))
             return lost with { Remedy = $"{lost.Remedy}; {forget}" };
         var move = $"move the data with `skep volume move {volume} NODE`";
+        var recover = $"if it is lost for good, `skep node recover {host}` restores its backups";
         var obstacles = wait.Obstacle.Split(", and ");
         var flags = obstacles.Select(FlagFor).ToList();
         var remedy = wait.Obstacle switch
         {
-            VolumeWait.NodeRemoved => $"join {host} to the cluster again, and deploy",
+            VolumeWait.NodeRemoved => $"join {host} to the cluster again, and deploy; {recover}",
             VolumeWait.NodeForeign => $"ask an admin to give {host} back to the namespace",
-            _ when obstacles[0] is "is down" or "is not responding" =>
-                $"start {host} again; if it is lost for good, `skep node recover {host}` restores its backups",
+            _ when obstacles[0] is "is down" or "is not responding" => $"start {host} again; {recover}",
             _ when !flags.Contains(null) => $"`docker node update {string.Join(' ', flags)} {host}`, or {move}",
             _ => $"change the service so that it fits {host}, or {move}",
         };

@@ -107,7 +107,7 @@ public sealed class CommonOptionsTests
     {
         static DateTime Before(string text) => CommandTree.Parse($"volume restore data --before {text}").GetValue<DateTime?>("--before")!.Value;
 
-        Assert.Equal(new DateTime(2026, 12, 24, 3, 0, 0, DateTimeKind.Unspecified), Before("2026-12-24T03:00"));
+        Assert.Equal(new DateTime(2026, 12, 24, 3, 1, 0, DateTimeKind.Utc).AddTicks(-1), Before("2026-12-24T03:00"));
         Assert.Equal(DateTime.UtcNow.AddMinutes(-90), Before("1h30m"), TimeSpan.FromMinutes(10));
     }
 

@@ -14,7 +14,9 @@ internal static class HelperCommands
         yield return new Command("look", "List the volumes of this node.") { Hidden = true }.Does(_ => VolumeFolder.Read(VolumeProgram.Folder).Write(Console.Out));
         yield return FillCommands.CreateFill();
         yield return FillCommands.CreatePrune();
-        yield return CreateHelper();
+        // Release 0.2.0 starts its helpers by the other names, and is then told that this image is not its own.
+        foreach (var name in (string[])["keep", "receive", "send"])
+            yield return CreateHelper(name);
         yield return new Command("serve", "Store the backups of other nodes.").Hide().Does(async (_, cancellation) =>
         {
             await using var server = new RestServer(NodeStorage.Folder, await File.ReadAllTextAsync(NodeStorage.KeyPath, cancellation), RestServer.Port);
@@ -29,11 +31,9 @@ internal static class HelperCommands
         });
     }
 
-    /// <summary>Release 0.2.0 starts its helpers by the other names, and is then told that this image is not its own.</summary>
-    private static Command CreateHelper() => new Command("keep", "Move, back up and restore the volumes of this node.")
+    private static Command CreateHelper(string name) => new Command(name, "Move, back up and restore the volumes of this node.")
     {
-        Aliases = { "receive", "send" },
-        Options = { new Option<string>("--to") { Hidden = true } },
+        new Option<string>("--to") { Description = "Ignored" },
     }.Hide().Does(async (_, cancellation) =>
     {
         using var key = HelperKey.Read(await File.ReadAllTextAsync(HelperKey.Path, cancellation));

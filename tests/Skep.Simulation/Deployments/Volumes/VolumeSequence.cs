@@ -120,7 +120,7 @@ internal sealed class VolumeSequence
             if (advice.Count == 0 && _app.Runs && round > 0)
                 break;
             // Any command ends the pause of a killed one.
-            await RunAsync(advice.Count > 0 ? Pick(advice) : $"volume backup {Pick(Application.Volumes)}");
+            await RunAsync(advice.Count > 0 ? Pick(advice) : $"volume backup {Application.Volumes[round % Application.Volumes.Count]}");
         }
         await _loop.Delay(s_settling);
         if (!await RunsAgainAsync())
