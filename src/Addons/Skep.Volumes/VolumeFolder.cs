@@ -43,9 +43,11 @@ public sealed record NodeVolumes(long Free, IReadOnlyList<VolumeFacts> Volumes)
     {
         ArgumentNullException.ThrowIfNull(lines);
         static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
-        static KeptCopy? KeptIn(string line) => line.Split(' ') is [KeptLine, var name, var volume, var size] ? new(volume, name, Number(size)) : null;
+        static KeptCopy? KeptIn(string line) =>
+            line.Split(' ') is [KeptLine, var name, var volume, var size] ? new(volume, name, Number(size)) : null;
         return lines is [.., var last] && last.Split(' ') is [FreeLine, var free]
-            ? new(Number(free), [.. lines.SkipLast(1).Select(VolumeFacts.Parse).OfType<VolumeFacts>()]) { Kept = [.. lines.Select(KeptIn).OfType<KeptCopy>()] }
+            ? new(Number(free), [.. lines.SkipLast(1).Select(VolumeFacts.Parse)
+                .OfType<VolumeFacts>()]) { Kept = [.. lines.Select(KeptIn).OfType<KeptCopy>()] }
             : null;
     }
 }

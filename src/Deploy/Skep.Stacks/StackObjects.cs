@@ -22,7 +22,8 @@ public sealed class StackObjects(DockerApi api, string stack)
     {
         (options.Name, options.Driver, options.Labels) = (FullName(name), "overlay", Labels);
         return await FindOrCreateAsync(
-            async () => (await ListAsync<Types.NetworkResource>("/networks", cancellation)).FirstOrDefault(network => network.Name == FullName(name))?.Id,
+            async () => (await ListAsync<Types.NetworkResource>("/networks", cancellation))
+                .FirstOrDefault(network => network.Name == FullName(name))?.Id,
             () => api.CreateAsync("/networks/create", options, cancellation));
     }
 

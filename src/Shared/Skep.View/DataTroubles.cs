@@ -105,9 +105,11 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
         if (!hasScheduler && VolumeLabels.HasSchedule(service.Labels))
             yield return About(service, "warning",
                 $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", $"`{VolumeLabels.UpCommand}`");
-        if (VolumeLabels.HasSchedule(service.Labels) && service.Volumes.FirstOrDefault(volume => volume.Contains("{{", StringComparison.Ordinal)) is { } template)
+        if (VolumeLabels.HasSchedule(service.Labels)
+            && service.Volumes.FirstOrDefault(volume => volume.Contains("{{", StringComparison.Ordinal)) is { } template)
         {
-            yield return About(service, "warning", $"{service.Name} has a backup schedule, but its volume for each task ({template}) cannot be backed up.",
+            yield return About(service, "warning",
+                $"{service.Name} has a backup schedule, but its volume for each task ({template}) cannot be backed up.",
                 "make each replica a service with a volume of its own");
         }
         foreach (var backup in service.Volumes.Select(backups.GetValueOrDefault).OfType<BackupState>())

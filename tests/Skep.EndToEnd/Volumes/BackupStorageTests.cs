@@ -58,7 +58,8 @@ public sealed class BackupStorageTests
         using var s3 = await StorageServer.S3Async(cluster);
         await cluster.DeployAsync("notes", Projects.Notes("h4"));
         await cluster.ExecAsync("notes_app", "echo one >/data/note");
-        Assert.Contains("only the cluster has the password", await cluster.VolumeAsync($"backup notes_data --yes --to {s3.Options}"), StringComparison.Ordinal);
+        Assert.Contains("only the cluster has the password",
+            await cluster.VolumeAsync($"backup notes_data --yes --to {s3.Options}"), StringComparison.Ordinal);
         var first = Assert.Single(await cluster.SnapshotsAsync("notes_data"));
 
         await cluster.RefusesAsync("connection refused", $"backup notes_data --yes --to rest:http://{cluster.Hosts.Address("h254")}:8001/");

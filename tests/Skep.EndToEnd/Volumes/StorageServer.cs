@@ -38,7 +38,8 @@ public sealed class StorageServer : IDisposable
 
     private static string AddressOf(VolumeCluster cluster) => cluster.Hosts.Address("h254");
 
-    private static async Task<StorageServer> StartAsync(VolumeCluster cluster, int port, string options, params string[] arguments)
+    private static async Task<StorageServer> StartAsync(
+        VolumeCluster cluster, int port, string options, params string[] arguments)
     {
         var rclone = await TestPrograms.FromCondaAsync("rclone", "rclone");
         var program = new BackgroundProgram(rclone, ["--config", "", "serve", .. arguments, "--addr", $"{AddressOf(cluster)}:{port}"]);

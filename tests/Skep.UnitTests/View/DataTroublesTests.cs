@@ -23,7 +23,8 @@ public sealed class DataTroublesTests
         Assert.Equal("The restore test of data failed: unhealthy.", Text(Good with { VerifyFailure = new(Now, "unhealthy") }));
         Assert.Equal("The backup of data is 9 h overdue.", Text(Good with { Due = Now.AddHours(-9) }));
         Assert.Equal("The disk with data was 95 % full at its last backup.", Text(Good with { Disk = 0.95 }));
-        Assert.StartsWith("Old backups of data are not removed: denied.", Text(Good with { PruneFailure = new(Now, "denied") }), StringComparison.Ordinal);
+        Assert.StartsWith("Old backups of data are not removed: denied.",
+            Text(Good with { PruneFailure = new(Now, "denied") }), StringComparison.Ordinal);
         Assert.Equal("The volume data has shrunk.", Text(Good with { SizeDrop = new(Now.AddDays(-7), "data has shrunk") }));
         Assert.Empty(Of(Good with { SizeDrop = new(Now.AddDays(-9), "data has shrunk") }).Troubles);
         Assert.Contains("both on w1", Text(Good with { Repository = "node:w1/data" }), StringComparison.Ordinal);

@@ -73,8 +73,10 @@ public sealed class BackupIdentityTests
     [Fact]
     public void Retention_notices_data_that_went_during_a_backup()
     {
-        Snapshot[] snapshots = [.. ((long[])[900_000, 900_000, 10, 20, 30]).Select((size, day) => new Snapshot($"{day}", DateTimeOffset.UnixEpoch.AddDays(day), new()) { Size = size })];
-        Assert.Equal(["0", "3"], Retention.Expired(snapshots[..^1], snapshots[^1], new Dictionary<string, int> { ["last"] = 1 }, null).Select(snapshot => snapshot.Id));
+        Snapshot[] snapshots = [.. ((long[])[900_000, 900_000, 10, 20, 30])
+            .Select((size, day) => new Snapshot($"{day}", DateTimeOffset.UnixEpoch.AddDays(day), new()) { Size = size })];
+        Assert.Equal(["0", "3"], Retention.Expired(snapshots[..^1], snapshots[^1],
+            new Dictionary<string, int> { ["last"] = 1 }, null).Select(snapshot => snapshot.Id));
     }
 
     [Fact]

@@ -23,7 +23,8 @@ public sealed class SnapshotChoiceTests
     public void An_incomplete_snapshot_is_taken_only_by_its_ID_and_an_unsafe_one_never()
     {
         var snapshots = Days("a", 1, 2, 3);
-        (snapshots[1], snapshots[2]) = (snapshots[1] with { Tags = new() { IsIncomplete = true } }, snapshots[2] with { Tags = new() { IsUnsafe = true } });
+        (snapshots[1], snapshots[2]) = (snapshots[1] with { Tags = new() { IsIncomplete = true } },
+            snapshots[2] with { Tags = new() { IsUnsafe = true } });
         Assert.Equal(["a1"], Choose(new(), snapshots));
         Assert.Equal(["a2"], Choose(new("a2"), snapshots));
         Assert.Contains("outside", Assert.Throws<CommandException>(() => Choose(new("a3"), snapshots)).Message);

@@ -92,10 +92,12 @@ public sealed class VolumeWorkerTests : IDisposable
     {
         File.WriteAllText($"{Data}/rows", "old");
         var restic = $"{Fetch("scripts/fetch-program", "restic")}artifacts/programs/restic/usr/bin/restic";
-        string[] old = ["-C", Folder("volumes"), "RESTIC_PASSWORD=secret", Path.Combine(ReferencesTests.SourceRoot(), restic), "--no-cache", "-r", $"{Folder("storage")}/{Volume}"];
+        string[] old = ["-C", Folder("volumes"), "RESTIC_PASSWORD=secret",
+            Path.Combine(ReferencesTests.SourceRoot(), restic), "--no-cache", "-r", $"{Folder("storage")}/{Volume}"];
         Assert.StartsWith("restic 0.14", Run("env", [.. old, "version"]), StringComparison.Ordinal);
         Run("env", [.. old, "init"]);
-        Run("env", [.. old, "backup", "--time", "2026-01-01 00:00:00", "--exclude", VolumeLayout.Aside, "--ignore-inode", "--ignore-ctime", "--host", "skep", Volume]);
+        Run("env", [.. old, "backup", "--time", "2026-01-01 00:00:00", "--exclude", VolumeLayout.Aside, "--ignore-inode",
+            "--ignore-ctime", "--host", "skep", Volume]);
         File.WriteAllText($"{Data}/rows", "newer");
 
         var legacy = Assert.Single(Ask(new OpenRepository(Volume, Writes: false)).Snapshots);
@@ -190,7 +192,8 @@ public sealed class VolumeWorkerTests : IDisposable
         _worker?.Dispose();
         _ = Data;
         Disk.Remove(Folder("staging"));
-        var folders = new WorkerFolders(Folder("volumes"), Folder("staging"), Folder("kept"), Folder("cache"), Folder("home")) { Restic = restic ?? s_restic.Value };
+        var folders = new WorkerFolders(Folder("volumes"), Folder("staging"), Folder("kept"), Folder("cache"),
+            Folder("home")) { Restic = restic ?? s_restic.Value };
         _worker = new(folders, new(Data: _fetched.AddRange), () => throw new NotSupportedException());
         Ask(new AddRepository(Volume, $"RESTIC_REPOSITORY={Folder("storage")}/{Volume}\nRESTIC_PASSWORD=secret\n"));
     }
@@ -221,7 +224,8 @@ public sealed class VolumeWorkerTests : IDisposable
     {
         var json = JsonSerializer.Serialize(request, HelperJson.Default.HelperRequest);
         var reply = _worker!.Do(JsonSerializer.Deserialize(json, HelperJson.Default.HelperRequest)!);
-        return (TReply)JsonSerializer.Deserialize(JsonSerializer.Serialize(reply, reply.GetType(), HelperJson.Default), typeof(TReply), HelperJson.Default)!;
+        return (TReply)JsonSerializer.Deserialize(JsonSerializer.Serialize(reply, reply.GetType(), HelperJson.Default),
+            typeof(TReply), HelperJson.Default)!;
     }
 
     private string CopyAs(string name)

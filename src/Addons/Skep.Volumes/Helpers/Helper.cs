@@ -27,7 +27,8 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
         return AskAsync(request, new HelperListener(Show), cancellation);
     }
 
-    public Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation) =>
+    public Task<TReply> AskAsync<TReply>(
+        HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation) =>
         NodeWatch.DuringAsync(context, [node], async stop =>
         {
             try

@@ -19,7 +19,8 @@ internal sealed class HelperConnection(Stream stream, HelperAddress address, Fun
 
     public HelperAddress Address => address;
 
-    public async Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation)
+    public async Task<TReply> AskAsync<TReply>(
+        HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation)
     {
         // The late reply to a cancelled request would pass for that of the next one.
         if (_awaitsReply)

@@ -11,7 +11,8 @@ internal sealed class HelperGroup : IAsyncDisposable
     public Helper this[int index] => _starts[index].GetAwaiter().GetResult();
 
     /// <summary>Starts them at the same time, and waits until each runs or has failed.</summary>
-    public static async Task<HelperGroup> StartAsync(VolumeContext context, IEnumerable<HelperSpec> specs, CancellationToken cancellation)
+    public static async Task<HelperGroup> StartAsync(
+        VolumeContext context, IEnumerable<HelperSpec> specs, CancellationToken cancellation)
     {
         var group = new HelperGroup([.. specs.Select(spec => Helper.StartAsync(context, spec, cancellation))]);
         await Task.WhenAny(Task.WhenAll(group._starts));

@@ -85,7 +85,8 @@ internal abstract record HelperRequest
 
     /// <param name="Time">The moment that the data shows.</param>
     /// <param name="Excluded">Folders whose content is left out, each with its volume in front.</param>
-    public sealed record Upload(string Volume, DateTimeOffset Time, bool IsStaged, SnapshotTags Tags, IReadOnlyList<string> Excluded)
+    public sealed record Upload(
+        string Volume, DateTimeOffset Time, bool IsStaged, SnapshotTags Tags, IReadOnlyList<string> Excluded)
         : HelperRequest<UploadReport>;
 
     /// <returns>The bytes of a snapshot that does not state them.</returns>

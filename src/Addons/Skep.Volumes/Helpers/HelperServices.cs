@@ -6,7 +6,8 @@ namespace Skep.Volumes.Helpers;
 
 /// <summary>Runs each helper as a service with a key of its own, on a network that all of them share.</summary>
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-internal sealed class HelperServices(DeployContext context, string? host, Func<CancellationToken, Task<VolumeProgram>> findProgram)
+internal sealed class HelperServices(
+    DeployContext context, string? host, Func<CancellationToken, Task<VolumeProgram>> findProgram)
     : IHelperHost
 {
     public const string Network = "helpers";
@@ -139,12 +140,14 @@ internal sealed class HelperServices(DeployContext context, string? host, Func<C
         spec.Labels![HelperLeftovers.Label] = string.Join(' ', helper.Volumes.Select(mount => Path.GetFileName(mount.Target)));
         var container = spec.TaskTemplate.ContainerSpec!;
         container.Labels = new() { [HelperLeftovers.Label] = "true" };
-        container.Secrets = [.. helper.Secrets, .. helper.Repositories.Select(location => location.Record).OfType<BackupRecord>().Select(record => record.Secret)];
+        container.Secrets = [.. helper.Secrets, .. helper.Repositories.Select(location => location.Record)
+            .OfType<BackupRecord>().Select(record => record.Secret)];
         return spec;
     }
 
     /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>
-    private async Task<Stream> ConnectAsync(VolumeProgram program, string name, HelperKey key, byte role, CancellationToken cancellation)
+    private async Task<Stream> ConnectAsync(
+        VolumeProgram program, string name, HelperKey key, byte role, CancellationToken cancellation)
     {
         if (program.IsInside)
             return await HelperSockets.GreetAsync(key, await HelperSockets.ReachAsync(name, cancellation), role, cancellation);

@@ -31,7 +31,8 @@ internal static class NodeWatch
     }
 
     /// <returns>The first node that is lost; null if cancelled.</returns>
-    private static async Task<string?> FindLostAsync(VolumeContext context, IReadOnlyList<Types.Node> nodes, CancellationToken done)
+    private static async Task<string?> FindLostAsync(
+        VolumeContext context, IReadOnlyList<Types.Node> nodes, CancellationToken done)
     {
         while (!done.IsCancellationRequested)
         {

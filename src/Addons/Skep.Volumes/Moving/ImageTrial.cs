@@ -35,7 +35,8 @@ internal sealed class ImageTrial(VolumeContext context)
             var registry = ImageName.RegistryOf(service.Service.Spec.TaskTemplate.ContainerSpec!.Image);
             try
             {
-                await objects.PutServiceAsync(name, SpecOf(service, plan), cancellation, await context.Deploy.FindCredentials(registry, cancellation));
+                await objects.PutServiceAsync(name, SpecOf(service, plan), cancellation,
+                    await context.Deploy.FindCredentials(registry, cancellation));
                 await WaitAsync(objects.FullName(name), service.Name, plan.To.Description.Hostname, cancellation);
             }
             finally
@@ -69,7 +70,8 @@ internal sealed class ImageTrial(VolumeContext context)
         var id = (await context.Api.ReadAsync<Types.Service>($"/services/{trial}", cancellation)).ID;
         for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            if (await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id)) is not [{ Status: var status, DesiredState: var wanted }, ..])
+            if (await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id))
+                is not [{ Status: var status, DesiredState: var wanted }, ..])
             {
                 // This fails if another command has removed it.
                 await context.Api.ReadAsync<Types.Service>($"/services/{id}", cancellation);

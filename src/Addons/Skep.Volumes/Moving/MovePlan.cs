@@ -45,7 +45,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     public bool IsSourceLost => From.Status.State != "ready";
 
     /// <summary>Asks the managers, and finds out what moves together.</summary>
-    public static async Task<MovePlan> ReadAsync(DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation) =>
+    public static async Task<MovePlan> ReadAsync(
+        DockerApi api, string volume, string? to, bool isSaved, CancellationToken cancellation) =>
         (await VolumeMap.ReadAsync(api, cancellation)).Plan(volume, to, isSaved);
 
     /// <summary>The same plan, with the services as they are now.</summary>
@@ -131,7 +132,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>A host that leaves the cluster and joins again has a new node ID.</summary>
     /// <returns>Null if the host of a lost node has not.</returns>
     internal static Types.Node? Rejoined(Types.Node lost, IEnumerable<Types.Node> nodes) =>
-        lost.Status.State != "ready" && nodes.Where(node => node.Description.Hostname == lost.Description.Hostname && node.Status.State == "ready").ToList() is [var only]
+        lost.Status.State != "ready" && nodes.Where(node =>
+            node.Description.Hostname == lost.Description.Hostname && node.Status.State == "ready").ToList() is [var only]
             ? only
             : null;
 
@@ -203,7 +205,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         }
         if (service.Spec.Mode.ReplicatedJob is not null)
             yield return $"the job {name} follows to {there}, which makes it run once more";
-        if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint => IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own
+        if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint =>
+            IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own
             && VolumeLabels.NodeIn([own]) != there)
             yield return $"{name} was made with the constraint {own}. Write {there} into its Compose file too, or skep deploy will refuse it";
         foreach (var folder in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "bind" && mount.ReadOnly))

@@ -45,7 +45,8 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
 
     /// <summary>Only the managers know whether a node takes a service. If the planned one does not, the next is tried.</summary>
     /// <param name="carry">Gets a plan, and whether its node is the last one to try.</param>
-    public async Task PlaceAsync(VolumeContext context, MovePlan plan, Func<MovePlan, bool, Task> carry, CancellationToken cancellation)
+    public async Task PlaceAsync(
+        VolumeContext context, MovePlan plan, Func<MovePlan, bool, Task> carry, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(plan);
@@ -55,7 +56,8 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         {
             try
             {
-                var placed = next is null ? plan : await MovePlan.ReadAsync(context.Api, plan.Volumes[0].Source, next.ID, plan.IsSourceLost, cancellation);
+                var placed = next is null ? plan : await MovePlan.ReadAsync(context.Api, plan.Volumes[0].Source, next.ID,
+                    plan.IsSourceLost, cancellation);
                 await carry(placed, others.Count == 0);
                 return;
             }

@@ -2,7 +2,8 @@ namespace Skep.Volumes.Moving;
 
 /// <summary>Services and volumes that a command has stopped together, as the labels and records show them.</summary>
 /// <param name="Users">All services and jobs with these volumes.</param>
-internal sealed record Pause(IReadOnlyList<Types.Mount> Volumes, IReadOnlyList<Types.Service> Users, IReadOnlyList<VolumeRecord> Records)
+internal sealed record Pause(
+    IReadOnlyList<Types.Mount> Volumes, IReadOnlyList<Types.Service> Users, IReadOnlyList<VolumeRecord> Records)
 {
     public IEnumerable<string> Names => Volumes.Select(mount => mount.Source);
 
@@ -21,12 +22,14 @@ internal sealed record Pause(IReadOnlyList<Types.Mount> Volumes, IReadOnlyList<T
         .Select(stopped => stopped.Note.To)
         .FirstOrDefault();
 
-    public static IReadOnlyList<Pause> Find(IReadOnlyList<Types.Service> services, IReadOnlyDictionary<string, VolumeRecord> records)
+    public static IReadOnlyList<Pause> Find(
+        IReadOnlyList<Types.Service> services, IReadOnlyDictionary<string, VolumeRecord> records)
     {
         var held = records.Values.Where(record => record is { IsHeld: true, IsImporting: false }).Select(record => record.Volume);
         var paused = services.Where(service => PauseNote.Of(service) is not null).SelectMany(VolumeUse.Volumes).Select(mount => mount.Source);
         var pauses = new List<Pause>();
-        foreach (var volume in paused.Concat(held).Order(StringComparer.Ordinal).Where(volume => !pauses.Exists(pause => pause.Names.Contains(volume))))
+        foreach (var volume in paused.Concat(held).Order(StringComparer.Ordinal)
+            .Where(volume => !pauses.Exists(pause => pause.Names.Contains(volume))))
         {
             var users = VolumeUse.Together(volume, services);
             List<Types.Mount> mounts = [.. users.SelectMany(VolumeUse.Volumes).Append(VolumeUse.Plain(volume)).DistinctBy(mount => mount.Source)];

@@ -75,7 +75,8 @@ public sealed class PauseRecovery(VolumeContext context)
         if (target is not null)
         {
             var node = await context.Api.FindAsync<Types.Node>($"/nodes/{target}", CancellationToken.None);
-            await _records.PlaceAsync(pause.Volumes, node ?? MovePlan.Removed(target, pause.Records.FirstOrDefault(record => record.NodeId == target)));
+            await _records.PlaceAsync(pause.Volumes, node
+                ?? MovePlan.Removed(target, pause.Records.FirstOrDefault(record => record.NodeId == target)));
         }
         foreach (var (service, note) in stopped.Where(one => !one.Note.HasStarted(one.Service)))
         {

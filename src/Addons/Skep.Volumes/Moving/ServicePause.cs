@@ -27,7 +27,8 @@ internal sealed class ServicePause(VolumeContext context)
 
     /// <param name="work">Runs while the services are stopped.</param>
     /// <exception cref="CommandException">It has failed or was interrupted. The message says where the services are.</exception>
-    public async Task<PauseResult> RunAsync(IReadOnlyList<MovePlan> plans, Func<CancellationToken, Task> work, CancellationToken cancellation)
+    public async Task<PauseResult> RunAsync(
+        IReadOnlyList<MovePlan> plans, Func<CancellationToken, Task> work, CancellationToken cancellation)
     {
         await using var leases = new Leases(context.Deploy, "skep volume");
         await leases.LockVolumesAsync(plans.SelectMany(plan => plan.Names), context.Timeout, cancellation);
@@ -97,7 +98,8 @@ internal sealed class ServicePause(VolumeContext context)
             foreach (var plan in plans)
                 await _records.PlaceAsync(plan.Volumes, plan.From, record => record with { IsHeld = true });
             await Task.WhenAll(plans.SelectMany(plan => plan.Services, (plan, service) =>
-                _places.StopAsync(service, new(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before), cancellation)));
+                _places.StopAsync(
+                    service, new(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before), cancellation)));
             stopped = context.Clock.GetTimestamp();
             await CheckStoppedAsync(plans, cancellation);
             await work(cancellation);

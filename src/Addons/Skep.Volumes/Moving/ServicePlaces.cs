@@ -106,7 +106,8 @@ internal sealed class ServicePlaces(VolumeContext context)
     /// <param name="monitor">How long a task without a health check must run.</param>
     /// <returns>The timestamp since which they run.</returns>
     /// <exception cref="CommandException">They fail, or take too long.</exception>
-    public async Task<long> WaitUntilRunningAsync(string service, string name, ulong replicas, TimeSpan monitor, CancellationToken cancellation)
+    public async Task<long> WaitUntilRunningAsync(
+        string service, string name, ulong replicas, TimeSpan monitor, CancellationToken cancellation)
     {
         var (clock, began) = (context.Clock, context.Clock.GetTimestamp());
         for (var (seen, since) = ("", began); replicas > 0; await Task.Delay(PollInterval, clock, cancellation))
@@ -134,7 +135,8 @@ internal sealed class ServicePlaces(VolumeContext context)
                 throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
             if (failed.Count >= MaxFailures || clock.GetElapsedTime(began) > context.Timeout)
             {
-                var error = failed.Concat(tasks.Where(task => task.IsWanted())).Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
+                var error = failed.Concat(tasks.Where(task => task.IsWanted())).Select(task => task.Status.Err)
+                    .FirstOrDefault(text => text.Length > 0);
                 throw new CommandException(
                     $"{name} does not run: {error ?? (failed.Count > 0 ? "it exits" : $"it is not ready after {context.Timeout.TotalSeconds:0} s")}");
             }

@@ -10,7 +10,8 @@ internal sealed record TargetPlan(IReadOnlyList<string> Kept, IReadOnlyList<Help
     /// <param name="lineages">By volume.</param>
     /// <param name="replaces">Whether the user has allowed replacing other data.</param>
     /// <exception cref="NodeRefusalException">The target has other data, or too little space.</exception>
-    public static TargetPlan Of(Types.Node node, DiskReport source, DiskReport target, IReadOnlyDictionary<string, string> lineages, bool replaces)
+    public static TargetPlan Of(
+        Types.Node node, DiskReport source, DiskReport target, IReadOnlyDictionary<string, string> lineages, bool replaces)
     {
         if (!replaces)
             RefuseOtherData(node, target.Volumes);

@@ -57,14 +57,16 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
         }
     }
 
-    private async Task<(PassResult Copy, PauseResult Pause)> MoveAsync(MovePlan plan, bool isReturn, CancellationToken cancellation)
+    private async Task<(PassResult Copy, PauseResult Pause)> MoveAsync(
+        MovePlan plan, bool isReturn, CancellationToken cancellation)
     {
         HelperSpec On(Types.Node node) => new(node) { Volumes = [.. plan.Volumes.Select(HelperSpec.MountOf)], HasKeptCopies = node == plan.To };
         await using var helpers = await HelperGroup.StartAsync(context, [On(plan.From), On(plan.To)], cancellation);
         var (source, target) = (helpers[0], helpers[1]);
         var disks = await Task.WhenAll(source.AskAsync(new Inspect(), cancellation), target.AskAsync(new Inspect(), cancellation));
         var records = await MoveRecords.ReadAsync(context.Api, cancellation);
-        var lineages = plan.Names.ToDictionary(name => name, name => Lineage.NameOf(records.GetValueOrDefault(name), disks[0].Of(name)) ?? context.Deploy.NewId());
+        var lineages = plan.Names.ToDictionary(name => name, name =>
+            Lineage.NameOf(records.GetValueOrDefault(name), disks[0].Of(name)) ?? context.Deploy.NewId());
         var steps = TargetPlan.Of(plan.To, disks[0], disks[1], lineages, replaces || isReturn);
         if (!isReturn)
             await new ImageTrial(context).RunAsync(plan, cancellation);
@@ -89,7 +91,8 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
     }
 
     /// <summary>The steps of one move, between its two helpers.</summary>
-    private sealed class Run(VolumeContext context, MovePlan plan, Helper source, Helper target, Dictionary<string, string> lineages)
+    private sealed class Run(
+        VolumeContext context, MovePlan plan, Helper source, Helper target, Dictionary<string, string> lineages)
     {
         private DiskReport? _left;
 
@@ -135,7 +138,8 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
                 var (from, to) = (_left.Of(record.Volume).DirectoryId, present.Of(record.Volume).DirectoryId);
                 return record with { Lineage = $"{new Lineage(lineages[record.Volume], from, to, plan.From.ID, context.Now)}" };
             });
-            foreach (var backup in (await BackupRecord.ListAsync(context.Api, cancellation)).Values.Where(record => plan.Names.Contains(record.Volume)))
+            foreach (var backup in (await BackupRecord.ListAsync(context.Api, cancellation))
+                .Values.Where(record => plan.Names.Contains(record.Volume)))
             {
                 if (backup.Sources.Contains(_left.Of(backup.Volume).DirectoryId))
                     await backup.AddSourceAsync(context.Api, present.Of(backup.Volume).DirectoryId, hasDiverged: false, cancellation);

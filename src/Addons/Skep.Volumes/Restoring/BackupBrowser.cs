@@ -26,7 +26,8 @@ public sealed class BackupBrowser : IAsyncDisposable
 
     /// <param name="node">Null for that of the volume.</param>
     /// <exception cref="CommandException">The volume has neither a backup nor a kept copy.</exception>
-    public static async Task<BackupListing> ListAsync(VolumeContext context, string volume, string? node, CancellationToken cancellation)
+    public static async Task<BackupListing> ListAsync(
+        VolumeContext context, string volume, string? node, CancellationToken cancellation)
     {
         var (browser, place) = await OpenAsync(context, volume, node, cancellation);
         await using var _ = browser;
@@ -74,7 +75,8 @@ public sealed class BackupBrowser : IAsyncDisposable
         var place = node is not null ? MovePlan.Find(node, map.Nodes)
             : map.NodeOf(volume) is { } home && home.TakesTasks() ? home
             : await HelperNodes.AnyAsync(context.Api, cancellation);
-        return (await OpenAsync(context, place, await ClusterStorage.LocateAsync(context, hasRepository ? [volume] : [], cancellation), cancellation), place);
+        return (await OpenAsync(context, place,
+            await ClusterStorage.LocateAsync(context, hasRepository ? [volume] : [], cancellation), cancellation), place);
     }
 
     internal Helper Helper => _helper;

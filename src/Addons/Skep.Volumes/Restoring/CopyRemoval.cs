@@ -66,7 +66,8 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         {
             var newest = (await browser.ReadAsync(volume, cancellation)).Snapshots.LastOrDefault(snapshot => snapshot.IsUsable);
             if (!(record.State.Saved - newest?.Time < TimeSpan.FromSeconds(1)))
-                await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Opened, "true"), (VolumeLabels.Saved, newest?.Time), (VolumeLabels.Verified, null));
+                await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Opened, "true"),
+                    (VolumeLabels.Saved, newest?.Time), (VolumeLabels.Verified, null));
         }
         return name;
 
@@ -82,7 +83,8 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             var only = snapshots.Count == 1 ? ", its only backup"
                 : Retention.Protected(snapshots).Contains(snapshot) ? ", which is protected: later ones may lack its data"
                 : "";
-            return ($"snapshot {snapshot.ShortId}  of {volume} from {Snapshot.Format(snapshot.Time)}{only}", new Forget(volume, [snapshot.Id], Prunes: true));
+            return ($"snapshot {snapshot.ShortId}  of {volume} from {Snapshot.Format(snapshot.Time)}{only}",
+                new Forget(volume, [snapshot.Id], Prunes: true));
         }
     }
 

@@ -48,7 +48,8 @@ public sealed class NodeRecovery(VolumeContext context)
             catch (NoBackupException e)
             {
                 unsaved.Add(e.Volume);
-                var without = place.Names.FirstOrDefault(volume => records.GetValueOrDefault(volume)?.State.Saved is not null && volume != e.Volume) is { } saved
+                var without = place.Names.FirstOrDefault(volume =>
+                    records.GetValueOrDefault(volume)?.State.Saved is not null && volume != e.Volume) is { } saved
                     ? $"To restore the other volumes without it: skep volume restore {saved} --to NODE"
                     : $"To start empty: skep deploy {PlanOptions.AbandonOption} {e.Volume}";
                 faults.Add($"{place.ServiceNames} goes on waiting for {name}, since {e.Volume} has no backup. "
@@ -80,7 +81,8 @@ public sealed class NodeRecovery(VolumeContext context)
     }
 
     /// <returns>Null unless the last move has left a copy that is newer than the backups.</returns>
-    private async Task<RestorePlan?> FindOldCopyAsync(MovePlan place, Dictionary<string, BackupRecord> backups, CancellationToken cancellation)
+    private async Task<RestorePlan?> FindOldCopyAsync(
+        MovePlan place, Dictionary<string, BackupRecord> backups, CancellationToken cancellation)
     {
         var lineages = place.Names.ToDictionary(volume => volume, volume => Lineage.Of(place.Records.GetValueOrDefault(volume)));
         if (lineages.Values.First() is not { } move || lineages.Any(one => one.Value?.SourceNodeId != move.SourceNodeId)
@@ -106,7 +108,8 @@ public sealed class NodeRecovery(VolumeContext context)
         var searches = await new VolumeProbe(context.Deploy, leases).SearchAsync([.. place.Names], new ClusterFacts { Nodes = [node] }, cancellation);
         if (searches.Values.Any(search => search.Missing.Contains(node.ID)))
             return null;
-        await using var helper = await Helper.StartAsync(context, new(node) { Volumes = [.. place.Volumes.Select(HelperSpec.MountOf)] }, cancellation);
+        await using var helper = await Helper.StartAsync(context,
+            new(node) { Volumes = [.. place.Volumes.Select(HelperSpec.MountOf)] }, cancellation);
         return (await helper.AskAsync(new HelperRequest.Inspect(), cancellation)).Volumes;
     }
 

@@ -10,7 +10,8 @@ internal static class RestoreNotes
     /// <summary>A scheduled backup gets its time when the services stop, after the first copy.</summary>
     private static readonly TimeSpan JustLater = TimeSpan.FromHours(1);
 
-    public static IEnumerable<string> Of(BackupLocation location, RepositoryReport repository, SnapshotChoice choice, Snapshot snapshot)
+    public static IEnumerable<string> Of(
+        BackupLocation location, RepositoryReport repository, SnapshotChoice choice, Snapshot snapshot)
     {
         var (volume, usable) = (location.Volume, repository.Snapshots.Where(other => other.IsUsable).ToList());
         if (location.Record is { RepositoryId.Length: > 0 } record && record.RepositoryId != repository.Id)

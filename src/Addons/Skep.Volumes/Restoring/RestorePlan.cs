@@ -44,8 +44,12 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
 
     /// <summary>How many of the last writes the snapshots lack. Nothing was written after a node went down.</summary>
     /// <returns>Null also if the data was replaced since its last backup, which may then lack older writes too.</returns>
-    public TimeSpan? Lost(DateTimeOffset now) => Sources.Values.Any(source => source is RestoreSource.Backup { Location.Record.HasDiverged: true }) ? null :
-        (Place.IsSourceLost && Place.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > Time ? down : now) - Time;
+    public TimeSpan? Lost(DateTimeOffset now)
+    {
+        if (Sources.Values.Any(source => source is RestoreSource.Backup { Location.Record.HasDiverged: true }))
+            return null;
+        return (Place.IsSourceLost && Place.From.UpdatedAt?.ToDateTimeOffset() is { } down && down > Time ? down : now) - Time;
+    }
 
     /// <summary>For the user, before the confirmation.</summary>
     public IEnumerable<string> Lines(DateTimeOffset now)
@@ -56,7 +60,8 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
             yield return $"note: {note}";
         foreach (var (service, policy) in excluding)
             yield return $"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups, which will be empty";
-        var lost = Lost(now) is { } time && Place.Users.Count > 0 ? $". It lacks the last {Quantities.Time(time.Ticks * TimeSpan.NanosecondsPerTick)}" : "";
+        var lost = Lost(now) is { } time && Place.Users.Count > 0
+            ? $". It lacks the last {Quantities.Time(time.Ticks * TimeSpan.NanosecondsPerTick)}" : "";
         var stale = from == to ? "" : $", without what was written on {from}";
         foreach (var volume in Place.Names)
         {

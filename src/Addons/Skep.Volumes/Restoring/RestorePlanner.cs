@@ -45,7 +45,8 @@ public sealed class RestorePlanner(VolumeContext context)
         var used = map.VolumesOf(project);
         foreach (var volume in used.Except(saved))
             context.Report($"note: {volume} has no backups");
-        bool IsUnused(string volume) => volume.StartsWith($"{project}_", StringComparison.Ordinal) && VolumeUse.Together(volume, map.Services).Count == 0;
+        bool IsUnused(string volume) => volume.StartsWith($"{project}_", StringComparison.Ordinal)
+            && VolumeUse.Together(volume, map.Services).Count == 0;
         List<string> volumes = [.. (used.Count > 0 ? used.Where(saved.Contains) : saved.Where(IsUnused)).Order(StringComparer.Ordinal)];
         return volumes.Count > 0 ? volumes
             : throw new CommandException($"no volume of a project {project} has backups in this cluster. Name the volumes instead, such as {project}_data");
@@ -139,7 +140,8 @@ public sealed class RestorePlanner(VolumeContext context)
                 {
                     var volume = sourceOf(target);
                     var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
-                    sources[target] = new RestoreSource.Backup(location, snapshot, repository.Snapshots.LastOrDefault(one => one.IsUsable)?.Id == snapshot.Id);
+                    sources[target] = new RestoreSource.Backup(location, snapshot,
+                        repository.Snapshots.LastOrDefault(one => one.IsUsable)?.Id == snapshot.Id);
                     notes.AddRange(RestoreNotes.Of(location, repository, request.Choice, snapshot));
                 }
                 if (chosen.Values.DistinctBy(snapshot => snapshot.Time).Count() > 1)

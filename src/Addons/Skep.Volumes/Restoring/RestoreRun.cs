@@ -20,7 +20,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
     private string Node => _place.To.Description.Hostname;
 
     /// <summary>Whether an application may be running in the volumes while the new data arrives.</summary>
-    private bool IsInUse => _place.From.Description.Hostname == Node && _place.Users.Any(service => service.Spec.Mode.Replicated is not { Replicas: 0 });
+    private bool IsInUse => _place.From.Description.Hostname == Node
+        && _place.Users.Any(service => service.Spec.Mode.Replicated is not { Replicas: 0 });
 
     public static HelperSpec SpecOf(RestorePlan plan) => new(plan.Place.To)
     {
@@ -40,9 +41,11 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         if (_replaced.Count == 0 && !replaces && _disk.Volumes.All(volume => volume.IsEmpty))
             throw new NodeRefusalException($"{Node} has no data in {_place.VolumeNames}", "See: skep volume ls");
         // The current copy is what a restore is meant to replace. One under another name is not.
-        bool IsCurrent(string volume) => _place.Stays && SourceNameOf(volume) == volume && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume));
+        bool IsCurrent(string volume) => _place.Stays && SourceNameOf(volume) == volume
+            && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume));
         if (!replaces)
-            TargetPlan.RefuseOtherData(_place.To, _replaced.Where(volume => !IsCurrent(volume) && plan.Sources[volume] is not RestoreSource.Kept).Select(_disk.Of));
+            TargetPlan.RefuseOtherData(_place.To, _replaced.Where(volume =>
+                !IsCurrent(volume) && plan.Sources[volume] is not RestoreSource.Kept).Select(_disk.Of));
 
         var incoming = _replaced.Sum(volume => plan.Sources[volume].Allocated - _disk.Of(volume).Incoming);
         var staged = IsInUse ? plan.Sources.Values.OfType<RestoreSource.Backup>().Select(source => source.Allocated).DefaultIfEmpty().Max() : 0;
@@ -88,7 +91,9 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         foreach (var volume in _place.Names)
         {
             var own = plan.Sources.GetValueOrDefault(volume) is RestoreSource.Backup backup && backup.Location.Volume == volume ? backup : null;
-            var record = own is { Location.Record: null } ? await own.Location.EnsureRecordAsync(context.Api, CancellationToken.None) : records.GetValueOrDefault(volume);
+            var record = own is { Location.Record: null }
+                ? await own.Location.EnsureRecordAsync(context.Api, CancellationToken.None)
+                : records.GetValueOrDefault(volume);
             var directory = _disk.Of(volume).DirectoryId;
             var isUnchanged = !_replaced.Contains(volume) && record?.Sources is [.., var last] && last == directory;
             // A backup may have been made since the plan.

@@ -39,7 +39,8 @@ public sealed class RestoreTest(VolumeContext context)
     private async Task<DateTimeOffset> TestAsync(BackupJob job, CancellationToken cancellation)
     {
         var trial = new RestoreTrial(context, job.Plan);
-        await using var helper = await Helper.StartAsync(context, new(job.Plan.To) { Volumes = [.. trial.Mounts], Repositories = job.Locations }, cancellation);
+        await using var helper = await Helper.StartAsync(context,
+            new(job.Plan.To) { Volumes = [.. trial.Mounts], Repositories = job.Locations }, cancellation);
         try
         {
             await helper.AskAsync(new UseAsScratch(), cancellation);
@@ -49,12 +50,14 @@ public sealed class RestoreTest(VolumeContext context)
                 snapshots[volume] = (await browser.ReadAsync(volume, cancellation)).Snapshots;
             var sources = new List<RestoreSource.Backup>();
             foreach (var (volume, snapshot) in new SnapshotChoice().Choose(snapshots))
-                sources.Add(new(job.Locations.First(location => location.Volume == volume), await browser.MeasureAsync(volume, snapshot, cancellation), IsNewest: true));
+                sources.Add(new(job.Locations.First(location => location.Volume == volume),
+                    await browser.MeasureAsync(volume, snapshot, cancellation), IsNewest: true));
             (await helper.AskAsync(new Inspect(), cancellation)).Require(sources.Sum(source => source.Allocated), job.Plan.To, "a restore test");
 
             foreach (var (location, snapshot, _) in sources)
             {
-                await helper.AskAsync(new Download(location.Volume, snapshot.Id, location.Volume, IsStaged: false), cancellation, $"fetching {location.Volume}");
+                await helper.AskAsync(new Download(location.Volume, snapshot.Id, location.Volume, IsStaged: false),
+                    cancellation, $"fetching {location.Volume}");
                 await helper.AskAsync(new Swap(location.Volume, Lineage: null), cancellation);
             }
             context.Show($"starting {job.Plan.ServiceNames} a second time, with the restored data");

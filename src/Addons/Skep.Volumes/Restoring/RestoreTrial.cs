@@ -36,7 +36,8 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
     private async Task RunTwinsAsync(DockerApi api, CancellationToken cancellation)
     {
         var (places, twins) = (new ServicePlaces(context), new List<(string Id, string Name)>());
-        foreach (var left in (await VolumeProgram.Objects(api).ServicesAsync(cancellation)).Where(service => service.Spec.Name.StartsWith(Prefix, StringComparison.Ordinal)))
+        foreach (var left in (await VolumeProgram.Objects(api).ServicesAsync(cancellation))
+            .Where(service => service.Spec.Name.StartsWith(Prefix, StringComparison.Ordinal)))
             await api.EnsureDeletedAsync($"/services/{left.ID}", cancellation);
         var network = await VolumeProgram.Objects(api).NeedNetworkAsync(Name, new() { Internal = true }, cancellation);
         try

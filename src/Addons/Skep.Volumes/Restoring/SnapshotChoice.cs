@@ -24,7 +24,8 @@ public sealed record SnapshotChoice(string? Id = null, DateTimeOffset? Until = n
         var until = named?.Time ?? Until ?? DateTimeOffset.MaxValue;
         var candidates = snapshots.ToDictionary(volume => volume.Key,
             volume => volume.Value.Contains(named) ? [named!] : Candidates(volume.Key, volume.Value, until, named));
-        var common = candidates.Values.Select(list => list.Select(snapshot => snapshot.Time)).Aggregate(Enumerable.Intersect).DefaultIfEmpty(until).Max();
+        var common = candidates.Values.Select(list => list.Select(snapshot => snapshot.Time)).Aggregate(Enumerable.Intersect)
+            .DefaultIfEmpty(until).Max();
         return candidates.ToDictionary(volume => volume.Key, volume => volume.Value.Last(snapshot => snapshot.Time <= common));
     }
 
@@ -42,7 +43,8 @@ public sealed record SnapshotChoice(string? Id = null, DateTimeOffset? Until = n
             ? snapshot
             : throw new CommandException($"the snapshot {Id} has files from outside its volume, and cannot be used");
 
-    private static List<Snapshot> Candidates(string volume, IReadOnlyList<Snapshot> snapshots, DateTimeOffset until, Snapshot? named)
+    private static List<Snapshot> Candidates(
+        string volume, IReadOnlyList<Snapshot> snapshots, DateTimeOffset until, Snapshot? named)
     {
         var complete = snapshots.Where(snapshot => snapshot.IsUsable || (snapshot.IsComplete && snapshot.Time == named?.Time)).ToList();
         if (complete.Count == 0)

@@ -39,7 +39,8 @@ public sealed class VolumeRestore(VolumeContext context)
     private async Task<CommandException> ReturnAsync(List<RestoreRun> runs, PauseResult pause, CancellationToken cancellation)
     {
         var reason = pause.Failure!.Message.TrimEnd('.');
-        if (!pause.WereRunning || runs.Exists(run => run.Plan.Place.IsSourceLost) || runs.TrueForAll(run => run.Plan.Place.Stays && run.Kept.Count == 0))
+        if (!pause.WereRunning || runs.Exists(run => run.Plan.Place.IsSourceLost)
+            || runs.TrueForAll(run => run.Plan.Place.Stays && run.Kept.Count == 0))
             return new($"the data is restored, but {reason}");
         context.Report($"{reason}. Returning to the former data");
         try

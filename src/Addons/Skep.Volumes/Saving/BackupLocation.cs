@@ -23,7 +23,8 @@ public sealed record BackupLocation(string Volume, string Place)
 
     /// <param name="former">The record that the new one replaces.</param>
     /// <param name="origin">See <see cref="VolumeLabels.Origin"/>.</param>
-    public static BackupLocation In(BackupStorage storage, string volume, string password, BackupRecord? former = null, string? origin = null)
+    public static BackupLocation In(
+        BackupStorage storage, string volume, string password, BackupRecord? former = null, string? origin = null)
     {
         ArgumentNullException.ThrowIfNull(storage);
         return new(volume, storage.PlaceOf(volume)) { Settings = storage.KeyOf(volume, password), Former = former, Origin = origin };

@@ -121,7 +121,8 @@ public sealed record BackupPolicy
     }
 
     private static TimeSpan TimeoutOf(string value) =>
-        GoDuration.TryParse(value, out var nanoseconds) && TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick) is { TotalSeconds: >= 1, TotalHours: <= 12 } timeout
+        GoDuration.TryParse(value, out var nanoseconds) && TimeSpan.FromTicks(
+            nanoseconds / TimeSpan.NanosecondsPerTick) is { TotalSeconds: >= 1, TotalHours: <= 12 } timeout
             ? timeout
             : throw new FormatException($"'{value}' is no duration from 1s to 12h, such as 10m");
 

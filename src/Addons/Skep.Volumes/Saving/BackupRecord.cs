@@ -62,7 +62,8 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         // A secret cannot be changed, and an interruption must not lose its password.
         var spare = origin is null ? (await FindSpareAsync(api, volume, cancellation))?.SecretID : null;
         if (former is not null && origin is null)
-            spare ??= await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = NameOf(volume, SparePrefix), Data = data }, cancellation);
+            spare ??= await api.CreateAsync("/secrets/create",
+                new Types.SecretSpec { Name = NameOf(volume, SparePrefix), Data = data }, cancellation);
         if (former is not null)
             await api.EnsureDeletedAsync($"/secrets/{former.Id}", cancellation);
         var id = await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = data }, cancellation);
@@ -72,10 +73,12 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
     }
 
     /// <summary>The settings that an interrupted replacement of the record has left; null if there are none.</summary>
-    internal static async Task<Types.SecretReference?> FindSpareAsync(DockerApi api, string volume, CancellationToken cancellation)
+    internal static async Task<Types.SecretReference?> FindSpareAsync(
+        DockerApi api, string volume, CancellationToken cancellation)
     {
         var name = NameOf(volume, SparePrefix);
-        return (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", name))).FirstOrDefault(secret => secret.Spec.Name == name) is { } spare
+        return (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", name)))
+            .FirstOrDefault(secret => secret.Spec.Name == name) is { } spare
             ? StackObjects.Secret(spare.ID, name, $"/run/secrets/{name}")
             : null;
     }

@@ -6,7 +6,8 @@ using static Skep.Volumes.Helpers.HelperRequest;
 namespace Skep.Volumes.Saving;
 
 /// <summary>The steps of one <see cref="BackupJob"/>, on its node.</summary>
-internal sealed class BackupRun(VolumeContext context, MovePlan plan, IReadOnlyList<BackupRecord> records, bool stops, bool isForced)
+internal sealed class BackupRun(
+    VolumeContext context, MovePlan plan, IReadOnlyList<BackupRecord> records, bool stops, bool isForced)
 {
     /// <summary>Pruning reads the whole index, and may rewrite data. A little less than a day suits daily backups.</summary>
     private static readonly TimeSpan PruneInterval = TimeSpan.FromHours(20);
@@ -36,7 +37,8 @@ internal sealed class BackupRun(VolumeContext context, MovePlan plan, IReadOnlyL
         _policies.Where(one => plan.Services.Any(service => service.Service.ID == one.Service.ID && service.Replicas > 0));
 
     /// <summary>The caller holds the volumes' locks, so the records that this reads stay current.</summary>
-    public static async Task<BackupRun> CreateAsync(VolumeContext context, BackupJob job, bool stops, bool isForced, CancellationToken cancellation)
+    public static async Task<BackupRun> CreateAsync(
+        VolumeContext context, BackupJob job, bool stops, bool isForced, CancellationToken cancellation)
     {
         foreach (var location in job.Locations)
             await location.EnsureRecordAsync(context.Api, cancellation);
@@ -101,7 +103,8 @@ internal sealed class BackupRun(VolumeContext context, MovePlan plan, IReadOnlyL
         {
             var name = service.Spec.Name;
             if (policy.After is { } after)
-                await _helper!.AskAsync(new RunHook($"the command 'after' of {name}", service.ID, after, policy.Timeout, IsDeferred: true), cancellation);
+                await _helper!.AskAsync(new RunHook($"the command 'after' of {name}", service.ID, after, policy.Timeout,
+                    IsDeferred: true), cancellation);
             if (policy.Before is not { } before)
                 continue;
             var hook = new RunHook($"the command 'before' of {name}", service.ID, before, policy.Timeout, IsDeferred: false);
@@ -179,13 +182,15 @@ internal sealed class BackupRun(VolumeContext context, MovePlan plan, IReadOnlyL
     {
         var (record, state) = (volume.Record, volume.Record.State);
         var expired = BackupPolicy.Kept(_policies.Select(one => one.Policy)) is not { } counts ? []
-            : Retention.Expired(volume.Repository.Snapshots, _result.Snapshots[record.Volume], counts, state.VerifyFailure is null ? null : state.Verified);
+            : Retention.Expired(volume.Repository.Snapshots, _result.Snapshots[record.Volume], counts,
+                state.VerifyFailure is null ? null : state.Verified);
         var prunes = expired.Count > 0 && !(context.Now - state.Pruned < PruneInterval);
         BackupFailure? failure = null;
         try
         {
             if (expired.Count > 0)
-                await _helper!.AskAsync(new Forget(record.Volume, [.. expired.Select(snapshot => snapshot.Id)], prunes), cancellation, $"pruning {record.Volume}");
+                await _helper!.AskAsync(new Forget(record.Volume, [.. expired.Select(snapshot => snapshot.Id)], prunes),
+                    cancellation, $"pruning {record.Volume}");
         }
         catch (CommandException e)
         {

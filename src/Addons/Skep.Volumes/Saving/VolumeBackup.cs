@@ -28,7 +28,8 @@ public sealed record BackupResult(MovePlan Plan)
 
     public override string ToString() => Error is not null ? $"{Plan.VolumeNames}: {Error.Message}"
         : $"{Plan.VolumeNames}: {Quantities.Size(Size)} saved, {Quantities.Size(Sent)} were new"
-            + (Away > TimeSpan.Zero ? string.Create(CultureInfo.InvariantCulture, $"; {Plan.ServiceNames} stopped for {Away.TotalSeconds:0.0} s") : "");
+            + (Away > TimeSpan.Zero ? string.Create(CultureInfo.InvariantCulture,
+                $"; {Plan.ServiceNames} stopped for {Away.TotalSeconds:0.0} s") : "");
 }
 
 /// <summary>
@@ -54,15 +55,18 @@ public sealed class VolumeBackup(VolumeContext context)
     {
         ArgumentNullException.ThrowIfNull(plan);
         var policies = BackupPolicy.Of(plan.Users);
-        static IEnumerable<string> Written(Types.Service service) => VolumeUse.Volumes(service).Where(mount => !mount.ReadOnly).Select(mount => mount.Source);
+        static IEnumerable<string> Written(Types.Service service) =>
+            VolumeUse.Volumes(service).Where(mount => !mount.ReadOnly).Select(mount => mount.Source);
         var live = policies.SelectMany(one => Written(one.Service));
         return plan.Services.Any(service => service.Replicas > 0)
-            && (policies.Count == 0 || policies.Any(one => one.Policy.Stops) || plan.Services.SelectMany(service => Written(service.Service)).Except(live).Any());
+            && (policies.Count == 0 || policies.Any(one => one.Policy.Stops)
+                || plan.Services.SelectMany(service => Written(service.Service)).Except(live).Any());
     }
 
     /// <summary>The jobs of each project, which are backed up at one moment.</summary>
     public static IEnumerable<IReadOnlyList<BackupJob>> ByProject(IEnumerable<BackupJob> jobs) => jobs
-        .GroupBy(job => job.Plan.Users[0].Spec.Stack() is { Length: > 0 } stack ? (stack, DockerLabels.NamespaceOf(job.Plan.From)) : (job.Plan.VolumeNames, ""))
+        .GroupBy(job => job.Plan.Users[0].Spec.Stack() is { Length: > 0 } stack
+            ? (stack, DockerLabels.NamespaceOf(job.Plan.From)) : (job.Plan.VolumeNames, ""))
         .Select(project => (IReadOnlyList<BackupJob>)[.. project]);
 
     /// <returns>One for each job. A failure is noted in the volumes' records too.</returns>
@@ -76,8 +80,10 @@ public sealed class VolumeBackup(VolumeContext context)
         foreach (var job in jobs)
             runs.Add(await BackupRun.CreateAsync(context, job, MayStop && Stops(job.Plan), IsForced, cancellation));
         await using var helpers = await HelperGroup.StartAsync(context, runs.Select(run => run.HelperSpec), cancellation);
-        IEnumerable<BackupRun> Healthy() => runs.Where(run => run.Error is null && !(IsAllOrNothing && runs.Exists(other => other.Error is not null)));
-        Task EachAsync(IEnumerable<BackupRun> some, Func<BackupRun, Task> step) => Task.WhenAll(some.ToList().Select(run => run.TryAsync(step, cancellation)));
+        IEnumerable<BackupRun> Healthy() =>
+            runs.Where(run => run.Error is null && !(IsAllOrNothing && runs.Exists(other => other.Error is not null)));
+        Task EachAsync(IEnumerable<BackupRun> some, Func<BackupRun, Task> step) =>
+            Task.WhenAll(some.ToList().Select(run => run.TryAsync(step, cancellation)));
 
         await EachAsync(runs, run => run.CheckAsync(helpers[runs.IndexOf(run)], cancellation));
         await EachAsync(Healthy(), run => run.PrepareAsync(cancellation));

@@ -93,7 +93,8 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
 
     /// <param name="home">Null if the volume has no record.</param>
     /// <returns>Null if nothing is due.</returns>
-    private async Task<DueWork?> FindDueAsync(BackupRecord record, VolumeRecord? home, List<Types.Service> services, CancellationToken cancellation)
+    private async Task<DueWork?> FindDueAsync(
+        BackupRecord record, VolumeRecord? home, List<Types.Service> services, CancellationToken cancellation)
     {
         if (services.Exists(IsChanging))
             return null;
@@ -187,7 +188,8 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
     private static bool IsChanging(Types.Service service) =>
         service.UpdateStatus?.State is "updating" or "rollback_started" || PauseNote.Of(service) is not null;
 
-    private async Task NoteFailureAsync(IEnumerable<BackupRecord> records, string label, string reason, CancellationToken cancellation)
+    private async Task NoteFailureAsync(
+        IEnumerable<BackupRecord> records, string label, string reason, CancellationToken cancellation)
     {
         foreach (var record in records)
         {

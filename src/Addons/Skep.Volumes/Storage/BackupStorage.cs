@@ -63,7 +63,8 @@ public sealed partial class BackupStorage
             ?? throw new CommandException($"'{WithoutPassword(address)}' is no storage: write s3:https://HOST/BUCKET, sftp:USER@HOST:/FOLDER, node:NAME, rest:https://HOST/, or the whole path of a folder that all nodes share");
         string[] wanted = variables.Length == 0 ? [] : [.. variables, "RESTIC_CACERT", "RESTIC_TLS_CLIENT_CERT"];
         var settings = new Dictionary<string, string> { [AddressName] = address };
-        foreach (var (name, value) in environment.Where(variable => Array.Exists(wanted, prefix => variable.Key.StartsWith(prefix, StringComparison.Ordinal))))
+        foreach (var (name, value) in environment.Where(variable =>
+            Array.Exists(wanted, prefix => variable.Key.StartsWith(prefix, StringComparison.Ordinal))))
         {
             if (!s_files.Contains(name))
                 settings[name] = value;

@@ -53,10 +53,12 @@ public sealed class ClusterStorage(BackupStorage storage, string origin, string 
             throw new CommandException($"the cluster has no backup storage with a key: {VolumeLabels.UpCommand}");
         var spec = new HelperSpec(await HelperNodes.AnyAsync(context.Api, cancellation))
         {
-            Secrets = [StackObjects.Secret(key.ID, key.Spec.Name, SchedulerService.KeyPath), StackObjects.Secret(storage.ID, storage.Spec.Name, SchedulerService.StoragePath)],
+            Secrets = [StackObjects.Secret(key.ID, key.Spec.Name, SchedulerService.KeyPath),
+                StackObjects.Secret(storage.ID, storage.Spec.Name, SchedulerService.StoragePath)],
         };
         await using var helper = await Helper.StartAsync(context, spec, cancellation);
         Task<string> ReadSecretAsync(string path) => helper.AskAsync(new HelperRequest.ReadSecret(Path.GetFileName(path)), cancellation);
-        return new(BackupStorage.Read(await ReadSecretAsync(SchedulerService.StoragePath)), storage.ID, await ReadSecretAsync(SchedulerService.KeyPath));
+        return new(BackupStorage.Read(await ReadSecretAsync(SchedulerService.StoragePath)), storage.ID,
+            await ReadSecretAsync(SchedulerService.KeyPath));
     }
 }

@@ -13,7 +13,8 @@ public sealed class OwnStorage(VolumeContext context, BackupStorage storage)
     /// <summary>Tests the storage from the volumes' node. No record changes yet.</summary>
     /// <param name="keep">Gets each location whose settings are known, before they are first used.</param>
     /// <exception cref="CommandException">The storage cannot be used.</exception>
-    public async Task<List<BackupLocation>> LocateAsync(MovePlan plan, Action<BackupLocation> keep, CancellationToken cancellation)
+    public async Task<List<BackupLocation>> LocateAsync(
+        MovePlan plan, Action<BackupLocation> keep, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keep);
@@ -57,9 +58,11 @@ public sealed class OwnStorage(VolumeContext context, BackupStorage storage)
         return settings;
     }
 
-    private async Task TestAsync(Types.Node node, List<(BackupLocation Location, bool IsNew)> locations, CancellationToken cancellation)
+    private async Task TestAsync(
+        Types.Node node, List<(BackupLocation Location, bool IsNew)> locations, CancellationToken cancellation)
     {
-        await using var helper = await Helper.StartAsync(context, new(node) { Repositories = [.. locations.Select(one => one.Location)] }, cancellation);
+        await using var helper = await Helper.StartAsync(context,
+            new(node) { Repositories = [.. locations.Select(one => one.Location)] }, cancellation);
         foreach (var (location, isNew) in locations)
         {
             var open = new HelperRequest.OpenRepository(location.Volume, Writes: true, Creates: isNew);

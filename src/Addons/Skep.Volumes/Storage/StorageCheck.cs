@@ -35,7 +35,8 @@ public sealed class StorageCheck(VolumeContext context)
         var own = AllowsOtherKey ? $"{TestRepository}-{Passwords.FingerprintOf(key)}" : TestRepository;
         var existing = AllowsOtherKey ? [] : volumes.Take(MaxNodes).ToList();
         List<BackupLocation> locations = [.. existing.Append(own).Select(volume => BackupLocation.In(storage, volume, Passwords.Of(key, volume)))];
-        await using var helpers = await HelperGroup.StartAsync(context, nodes.Select(node => new HelperSpec(node) { Repositories = locations }), cancellation);
+        await using var helpers = await HelperGroup.StartAsync(context,
+            nodes.Select(node => new HelperSpec(node) { Repositories = locations }), cancellation);
         async Task<string> OpenAsync(int node, OpenRepository open)
         {
             var repository = await helpers[node].AskAsync(open, cancellation, $"testing {storage.Address} from {nodes[node].Description.Hostname}");

@@ -46,7 +46,8 @@ public sealed class HelperProgram
                 Send(HelperConnection.Fault, "the helper's image is of another release than skep. Leave out --image");
                 continue;
             }
-            var work = Task.Factory.StartNew(() => worker.Do(request), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            var work = Task.Factory.StartNew(
+                () => worker.Do(request), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             if (request is not (HelperRequest.Swap or HelperRequest.Finish) && await Task.WhenAny((Task)work, next) == next && await next is null)
                 return;
             try

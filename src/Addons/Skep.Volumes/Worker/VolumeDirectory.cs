@@ -49,7 +49,8 @@ internal sealed record VolumeDirectory(string Name, string Path)
     /// <summary>Makes the incoming folder a copy of another one.</summary>
     public void Load(string folder, Action<long, long> progress)
     {
-        using var copy = new LocalCopy(new Dictionary<string, string> { [Name] = folder }, new Dictionary<string, string> { [Name] = EnsureIncoming() });
+        using var copy = new LocalCopy(new Dictionary<string, string> { [Name] = folder },
+            new Dictionary<string, string> { [Name] = EnsureIncoming() });
         copy.Target.Pass(isLast: true, progress);
     }
 

@@ -48,7 +48,8 @@ internal static class BackupCommands
                 return;
             var known = await BackupRecord.ListAsync(work.Api, cancellation);
             var names = plans.SelectMany(plan => plan.Names).ToList();
-            if (storage is null && !await ClusterStorage.ExistsAsync(work.Api, cancellation) && names.Find(name => !known.ContainsKey(name)) is { } without)
+            if (storage is null && !await ClusterStorage.ExistsAsync(work.Api, cancellation)
+                && names.Find(name => !known.ContainsKey(name)) is { } without)
             {
                 throw new CommandException($"{without} has no backups yet: say with --to where they are kept, or run 'skep volume enable-backups'. "
                     + $"For instance: skep volume backup {without} --to s3:https://s3.example.com/backups");
@@ -66,7 +67,8 @@ internal static class BackupCommands
                     Report(work, result);
             }, together => string.Join(", ", together.Select(job => job.Plan.VolumeNames)));
 
-            bool IsLeft(BackupRecord? record) => record is not null && storage is not null && record.State.Repository != storage.PlaceOf(record.Volume);
+            bool IsLeft(BackupRecord? record) =>
+                record is not null && storage is not null && record.State.Repository != storage.PlaceOf(record.Volume);
 
             async Task<Dictionary<string, BackupLocation>> LocateAsync()
             {
@@ -140,7 +142,8 @@ internal static class BackupCommands
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private static async Task<List<MovePlan>> PlansAsync(VolumeWork work, string[]? names, string? project, CancellationToken cancellation)
+    private static async Task<List<MovePlan>> PlansAsync(
+        VolumeWork work, string[]? names, string? project, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(work.Api, cancellation);
         if (project is not null)

@@ -22,5 +22,6 @@ internal static class KeyFile
     }
 
     private static void Append(string file, string text) =>
-        TextFile.Write(file, $"{(File.Exists(file) ? $"{TextFile.Read(file).TrimEnd()}\n" : "")}{text}", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        TextFile.Write(file, $"{(File.Exists(file) ? $"{TextFile.Read(file).TrimEnd()}\n" : "")}{text}",
+            UnixFileMode.UserRead | UnixFileMode.UserWrite);
 }

@@ -51,7 +51,8 @@ internal static class RestoreCommands
             Switch a volume's services to the copy that another node already has. Nothing is copied or deleted.
             """) { volume, node }, async (arguments, work, cancellation) =>
         {
-            var place = await MovePlan.ReadAsync(work.Api, arguments.GetRequiredValue(volume), arguments.GetRequiredValue(node), isSaved: true, cancellation);
+            var place = await MovePlan.ReadAsync(work.Api, arguments.GetRequiredValue(volume),
+                arguments.GetRequiredValue(node), isSaved: true, cancellation);
             await RunAsync(work, [RestorePlan.InPlace(place)], replaces: false, cancellation);
         });
     }
@@ -71,7 +72,8 @@ internal static class RestoreCommands
             ? $"; {place.VolumeNames} lost at most the last {Quantities.Time(lost.Value.Ticks * TimeSpan.NanosecondsPerTick)}"
             : place.IsSourceLost ? "" : string.Create(CultureInfo.InvariantCulture, $", after {result.Away.TotalSeconds:0.0} s without service");
         work.Done(
-            running.Count == 0 ? $"{place.VolumeNames} is on {node}{data}" : $"{string.Join(", ", running)} run{(running.Count == 1 ? "s" : "")} on {node}{data}{cost}",
+            running.Count == 0 ? $"{place.VolumeNames} is on {node}{data}"
+                : $"{string.Join(", ", running)} run{(running.Count == 1 ? "s" : "")} on {node}{data}{cost}",
             new()
             {
                 ["saved"] = plan.Time?.ToString("O"),
@@ -85,7 +87,8 @@ internal static class RestoreCommands
             work.Say($"{place.From.Description.Hostname} still has the former data. To go back to it: skep volume use {place.Volumes[0].Source} {place.From.Description.Hostname}");
     }
 
-    private static async Task RunAsync(VolumeWork work, IReadOnlyList<RestorePlan> plans, bool replaces, CancellationToken cancellation)
+    private static async Task RunAsync(
+        VolumeWork work, IReadOnlyList<RestorePlan> plans, bool replaces, CancellationToken cancellation)
     {
         Show(work, plans);
         if (!work.Proceed(plans.Select(plan => plan.Place)))

@@ -106,7 +106,8 @@ internal static class SchedulerCommands
     /// <summary>Tests the storage and the key, and only then gives the key to its file and to the cluster.</summary>
     /// <param name="storage">Null for the cluster's storage.</param>
     /// <param name="file">Null for the cluster's key.</param>
-    private static async Task SetUpAsync(VolumeContext context, BackupStorage? storage, string? file, bool isForced, CancellationToken cancellation)
+    private static async Task SetUpAsync(
+        VolumeContext context, BackupStorage? storage, string? file, bool isForced, CancellationToken cancellation)
     {
         var cluster = storage is null || file is null ? await ClusterStorage.ReadAsync(context, cancellation) : null;
         var present = file is null ? cluster!.Key : KeyFile.FindKey(file);

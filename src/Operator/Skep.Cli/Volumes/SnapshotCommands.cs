@@ -75,7 +75,8 @@ internal static class SnapshotCommands
                 await using (var stream = partial is null ? Console.OpenStandardOutput() : CreatePrivate(partial))
                 {
                     snapshot = await BackupBrowser.FetchAsync(
-                        work.Context, arguments.GetRequiredValue(volume), choice.Read(arguments), arguments.GetRequiredValue(path), stream, cancellation);
+                        work.Context, arguments.GetRequiredValue(volume), choice.Read(arguments),
+                            arguments.GetRequiredValue(path), stream, cancellation);
                 }
                 if (partial is not null)
                     File.Move(partial, file!);

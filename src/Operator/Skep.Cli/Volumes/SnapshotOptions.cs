@@ -40,7 +40,8 @@ internal sealed partial class SnapshotOptions
     internal static DateTime? ParseTime(string text, DateTime now)
     {
         const DateTimeStyles InUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
-        if (IsoTime().Match(text) is { Success: true } match && DateTime.TryParse(text.Replace(" UTC", "", StringComparison.Ordinal), CultureInfo.InvariantCulture, InUtc, out var time))
+        if (IsoTime().Match(text) is { Success: true } match && DateTime.TryParse(
+            text.Replace(" UTC", "", StringComparison.Ordinal), CultureInfo.InvariantCulture, InUtc, out var time))
         {
             var rest = match.Groups["fraction"].Success || !text.Contains(':', StringComparison.Ordinal) ? 1
                 : match.Groups["second"].Success ? TimeSpan.TicksPerSecond : TimeSpan.TicksPerMinute;

@@ -27,7 +27,8 @@ internal static class VolumeCommand
             ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
             BackupCommands.CreateBackup(host), BackupCommands.CreateVerify(host), SnapshotCommands.CreateList(host),
             SnapshotCommands.CreateFetch(host), RestoreCommands.CreateRestore(host), RestoreCommands.CreateUse(host),
-            SnapshotCommands.CreateRemove(host), SystemImageCommand.Create("volume"), SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
+            SnapshotCommands.CreateRemove(host), SystemImageCommand.Create("volume"),
+                SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
             command.Subcommands.Add(one);
         return command;
     }

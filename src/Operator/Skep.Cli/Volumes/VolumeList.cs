@@ -126,14 +126,16 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
                 users.Remove((template, node));
         }
         var kept = said.SelectMany(node => node.Value.Kept, (node, copy) =>
-            new VolumeRow(copy.Volume, names.GetValueOrDefault(node.Key, node.Key), copy.Size, IsCopy: true, [], null) { Kept = copy.Name, IsCurrent = false });
+            new VolumeRow(copy.Volume, names.GetValueOrDefault(node.Key, node.Key), copy.Size, IsCopy: true, [],
+                null) { Kept = copy.Name, IsCurrent = false });
         var rows = users.Keys.Union(found.Keys).Select(key => new VolumeRow(key.Volume, names.GetValueOrDefault(key.Node, key.Node), found.GetValueOrDefault(key)?.Size, found.GetValueOrDefault(key)?.IsCopy ?? false, users.GetValueOrDefault(key) ?? [],
             users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
         {
             IsCurrent = records?.GetValueOrDefault(key.Volume) is { } record ? record.NodeId == key.Node : null,
             IsIncomplete = records?.GetValueOrDefault(key.Volume) is { } home && home.NodeId == key.Node && (home.IsImporting || home.IsRestoring),
         });
-        return new([.. rows.Concat(kept).OrderBy(row => row.Volume, StringComparer.Ordinal).ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
+        return new([.. rows.Concat(kept).OrderBy(row => row.Volume, StringComparer.Ordinal)
+            .ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);
     }
 
     public void Write()

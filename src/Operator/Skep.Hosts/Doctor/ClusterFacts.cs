@@ -127,7 +127,8 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
             HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
             IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
             Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(VolumeLabels.IsNamed).Select(mount => mount.Source)],
-            UnnamedVolumes = [.. mounts.Where(mount => mount is { Type: "volume", ReadOnly: false } && !VolumeLabels.IsNamed(mount)).Select(mount => mount.Target)],
+            UnnamedVolumes = [.. mounts.Where(mount => mount is { Type: "volume", ReadOnly: false }
+                && !VolumeLabels.IsNamed(mount)).Select(mount => mount.Target)],
             Node = VolumeLabels.NodeIn(template.Placement?.Constraints),
             StoppedSince = service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true ? service.UpdatedAt?.ToDateTimeOffset() : null,
         };

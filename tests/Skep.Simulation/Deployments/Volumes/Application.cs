@@ -19,7 +19,8 @@ internal sealed class Application(VolumeWorld world)
 
     public IEnumerable<Container> Running => _cluster.Containers.Where(container => container.IsRunning && container.Volumes.Count > 0);
 
-    public bool Runs => _cluster.ServicesOf(Project).All(service => Running.Any(container => container.Task.Spec.ServiceId == service.Id && container.IsWanted));
+    public bool Runs => _cluster.ServicesOf(Project)
+        .All(service => Running.Any(container => container.Task.Spec.ServiceId == service.Id && container.IsWanted));
 
     public async Task StartAsync()
     {

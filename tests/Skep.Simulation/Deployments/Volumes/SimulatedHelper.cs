@@ -14,7 +14,8 @@ namespace Skep.Simulation.Deployments.Volumes;
 internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, HelperSpec spec)
 {
     private readonly SimulatedDisks _disks = world.Disks;
-    private readonly Dictionary<string, VolumeCopy> _volumes = spec.Volumes.ToDictionary(mount => mount.Source, mount => host.EnsureVolume(mount.Source));
+    private readonly Dictionary<string, VolumeCopy> _volumes = spec.Volumes.ToDictionary(mount => mount.Source, mount =>
+        host.EnsureVolume(mount.Source));
     private readonly int _boots = host.Boots;
     private Dictionary<string, List<string>> _staged = [];
     private SimulatedHelper? _source;
@@ -66,7 +67,8 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
 
     private object Apply(HelperRequest request, Dictionary<string, List<string>> before)
     {
-        if (request is Receive or Download or LoadKept or Stage or Seed { Moves: false } or Keep { Volumes.Count: > 0 } && _disks.FillingUp.Contains(host))
+        if (request is Receive or Download or LoadKept or Stage or Seed { Moves: false } or Keep { Volumes.Count: > 0 }
+            && _disks.FillingUp.Contains(host))
             throw new CommandException("No space left on device");
         switch (request)
         {
@@ -92,7 +94,8 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
                 return _disks.Kept.Where(kept => kept.Key.Host == host)
                     .Select(kept => new KeptCopy(kept.Key.Volume, kept.Key.Name, SimulatedDisks.SizeOf(kept.Value))).ToArray();
             case LoadKept load:
-                StateOf(load.Into).Incoming = [.. _disks.Kept.GetValueOrDefault((host, load.Volume, load.Name)) ?? throw new CommandException("no such copy")];
+                StateOf(load.Into).Incoming = [.. _disks.Kept.GetValueOrDefault((host, load.Volume, load.Name))
+                    ?? throw new CommandException("no such copy")];
                 break;
             case RemoveKept remove:
                 world.Referee.Lose(() => _disks.Kept.Remove((host, remove.Volume, remove.Name)));

@@ -49,14 +49,16 @@ internal static class VolumeCommands
         }
     }
 
-    private static async Task BackUpAsync(VolumeContext context, string volume, string? project, bool isForced, CancellationToken cancellation)
+    private static async Task BackUpAsync(
+        VolumeContext context, string volume, string? project, bool isForced, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
         var plans = (project is null ? [volume] : map.VolumesOf(project))
             .Select(name => map.Plan(name, to: null, isSaved: false)).DistinctBy(plan => plan.VolumeNames).ToList();
         var locations = await ClusterStorage.LocateAsync(context, [.. plans.SelectMany(plan => plan.Names)], cancellation);
         var backup = new VolumeBackup(context) { IsForced = isForced, IsAllOrNothing = project is not null };
-        var results = await backup.RunAsync(plans.ConvertAll(plan => new BackupJob(plan, [.. plan.Names.Select(name => locations[name])])), cancellation);
+        var results = await backup.RunAsync(
+            plans.ConvertAll(plan => new BackupJob(plan, [.. plan.Names.Select(name => locations[name])])), cancellation);
         if (results.FirstOrDefault(result => result.Error is not null) is { } failed)
             throw failed.Error!;
     }

@@ -89,7 +89,8 @@ internal sealed class VolumeFaults(VolumeWorld world, Application app, FaultCoun
         else if (kind == 1)
         {
             Note("the records of the backups are lost");
-            foreach (var secret in _cluster.State.Secrets.Values.Where(secret => secret.Spec.Annotations.Labels.ContainsKey(VolumeLabels.Backup)).ToList())
+            foreach (var secret in _cluster.State.Secrets.Values.Where(secret =>
+                secret.Spec.Annotations.Labels.ContainsKey(VolumeLabels.Backup)).ToList())
                 await world.Api.SendAsync(new("DELETE", $"/secrets/{secret.Id}"));
         }
         else if (kind > 1 && host != _cluster.Hosts[0])

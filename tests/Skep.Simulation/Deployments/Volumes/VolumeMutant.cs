@@ -34,7 +34,8 @@ internal class VolumeMutant : Mutant
         public override string Breaks => Invariant.SameData;
 
         public override Task<object?> AskAsync(HelperRequest request, Func<HelperRequest, Task<object?>> next) =>
-            request is HelperRequest.Receive { IsLast: true } ? Task.FromResult<object?>(new Skep.Volumes.Copying.PassResult(0, 0, 0)) : next(request);
+            request is HelperRequest.Receive { IsLast: true }
+                ? Task.FromResult<object?>(new Skep.Volumes.Copying.PassResult(0, 0, 0)) : next(request);
     }
 
     /// <summary>A host that has rejoined denies that it has volumes.</summary>

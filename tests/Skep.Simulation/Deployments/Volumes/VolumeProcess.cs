@@ -108,7 +108,8 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
         return response;
     }
 
-    private async Task<TReply> AskAsync<TReply>(SimulatedHelper helper, HelperRequest<TReply> request, CancellationToken cancellation)
+    private async Task<TReply> AskAsync<TReply>(
+        SimulatedHelper helper, HelperRequest<TReply> request, CancellationToken cancellation)
     {
         await WaitAsync(Task.CompletedTask, cancellation);
         var doing = world.Mutant.AskAsync(request, helper.DoAsync);
@@ -119,7 +120,8 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
         // A host without power sends nothing, until the connection times out.
         if (reply is null && !helper.HasPower)
             await WaitAsync(_cluster.Loop.Delay(TimeSpan.FromSeconds(30)), cancellation);
-        return reply is null || _cluster.Loop.Now < _disconnectedUntil ? throw new CommandException("the connection to the helper was lost") : (TReply)reply;
+        return reply is null || _cluster.Loop.Now < _disconnectedUntil
+            ? throw new CommandException("the connection to the helper was lost") : (TReply)reply;
     }
 
     private void Step(string what)
@@ -152,7 +154,8 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     {
         public HelperAddress Address => new(helper.Name, "");
 
-        public Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation) =>
+        public Task<TReply> AskAsync<TReply>(
+            HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation) =>
             process.AskAsync(helper, request, cancellation);
 
         public ValueTask DisposeAsync()

@@ -111,7 +111,8 @@ internal sealed class StatePicture : ClusterPicture
         };
 
     protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels =>
-        _state.BackupsOfPart?.Labels ?? _state.Secrets.Values.Select(secret => (IReadOnlyDictionary<string, string>?)secret.Spec?.Annotations?.Labels);
+        _state.BackupsOfPart?.Labels ?? _state.Secrets.Values.Select(secret =>
+            (IReadOnlyDictionary<string, string>?)secret.Spec?.Annotations?.Labels);
 
     protected override bool HasBackupScheduler => _state.BackupsOfPart?.HasScheduler ?? base.HasBackupScheduler;
 
