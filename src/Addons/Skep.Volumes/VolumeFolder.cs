@@ -47,7 +47,8 @@ public sealed record NodeVolumes(long Free, IReadOnlyList<VolumeFacts> Volumes)
             line.Split(' ') is [KeptLine, var name, var volume, var size] ? new(volume, name, Number(size)) : null;
         return lines is [.., var last] && last.Split(' ') is [FreeLine, var free]
             ? new(Number(free), [.. lines.SkipLast(1).Select(VolumeFacts.Parse)
-                .OfType<VolumeFacts>()]) { Kept = [.. lines.Select(KeptIn).OfType<KeptCopy>()] }
+                .OfType<VolumeFacts>()])
+            { Kept = [.. lines.Select(KeptIn).OfType<KeptCopy>()] }
             : null;
     }
 }

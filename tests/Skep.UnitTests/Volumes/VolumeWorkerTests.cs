@@ -193,7 +193,8 @@ public sealed class VolumeWorkerTests : IDisposable
         _ = Data;
         Disk.Remove(Folder("staging"));
         var folders = new WorkerFolders(Folder("volumes"), Folder("staging"), Folder("kept"), Folder("cache"),
-            Folder("home")) { Restic = restic ?? s_restic.Value };
+            Folder("home"))
+        { Restic = restic ?? s_restic.Value };
         _worker = new(folders, new(Data: _fetched.AddRange), () => throw new NotSupportedException());
         Ask(new AddRepository(Volume, $"RESTIC_REPOSITORY={Folder("storage")}/{Volume}\nRESTIC_PASSWORD=secret\n"));
     }

@@ -127,7 +127,8 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         }
         var kept = said.SelectMany(node => node.Value.Kept, (node, copy) =>
             new VolumeRow(copy.Volume, names.GetValueOrDefault(node.Key, node.Key), copy.Size, IsCopy: true, [],
-                null) { Kept = copy.Name, IsCurrent = false });
+                null)
+            { Kept = copy.Name, IsCurrent = false });
         var rows = users.Keys.Union(found.Keys).Select(key => new VolumeRow(key.Volume, names.GetValueOrDefault(key.Node, key.Node), found.GetValueOrDefault(key)?.Size, found.GetValueOrDefault(key)?.IsCopy ?? false, users.GetValueOrDefault(key) ?? [],
             users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
         {

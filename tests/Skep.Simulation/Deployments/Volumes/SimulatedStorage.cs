@@ -53,7 +53,8 @@ internal sealed class SimulatedStorage(SimulatedCluster cluster)
         var isIncomplete = Fault == StorageFault.Incomplete;
         List<string> content = [.. writes.Skip(isIncomplete ? 1 : 0)];
         var snapshot = new Snapshot(cluster.NewId(), upload.Time,
-            upload.Tags with { IsIncomplete = isIncomplete }) { Size = SimulatedDisks.SizeOf(content) };
+            upload.Tags with { IsIncomplete = isIncomplete })
+        { Size = SimulatedDisks.SizeOf(content) };
         snapshots.Add(new(snapshot, content));
         return isIncomplete ? throw new CommandException("the backup is incomplete") : new(snapshot, 0);
     }
