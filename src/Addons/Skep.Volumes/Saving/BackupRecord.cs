@@ -9,7 +9,10 @@ namespace Skep.Volumes.Saving;
 public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDictionary<string, string> Labels)
 {
     private const string Prefix = "skep-backup_";
-    private const string SparePrefix = "skep-spare_";
+
+    /// <summary>Only admins may use secrets with <see cref="Prefix"/>, and no volume's name begins with an underscore.</summary>
+    private const string SparePrefix = $"{Prefix}_";
+
     private const int LongestName = 64;
     private const int MaxSources = 8;
 

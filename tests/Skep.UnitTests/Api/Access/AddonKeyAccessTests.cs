@@ -26,7 +26,8 @@ public sealed class AddonKeyAccessTests : IAsyncLifetime
         [
             "/configs/skep-edge_authority", "/configs/skep-edge_account", "/configs/skep-edge_letterbox",
             "/configs/skep-edge_shop.test_1", "/secrets/skep-edge_key", "/configs/skep-images_key",
-            "/secrets/skep-backup_shop_data", "/secrets/skep-volumes_backup-key", "/configs/skep-volumes_key-0a1b2c3d",
+            "/secrets/skep-backup_shop_data", "/secrets/skep-backup__shop_data",
+            "/secrets/skep-volumes_backup-key", "/configs/skep-volumes_key-0a1b2c3d",
         ];
         foreach (var path in paths)
         {
