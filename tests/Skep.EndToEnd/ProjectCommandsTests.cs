@@ -126,6 +126,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
         await Cluster.Docker($"{Create} --name day2_web -l com.docker.stack.namespace=day2 --constraint node.hostname==h1 "
             + "--mount source=day_shared,target=/data box:1 sleep 1d");
         await Cluster.Engine("h1", "create --name holder -v day_busy:/data box:1");
+        await Cluster.Engine("h1", "volume create skep-volumes_staging-day_own");
         await Cluster.Docker("secret create -l skep.follow=https://example.test/day.git -l skep.follow.every=86400 skep-follow-day -", input: "{}");
         try
         {
@@ -144,6 +145,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
             await Cluster.Engine("h1", "rm holder");
             await _shell.RunAsync("skep down --volumes --yes");
             Assert.Equal(["day_shared", "outside"], await VolumesAsync());
+            Assert.Empty((await Cluster.Engine("h1", "volume ls -q --filter name=staging")).Lines);
             Assert.Contains("nothing to do", await _shell.RunAsync("skep down --volumes"), StringComparison.Ordinal);
         }
         finally

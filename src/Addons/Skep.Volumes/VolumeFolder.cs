@@ -9,13 +9,20 @@ namespace Skep.Volumes;
 /// <param name="IsCopy">Whether a move has left it behind, and nothing has changed it since.</param>
 public sealed record VolumeFacts(string Volume, long Size, bool IsCopy)
 {
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Volume} {Size}{(IsCopy ? " copy" : "")}");
+    /// <summary>Whether a move or restore was interrupted while it replaced the data.</summary>
+    public bool IsIncomplete { get; init; }
+
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Volume} {Size}{(IsCopy ? " copy" : IsIncomplete ? " incomplete" : "")}");
 
     /// <returns>Null for a line that says something else.</returns>
     public static VolumeFacts? Parse(string line)
     {
         ArgumentNullException.ThrowIfNull(line);
-        return line.Split(' ') is [var volume, var size, .. var copy] && long.TryParse(size, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? new(volume, bytes, copy is ["copy"]) : null;
+        return line.Split(' ') is [var volume, var size, .. var state]
+            && long.TryParse(size, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
+                ? new(volume, bytes, state is ["copy"]) { IsIncomplete = state is ["incomplete"] }
+                : null;
     }
 }
 
@@ -65,8 +72,13 @@ public static class VolumeFolder
             from name in names
             where name is not (VolumeLabels.KeptVolume or VolumeProgram.CacheVolume)
             let volume = new VolumeDirectory(name, DataOf(name)).Inspect()
-            where !volume.IsEmpty || !name.StartsWith(RestoreTrial.Prefix, StringComparison.Ordinal)
-            select new VolumeFacts(name, volume.Allocated + volume.Incoming, volume.IsOldCopy);
+            where !volume.IsEmpty || !IsScratch(name)
+            select new VolumeFacts(name, volume.Allocated + volume.Incoming, volume.IsOldCopy) { IsIncomplete = volume.IsIncomplete };
         return new(new DriveInfo(folder).AvailableFreeSpace, [.. volumes]) { Kept = names.Contains(VolumeLabels.KeptVolume) ? [.. kept.List()] : [] };
     }
+
+    /// <summary>Each helper has an anonymous volume.</summary>
+    private static bool IsScratch(string name) => name.StartsWith(RestoreTrial.Prefix, StringComparison.Ordinal)
+        || name.StartsWith(VolumeLabels.StagingPrefix, StringComparison.Ordinal)
+        || (name.Length == 64 && name.All(char.IsAsciiHexDigitLower));
 }

@@ -12,8 +12,11 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>Where its containers have the volumes.</summary>
     public const string Folder = "/volumes";
 
-    /// <summary>Where they have copies of them.</summary>
+    /// <summary>Where they have temporary copies of them.</summary>
     public const string Copies = "/copies";
+
+    /// <summary>Where they have the copies that backups read. See <see cref="VolumeLabels.StagingPrefix"/>.</summary>
+    internal const string Staging = "/staging";
 
     /// <summary>Where they have <see cref="VolumeLabels.KeptVolume"/>.</summary>
     internal const string Kept = "/kept";
@@ -33,7 +36,7 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan PatienceForNode = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>What it may do beside reading and writing as the user root does.</summary>
     private static readonly string[] s_rights = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "MKNOD", "SETFCAP"];

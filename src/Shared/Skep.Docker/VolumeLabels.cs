@@ -73,6 +73,9 @@ public static class VolumeLabels
     /// <summary>The volume of each node with the data that restores and moves have replaced there.</summary>
     public const string KeptVolume = $"{Stack}_kept";
 
+    /// <summary>With a volume's name, the volume beside it with the local copy that backups read.</summary>
+    public const string StagingPrefix = $"{Stack}_staging-";
+
     /// <summary>Begins the names of the jobs that ask the nodes for a volume. Their tasks are rejected on purpose.</summary>
     public const string ProbePrefix = $"{Stack}_probe-";
 

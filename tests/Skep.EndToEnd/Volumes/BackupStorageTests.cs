@@ -115,5 +115,12 @@ public sealed class BackupStorageTests
         await cluster.FollowAdviceAsync(restored, "to restore it:");
         Assert.Equal("one one", await ReadAsync());
         await cluster.FollowAdviceAsync(restored, "to remove it:");
+
+        // A staging copy goes with its volume.
+        var staging = cluster.DataOf("skep-volumes_staging-shop_uploads", "h3");
+        Assert.True(Directory.Exists(staging));
+        await cluster.SkepAsync("down -p shop --yes");
+        await cluster.VolumeAsync("rm shop_uploads --yes");
+        Assert.False(Directory.Exists(staging));
     }
 }

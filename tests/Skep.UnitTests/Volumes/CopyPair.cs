@@ -7,6 +7,8 @@ namespace Skep.UnitTests.Volumes;
 /// <summary>Both sides of a copy of one volume, connected over loopback.</summary>
 internal sealed class CopyPair : IDisposable
 {
+    public const string Volume = "volume";
+
     /// <summary>Far above a tick of the kernel's clock, and short enough to wait for.</summary>
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(100);
 
@@ -15,7 +17,7 @@ internal sealed class CopyPair : IDisposable
     private readonly CopyTarget _target;
     private long _wireBytes;
 
-    public CopyPair(string from, string to)
+    public CopyPair(string from, string to, OldCopy? old = null)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -27,7 +29,10 @@ internal sealed class CopyPair : IDisposable
             TimestampResolution = Resolution,
         };
         _ = Task.Factory.StartNew(source.Run, TaskCreationOptions.LongRunning);
-        _target = new CopyTarget(Folders(to), Reader(_near), Writer(_near, bytes => TargetWrites?.Invoke(bytes)));
+        _target = new CopyTarget(Folders(to), Reader(_near), Writer(_near, bytes => TargetWrites?.Invoke(bytes)))
+        {
+            Old = old ?? new(),
+        };
     }
 
     /// <summary>Called on the side's own thread before each of its writes.</summary>
@@ -50,7 +55,7 @@ internal sealed class CopyPair : IDisposable
         _far.Dispose();
     }
 
-    private static Dictionary<string, string> Folders(string folder) => new() { ["volume"] = folder };
+    private static Dictionary<string, string> Folders(string folder) => new() { [Volume] = folder };
 
     private static BinaryReader Reader(TcpClient client) => new(new BufferedStream(client.GetStream()));
 

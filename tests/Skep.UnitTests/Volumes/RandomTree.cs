@@ -61,6 +61,13 @@ internal sealed class RandomTree(int seed, string root)
             OneOf(mutations)();
     }
 
+    /// <summary>Changes only the content of files.</summary>
+    public void Edit(int changes)
+    {
+        for (; changes > 0; changes--)
+            Edit();
+    }
+
     private void Add()
     {
         if (FreePath() is { } path)

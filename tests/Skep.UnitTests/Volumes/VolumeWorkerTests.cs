@@ -22,10 +22,13 @@ public sealed class VolumeWorkerTests : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-worker-");
     private readonly List<byte> _fetched = [];
     private VolumeWorker? _worker;
+    private double _maxDiskUse = 1;
 
     public VolumeWorkerTests() => StartHelper();
 
     private string Data => Folder($"volumes/{Volume}");
+
+    private string Staging => Folder($"staging/{Volume}");
 
     public void Dispose()
     {
@@ -70,6 +73,34 @@ public sealed class VolumeWorkerTests : IDisposable
             Ask(new Dump(Volume, BackUp(isStaged).Id, "file"));
             Assert.Equal(content, System.Text.Encoding.UTF8.GetString([.. _fetched]));
         }
+    }
+
+    [Fact]
+    public void Backups_reuse_the_staging_copy_whatever_has_happened_to_it()
+    {
+        var tree = new RandomTree(4, Data) { HasSockets = false, HasTrustedAttributes = false, HasSpecialHardLinks = false, HasOddDates = false };
+        tree.Fill(100);
+        BackUp(isStaged: true);
+        Ask(new Finish());
+        Assert.Equal("", Rsync.Differences(Data, Staging));
+        tree.Mutate(40);
+        new RandomTree(5, Staging) { HasTrustedAttributes = false }.Mutate(20);
+        var (original, snapshot) = (CopyAs("original"), BackUp(isStaged: true));
+
+        tree.Mutate(20);
+        Restore(new Download(Volume, snapshot.Id, Volume, IsStaged: true));
+        Assert.Equal("", Rsync.Differences(original, Data));
+    }
+
+    [Fact]
+    public void The_staging_copy_is_removed_from_a_full_disk_also_when_the_command_is_killed()
+    {
+        File.WriteAllText($"{Data}/rows", "1");
+        _maxDiskUse = 0;
+        BackUp(isStaged: true);
+        Assert.Equal(["rows"], Disk.Names(Staging));
+        _worker!.Abort();
+        Assert.Empty(Disk.Names(Staging));
     }
 
     [Fact]
@@ -162,13 +193,28 @@ public sealed class VolumeWorkerTests : IDisposable
     }
 
     [Fact]
+    public void A_swap_that_fails_in_one_volume_leaves_all_of_them_marked()
+    {
+        File.WriteAllText($"{Folder($"volumes/{Volume}/{VolumeLayout.Incoming}/data")}/rows", "new");
+        Folder($"volumes/more/{VolumeLayout.Incoming}/data");
+        // Too deep to remove.
+        var nested = string.Concat(Enumerable.Repeat("d/", 1200));
+        Run("sh", "-c", $"cd {Folder("volumes/more")} && mkdir -p e/{nested} {nested} && mv e {nested}");
+        Assert.Throws<IOException>(() => Ask(Swap.Of([Volume, "more"], _ => "lineage")));
+        Run("rm", "-r", Folder("volumes/more/d"));
+
+        Assert.Equal("new", File.ReadAllText($"{Data}/rows"));
+        Assert.All(Ask(new Inspect()).Volumes, volume => Assert.Equal((true, false), (volume.IsIncomplete, volume.IsOldCopy)));
+    }
+
+    [Fact]
     public void A_link_in_the_place_of_the_incoming_folder_leads_nowhere()
     {
         File.WriteAllText($"{Data}/rows", "1");
         File.WriteAllText($"{Folder("outside/data")}/secret", "");
         var snapshot = BackUp(isStaged: false);
         Disk.MakeLink($"{Data}/{VolumeLayout.Incoming}", Folder("outside"));
-        Assert.Throws<IOException>(() => Ask(new Swap(Volume, Lineage: null)));
+        Assert.Throws<IOException>(() => Ask(Swap.Of([Volume])));
         Restore(new Download(Volume, snapshot.Id, Volume, IsStaged: true));
         Assert.Equal(["secret"], Disk.Names(Folder("outside/data")));
         Assert.Equal(["rows"], Disk.Names(Data));
@@ -190,11 +236,14 @@ public sealed class VolumeWorkerTests : IDisposable
     private void StartHelper(string? restic = null)
     {
         _worker?.Dispose();
-        _ = Data;
-        Disk.Remove(Folder("staging"));
-        var folders = new WorkerFolders(Folder("volumes"), Folder("staging"), Folder("kept"), Folder("cache"),
-            Folder("home"))
-        { Restic = restic ?? s_restic.Value };
+        _ = (Data, Staging);
+        Disk.Remove(Folder("scratch"));
+        var folders = new WorkerFolders(
+            Folder("volumes"), Folder("scratch"), Folder("staging"), Folder("kept"), Folder("cache"), Folder("home"))
+        {
+            Restic = restic ?? s_restic.Value,
+            MaxUseWithStaging = _maxDiskUse,
+        };
         _worker = new(folders, new(Data: _fetched.AddRange), () => throw new NotSupportedException());
         Ask(new AddRepository(Volume, $"RESTIC_REPOSITORY={Folder("storage")}/{Volume}\nRESTIC_PASSWORD=secret\n"));
     }
@@ -216,7 +265,7 @@ public sealed class VolumeWorkerTests : IDisposable
         Ask(fetch);
         Ask(new Keep([Volume], Name: null));
         var kept = Ask(new Keep([Volume], KeptCopy.NameAt(DateTimeOffset.UnixEpoch)));
-        Ask(new Swap(Volume, Lineage: null));
+        Ask(Swap.Of([Volume]));
         return kept;
     }
 

@@ -29,11 +29,11 @@ internal sealed class Blocks(long seed)
     public UInt128 Hash(ReadOnlySpan<byte> block) => XxHash128.HashToUInt128(block, seed);
 
     /// <returns>Bytes that are valid until the next call; fewer than asked for only at the end of the file.</returns>
-    public ReadOnlySpan<byte> Read(OpenFile file, long at, int length) => _part.AsSpan(0, file.Read(_part.AsSpan(0, length), at));
+    public ReadOnlySpan<byte> Read(IFileContent file, long at, int length) => _part.AsSpan(0, file.Read(_part.AsSpan(0, length), at));
 
     /// <summary>The hashes of a part's blocks, which are valid until the next call.</summary>
     /// <param name="known">The hashes of the file's whole blocks: 0 for those to be read, which are then filled in.</param>
-    public ReadOnlySpan<UInt128> HashPart(OpenFile file, long at, int length, UInt128[]? known)
+    public ReadOnlySpan<UInt128> HashPart(IFileContent file, long at, int length, UInt128[]? known)
     {
         var hashes = _hashes.AsSpan(0, CountOf(length));
         var cached = known is null ? [] : known.AsSpan((int)(at / Size), length / Size);
@@ -55,7 +55,7 @@ internal sealed class Blocks(long seed)
 
     /// <summary>A hash of the hashes of all blocks. It is not 0 for an empty file either.</summary>
     /// <param name="progress">Is told the bytes of each part.</param>
-    public UInt128 Digest(OpenFile file, long size, UInt128[]? known = null, Action<long>? progress = null)
+    public UInt128 Digest(IFileContent file, long size, UInt128[]? known = null, Action<long>? progress = null)
     {
         Span<UInt128> chain = stackalloc UInt128[2];
         chain[0] = (ulong)size + 1;

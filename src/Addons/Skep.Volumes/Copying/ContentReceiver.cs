@@ -1,12 +1,11 @@
 using System.Runtime.InteropServices;
-using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
 
 /// <summary>Gets the contents that one pass needs. See <see cref="ContentSender"/>.</summary>
 /// <param name="progress">Is told how many more bytes are done, on two threads.</param>
 internal sealed class ContentReceiver(
-    IReadOnlyDictionary<string, string> folders, long seed, BinaryReader input, BinaryWriter output, Action<long> progress)
+    TargetFiles target, long seed, BinaryReader input, BinaryWriter output, Action<long> progress)
 {
     private readonly Blocks _blocks = new(seed);
     private readonly byte[] _part = new byte[Blocks.PartSize];
@@ -17,30 +16,33 @@ internal sealed class ContentReceiver(
 
     /// <summary>Compares whole files, which takes one digest on the wire for each. Both sides read at the same time.</summary>
     /// <returns>Those that differ.</returns>
-    public List<NeededFile> FindDifferent(List<NeededFile> files, FolderCursor cursor)
+    public List<NeededFile> FindDifferent(List<NeededFile> files)
     {
         output.Write7BitEncodedInt(files.Count);
         files.ForEach(file => output.Write7BitEncodedInt(file.Entry.Index));
         output.Flush();
         var own = files.ConvertAll(needed =>
         {
-            using var file = OpenToRead(needed.Entry, cursor);
+            using var file = target.OpenToRead(needed);
             return _blocks.Digest(file, needed.Present, needed.Hashes, progress);
         });
         var theirs = new UInt128[files.Count];
         input.Receive(CopyMessage.Digests);
         input.ReadExactly(MemoryMarshal.AsBytes(theirs.AsSpan()));
+        foreach (var needed in files.Where((needed, index) => needed.IsOld && own[index] == theirs[index]))
+            target.Old.Reuse(needed.Entry);
         return [.. files.Where((_, index) => own[index] != theirs[index])];
     }
 
     /// <summary>Asks on one thread and writes on another, so that neither side waits for the other.</summary>
-    public void Fetch(List<NeededFile> files, FolderCursor cursor)
+    public void Fetch(List<NeededFile> files)
     {
+        files = files.ConvertAll(target.StartFromOld);
         var asking = Task.Factory.StartNew(() => Ask(files), TaskCreationOptions.LongRunning);
         try
         {
             // An early end means that asking has failed.
-            if (files.TrueForAll(file => Receive(file, cursor)))
+            if (files.TrueForAll(Receive))
                 input.Receive(CopyMessage.End);
         }
         catch
@@ -52,18 +54,15 @@ internal sealed class ContentReceiver(
         asking.GetAwaiter().GetResult();
     }
 
-    private static OpenFile OpenToRead(CopyEntry entry, FolderCursor cursor) =>
-        cursor.Get(entry.Folder).OpenToRead(entry.Name) ?? throw new IOException($"{entry.Path} was changed by another program");
-
     private void Ask(List<NeededFile> files)
     {
-        using var cursor = new FolderCursor(folders);
+        using var own = target.Clone();
         var blocks = new Blocks(seed);
         try
         {
             foreach (var needed in files.TakeWhile(_ => !_hasFailed))
             {
-                using var file = needed.Present == 0 ? null : OpenToRead(needed.Entry, cursor);
+                using var file = needed.Present == 0 ? null : own.OpenToRead(needed);
                 output.Write(true);
                 output.Write7BitEncodedInt(needed.Entry.Index);
                 try
@@ -84,7 +83,7 @@ internal sealed class ContentReceiver(
         }
     }
 
-    private void SendHashes(OpenFile file, NeededFile needed, Blocks blocks)
+    private void SendHashes(TargetFile file, NeededFile needed, Blocks blocks)
     {
         for (long at = 0; at < needed.Present && !_hasFailed; at += Blocks.PartSize)
         {
@@ -97,10 +96,10 @@ internal sealed class ContentReceiver(
     }
 
     /// <returns>False if the source has ended instead.</returns>
-    private bool Receive(NeededFile needed, FolderCursor cursor)
+    private bool Receive(NeededFile needed)
     {
-        var (entry, folder) = (needed.Entry, cursor.Get(needed.Entry.Folder));
-        using (var file = folder.OpenToWrite(entry.Name))
+        var (entry, folder) = (needed.Entry, target.Cursor.Get(needed.Entry.Folder));
+        using (var file = target.OpenToWrite(entry))
         {
             var size = needed.Present;
             CopyMessage message;
@@ -125,7 +124,7 @@ internal sealed class ContentReceiver(
         input.Receive(CopyMessage.Data, CopyMessage.Hole, CopyMessage.Complete, CopyMessage.Gone, CopyMessage.End);
 
     /// <returns>The end of the range.</returns>
-    private long ReceiveRange(CopyMessage message, OpenFile file, NeededFile needed)
+    private long ReceiveRange(CopyMessage message, TargetFile file, NeededFile needed)
     {
         var at = input.Read7BitEncodedInt64();
         var bytes = _part.AsSpan(0, input.Read7BitEncodedInt());

@@ -22,6 +22,8 @@ internal sealed class CopyTarget(IReadOnlyDictionary<string, string> folders, Bi
     private readonly KnownHashes _hashes = new();
     private bool _isUnfinished;
 
+    public OldCopy Old { get; init; } = new();
+
     /// <param name="isLast">Whether nobody changes the data any more.</param>
     /// <param name="progress">Is told how many bytes are done, of how many.</param>
     /// <param name="isLasting">Whether the copy must outlive a crash of the node.</param>
@@ -35,15 +37,18 @@ internal sealed class CopyTarget(IReadOnlyDictionary<string, string> folders, Bi
         output.Write(isLast);
         output.Flush();
 
-        using var cursor = new FolderCursor(folders);
-        var tree = new TargetTree(folders, cursor, _hashes);
+        using var target = new TargetFiles(folders, Old);
+        var tree = new TargetTree(target, _hashes);
+        Old.BeginPass();
         CheckVolumes();
         var (files, size) = ReceiveListing(tree);
         tree.ApplyHardLinks();
-        var sent = ReceiveContents(tree, cursor, progress);
+        var sent = ReceiveContents(tree, target, progress);
+        if (!isLast)
+            Old.LimitPatches(target.Cursor, target.OldCursor);
         tree.Finish();
         foreach (var volume in isLasting ? folders.Keys : [])
-            cursor.Get(volume).FlushFileSystem();
+            target.Cursor.Get(volume).FlushFileSystem();
         _isUnfinished = false;
         return new PassResult(files, size, sent);
     }
@@ -71,17 +76,17 @@ internal sealed class CopyTarget(IReadOnlyDictionary<string, string> folders, Bi
     }
 
     /// <returns>The bytes that came.</returns>
-    private long ReceiveContents(TargetTree tree, FolderCursor cursor, Action<long, long> progress)
+    private long ReceiveContents(TargetTree tree, TargetFiles target, Action<long, long> progress)
     {
         static long SizeOf(IEnumerable<NeededFile> files) => files.Sum(file => file.Entry.Facts.Size);
 
         var (done, total) = (0L, SizeOf(tree.Similar) + SizeOf(tree.Different));
         void Advance(long bytes) => progress(Math.Min(Interlocked.Add(ref done, bytes), total), total);
 
-        var receiver = new ContentReceiver(folders, _seed, input, output, Advance);
-        var different = receiver.FindDifferent(tree.Similar, cursor);
+        var receiver = new ContentReceiver(target, _seed, input, output, Advance);
+        var different = receiver.FindDifferent(tree.Similar);
         total += SizeOf(different);
-        receiver.Fetch([.. tree.Different, .. different], cursor);
+        receiver.Fetch([.. tree.Different, .. different]);
         return receiver.Received;
     }
 }

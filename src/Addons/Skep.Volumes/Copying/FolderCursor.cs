@@ -22,7 +22,9 @@ internal sealed class FolderCursor(IReadOnlyDictionary<string, string> folders) 
         if (_open.Count == 0)
         {
             var volume = path.Split('/', 2)[0];
-            _open.Push((volume, OpenFolder.At(folders[volume])));
+            if (!folders.TryGetValue(volume, out var root))
+                return null;
+            _open.Push((volume, OpenFolder.At(root)));
         }
         var (reached, folder) = _open.Peek();
         while (reached.Length < path.Length)
@@ -40,6 +42,10 @@ internal sealed class FolderCursor(IReadOnlyDictionary<string, string> folders) 
     /// <inheritdoc cref="Find"/>
     /// <exception cref="IOException">It is gone, or is no directory.</exception>
     public OpenFolder Get(string path) => Find(path) ?? throw new IOException($"{path} was changed by another program");
+
+    /// <exception cref="IOException">It is gone, or is no regular file.</exception>
+    public OpenFile OpenToRead(string path, string name) =>
+        Get(path).OpenToRead(name) ?? throw new IOException($"{path}/{name} was changed by another program");
 
     /// <summary>The entries of a directory that belong to the data.</summary>
     public static IEnumerable<string> DataIn(OpenFolder folder, string path) =>

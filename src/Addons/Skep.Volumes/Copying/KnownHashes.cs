@@ -28,6 +28,8 @@ internal sealed class KnownHashes
         return hashes;
     }
 
+    public bool Has(string path) => _files.ContainsKey(path);
+
     public UInt128[]? Forget(string path)
     {
         _count -= _files.Remove(path, out var hashes) ? hashes.Length : 0;

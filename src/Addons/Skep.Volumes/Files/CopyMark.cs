@@ -10,6 +10,9 @@ internal sealed record CopyMark(string Lineage, string Fingerprint)
     /// <summary>Release 0.2.0 set a mark that says nothing about the content.</summary>
     public static CopyMark Legacy { get; } = new("", "");
 
+    /// <summary>The data is partly old and partly new, or belongs with a volume that is.</summary>
+    public static CopyMark Incomplete { get; } = new("incomplete", "");
+
     public static CopyMark Parse(byte[] value) =>
         Encoding.ASCII.GetString(value).Split(' ') is [var lineage, var fingerprint, _] ? new(lineage, fingerprint) : Legacy;
 

@@ -36,7 +36,7 @@ internal static class Disk
     /// <summary>Makes a hard link.</summary>
     public static void MakeName(string path, string present) => Working.MakeHardLink(path, Working, present);
 
-    public static void Rename(string path, string to) => Check(rename(Bytes(path), Bytes(to)), path);
+    public static void Rename(string path, string to) => Working.Move(path, Working, to);
 
     public static string TargetOf(string link) => Working.TargetOf(link) ?? throw Failure(link);
 

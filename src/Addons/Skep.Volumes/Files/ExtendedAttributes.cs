@@ -23,6 +23,9 @@ internal sealed class ExtendedAttributes(string path, string shownPath)
         return found;
     }
 
+    public bool Are(IReadOnlyDictionary<string, byte[]> wanted) => ReadAll() is var present && present.Count == wanted.Count
+        && present.All(one => wanted.TryGetValue(one.Key, out var value) && value.AsSpan().SequenceEqual(one.Value));
+
     /// <returns>Null if the file does not have it.</returns>
     public byte[]? Read(string name) => Fetch(buffer => lgetxattr(_path, Bytes(name), buffer, buffer.Length));
 

@@ -121,7 +121,7 @@ internal static unsafe partial class Libc
     public static partial int linkat(SafeFileHandle oldFolder, byte[] oldName, SafeFileHandle folder, byte[] name, int flags);
 
     [LibraryImport("libc", SetLastError = true)]
-    public static partial int rename(byte[] path, byte[] to);
+    public static partial int renameat(SafeFileHandle oldFolder, byte[] oldName, SafeFileHandle folder, byte[] name);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial nint readlinkat(SafeFileHandle folder, byte[] name, Span<byte> target, nint size);

@@ -1,14 +1,22 @@
+using System.Buffers;
 using Microsoft.Win32.SafeHandles;
 using static Skep.Volumes.Files.Libc;
 
 namespace Skep.Volumes.Files;
 
-/// <summary>The content of a file. Unlike .NET's own errors for a bare handle, these name the path.</summary>
-internal sealed class OpenFile(SafeFileHandle handle, string path) : IDisposable
+internal interface IFileContent
 {
+    /// <returns>How many bytes there were; less than asked for only at the end of the file.</returns>
+    int Read(Span<byte> buffer, long at);
+}
+
+/// <summary>The content of a file. Unlike .NET's own errors for a bare handle, these name the path.</summary>
+internal sealed class OpenFile(SafeFileHandle handle, string path) : IFileContent, IDisposable
+{
+    private const int CopyBufferSize = 1 << 20;
+
     public FileFacts Look() => Stat(handle, "") ?? throw Failure(path);
 
-    /// <returns>How many bytes there were; less than asked for only at the end of the file.</returns>
     public int Read(Span<byte> buffer, long at)
     {
         var total = 0;
@@ -33,6 +41,18 @@ internal sealed class OpenFile(SafeFileHandle handle, string path) : IDisposable
     {
         if (fallocate(handle, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at, length) != 0)
             Write(new byte[length], at);
+    }
+
+    /// <summary>Copies a range to the same position of a file that has a hole there. Holes stay holes.</summary>
+    public void CopyTo(OpenFile target, long begin, long end)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(CopyBufferSize);
+        for (var (at, dataEnd) = NextData(begin, end); at < end; (at, dataEnd) = NextData(dataEnd, end))
+        {
+            for (; at < dataEnd; at += CopyBufferSize)
+                target.Write(buffer.AsSpan(0, Read(buffer.AsSpan(0, (int)Math.Min(CopyBufferSize, dataEnd - at)), at)), at);
+        }
+        ArrayPool<byte>.Shared.Return(buffer);
     }
 
     public void Resize(long size) => Check(ftruncate(handle, size), path);

@@ -151,6 +151,9 @@ internal sealed class OpenFolder : IDisposable
     public void MakeHardLink(string name, OpenFolder folder, string present) =>
         Check(linkat(folder._handle, Bytes(present), _handle, Bytes(name), 0), PathOf(name));
 
+    public void Move(string name, OpenFolder folder, string newName) =>
+        Check(renameat(_handle, Bytes(name), folder._handle, Bytes(newName)), PathOf(name));
+
     /// <returns>Null if it is gone, or is no symlink.</returns>
     public string? TargetOf(string name)
     {

@@ -1,18 +1,25 @@
+using System.Collections.Concurrent;
 using System.IO.Hashing;
+using System.Runtime.ExceptionServices;
 
 namespace Skep.Volumes.Files;
 
 /// <summary>The size of some files and folders, and a fingerprint that changes with any of them.</summary>
 internal sealed class TreeSummary
 {
-    private readonly HashSet<(ulong FileSystem, ulong Inode)> _linked = [];
+    /// <summary>Directories down to this level are read in parallel.</summary>
+    private const int ParallelDepth = 2;
+
+    private readonly ConcurrentDictionary<(ulong FileSystem, ulong Inode), bool> _linked = [];
     private ulong _fingerprint;
+    private long _bytes;
+    private long _allocated;
 
     /// <summary>The sum of the files' sizes.</summary>
-    public long Bytes { get; private set; }
+    public long Bytes => _bytes;
 
     /// <summary>The bytes on the disk. A file with several names counts once.</summary>
-    public long Allocated { get; private set; }
+    public long Allocated => _allocated;
 
     public string Fingerprint => $"{_fingerprint:x16}";
 
@@ -21,8 +28,14 @@ internal sealed class TreeSummary
     {
         var summary = new TreeSummary();
         using var root = OpenFolder.At(folder);
-        foreach (var name in names)
-            summary.Add(root, name, name);
+        try
+        {
+            summary.Add(root, "", names, depth: 0);
+        }
+        catch (AggregateException e)
+        {
+            ExceptionDispatchInfo.Throw(e.Flatten().InnerExceptions[0]);
+        }
         return summary;
     }
 
@@ -30,17 +43,36 @@ internal sealed class TreeSummary
 
     private static ulong HashOf(string text) => XxHash3.HashToUInt64(Encoding.Latin1.GetBytes(text));
 
-    private void Add(OpenFolder folder, string name, string path)
+    /// <param name="prefix">The folder's path, with a slash.</param>
+    private void Add(OpenFolder folder, string prefix, IEnumerable<string> names, int depth)
     {
-        if (folder.Look(name) is not { } facts)
-            return;
-        // No program can set the change time. A sum does not depend on the order of the names.
-        _fingerprint = unchecked(_fingerprint + HashOf($"{path}/{facts.Inode}/{facts.Size}/{facts.Changed}"));
-        if (facts.Kind != FileKind.Folder && facts.Links > 1 && !_linked.Add((facts.FileSystem, facts.Inode)))
-            return;
-        Allocated += facts.Allocated;
-        Bytes += facts.Kind == FileKind.File ? facts.Size : 0;
-        using var inner = facts.Kind == FileKind.Folder ? folder.Enter(name) : null;
-        inner?.Names().ForEach(entry => Add(inner, entry, $"{path}/{entry}"));
+        var (fingerprint, bytes, allocated, folders) = (0ul, 0L, 0L, new List<string>());
+        foreach (var name in names)
+        {
+            if (folder.Look(name) is not { } facts)
+                continue;
+            // No program can set the change time. A sum does not depend on the order of the names.
+            fingerprint = unchecked(fingerprint + HashOf($"{prefix}{name}/{facts.Inode}/{facts.Size}/{facts.Changed}"));
+            if (facts.Kind == FileKind.Folder)
+                folders.Add(name);
+            else if (facts.Links > 1 && !_linked.TryAdd((facts.FileSystem, facts.Inode), true))
+                continue;
+            allocated += facts.Allocated;
+            bytes += facts.Kind == FileKind.File ? facts.Size : 0;
+        }
+        Interlocked.Add(ref _fingerprint, fingerprint);
+        Interlocked.Add(ref _bytes, bytes);
+        Interlocked.Add(ref _allocated, allocated);
+
+        void AddFolder(string name)
+        {
+            using var inner = folder.Enter(name);
+            if (inner is not null)
+                Add(inner, $"{prefix}{name}/", inner.Names(), depth + 1);
+        }
+        if (depth < ParallelDepth)
+            Parallel.ForEach(folders, new() { MaxDegreeOfParallelism = Environment.ProcessorCount }, AddFolder);
+        else
+            folders.ForEach(AddFolder);
     }
 }

@@ -16,6 +16,20 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
             context, [spec.Node], stop => context.Helpers.StartAsync(spec, stop), cancellation));
     }
 
+    /// <summary>The API hands out no secret, so a helper reads them.</summary>
+    /// <returns>Their contents, in the same order.</returns>
+    public static async Task<List<string>> ReadSecretsAsync(
+        VolumeContext context, Types.Node node, IReadOnlyList<Types.SecretReference> secrets, CancellationToken cancellation)
+    {
+        var contents = new List<string>();
+        if (secrets.Count == 0)
+            return contents;
+        await using var helper = await StartAsync(context, new(node) { Secrets = secrets }, cancellation);
+        foreach (var secret in secrets)
+            contents.Add(await helper.AskAsync(new HelperRequest.ReadSecret(Path.GetFileName(secret.File!.Name)), cancellation));
+        return contents;
+    }
+
     /// <param name="activity">Shown with the bytes that are done.</param>
     public Task<TReply> AskAsync<TReply>(HelperRequest<TReply> request, CancellationToken cancellation, string? activity = null)
     {

@@ -36,13 +36,21 @@ internal sealed record VolumeReport(string Volume, string DirectoryId, string Fi
     [JsonIgnore]
     public bool IsOldCopy => Mark is not null && (Mark.Fingerprint == Fingerprint || Mark == CopyMark.Legacy);
 
+    [JsonIgnore]
+    public bool IsIncomplete => Mark == CopyMark.Incomplete;
+
     /// <summary>Whether it holds data that may exist nowhere else.</summary>
     [JsonIgnore]
     public bool HasOtherData => !IsEmpty && !IsOldCopy;
 }
 
 /// <param name="Id">Empty unless it is open.</param>
-internal sealed record RepositoryReport(RepositoryState State, string Id, IReadOnlyList<Snapshot> Snapshots);
+internal sealed record RepositoryReport(RepositoryState State, string Id, IReadOnlyList<Snapshot> Snapshots)
+{
+    /// <summary>The newest snapshot that counts as a backup.</summary>
+    [JsonIgnore]
+    public Snapshot? Newest => Snapshots.LastOrDefault(snapshot => snapshot.IsUsable);
+}
 
 internal enum RepositoryState
 {

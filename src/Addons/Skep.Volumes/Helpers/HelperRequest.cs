@@ -22,6 +22,7 @@ namespace Skep.Volumes.Helpers;
 [JsonDerivedType(typeof(Discard), nameof(Discard))]
 [JsonDerivedType(typeof(Mark), nameof(Mark))]
 [JsonDerivedType(typeof(Stage), nameof(Stage))]
+[JsonDerivedType(typeof(ClearStaging), nameof(ClearStaging))]
 [JsonDerivedType(typeof(AddRepository), nameof(AddRepository))]
 [JsonDerivedType(typeof(OpenRepository), nameof(OpenRepository))]
 [JsonDerivedType(typeof(Upload), nameof(Upload))]
@@ -41,8 +42,11 @@ internal abstract record HelperRequest
     /// <summary>Connects to another helper, and from then on sends it what its <see cref="Receive"/> asks for.</summary>
     public sealed record Send(HelperAddress To) : HelperRequest<Done>;
 
-    /// <summary>Fills the incoming folder with the present data, so that only differences need to be received.</summary>
-    /// <param name="Moves">Whether the data is moved there, which takes no space and leaves the volume empty.</param>
+    /// <summary>Starts the incoming data from the present data, so that only differences need to be received.</summary>
+    /// <param name="Moves">
+    /// Whether the data is moved there, which takes no space and leaves the volume empty. Otherwise it is an
+    /// <see cref="OldCopy"/>, and must be unchanged at the <see cref="Swap"/>.
+    /// </param>
     public sealed record Seed(string Volume, bool Moves) : HelperRequest<Done>;
 
     /// <summary>One pass of a copy into the incoming folders.</summary>
@@ -62,9 +66,16 @@ internal abstract record HelperRequest
 
     public sealed record RemoveKept(string Volume, string Name) : HelperRequest<Done>;
 
-    /// <summary>Replaces the present data by the incoming data. It is completed even if the command disconnects.</summary>
-    /// <param name="Lineage">Marks the result as a copy, if no service is meant to run on it yet.</param>
-    public sealed record Swap(string Volume, string? Lineage) : HelperRequest<Done>;
+    /// <summary>
+    /// Replaces the present data by the incoming data. It is completed even if the command disconnects. Until then, all
+    /// its volumes are marked as <see cref="CopyMark.Incomplete"/>.
+    /// </summary>
+    /// <param name="Lineages">By volume. One that is not null marks the result as a copy that no service uses yet.</param>
+    public sealed record Swap(Dictionary<string, string?> Lineages) : HelperRequest<Done>
+    {
+        public static Swap Of(IEnumerable<string> volumes, Func<string, string?>? lineage = null) =>
+            new(volumes.ToDictionary(volume => volume, volume => lineage?.Invoke(volume)));
+    }
 
     /// <summary>Removes incoming data and unfinished kept copies.</summary>
     /// <param name="IsDeferred">Whether that waits for <see cref="Finish"/>.</param>
@@ -73,8 +84,13 @@ internal abstract record HelperRequest
     /// <param name="As">Null to remove the mark.</param>
     public sealed record Mark(string Volume, CopyMark? As) : HelperRequest<Done>;
 
-    /// <summary>One pass of a copy of the volumes within the node, for <see cref="Upload"/>.</summary>
+    /// <summary>
+    /// One pass of a copy of the volumes within the node, for <see cref="Upload"/>. The copy stays for the next backup,
+    /// unless the disk is more than half full at <see cref="Finish"/>.
+    /// </summary>
     public sealed record Stage(bool IsLast) : HelperRequest<Done>;
+
+    public sealed record ClearStaging : HelperRequest<Done>;
 
     /// <summary>Says how to open a repository that has no secret in the cluster.</summary>
     public sealed record AddRepository(string Volume, string Settings) : HelperRequest<Done>;
@@ -116,7 +132,7 @@ internal abstract record HelperRequest
 
     public sealed record ReadSecret(string Name) : HelperRequest<string>;
 
-    /// <summary>Has the node's engine remove a volume.</summary>
+    /// <summary>Has the node's engine remove a volume, and its staging copy.</summary>
     /// <returns>False if there was none.</returns>
     public sealed record RemoveVolume(string Volume) : HelperRequest<bool>;
 }

@@ -51,7 +51,8 @@ internal sealed class HelperServices(
     public async Task<Stream> ConnectAsSourceAsync(HelperAddress address, CancellationToken cancellation)
     {
         using var key = HelperKey.Read(address.Key);
-        return await ConnectAsync(await ProgramAsync(cancellation), address.Hostname, key, HelperSockets.Source, cancellation);
+        var program = await ProgramAsync(cancellation);
+        return await ConnectAsync(program, address.Hostname, key, HelperSockets.Source, () => Task.CompletedTask, cancellation);
     }
 
     /// <summary>
@@ -97,8 +98,8 @@ internal sealed class HelperServices(
             secrets.Add(await new LegacyLock(context).JoinAsync(cancellation));
             spec.TaskTemplate.ContainerSpec.Secrets!.AddRange(secrets);
             spec.TaskTemplate.Networks = [new() { Target = network }];
-            await program.StartAsync(_api, name, spec, cancellation);
-            var stream = await ConnectAsync(program, fullName, key, HelperSockets.Client, cancellation);
+            var stream = await ConnectAsync(program, fullName, key, HelperSockets.Client,
+                () => program.StartAsync(_api, name, spec, cancellation), cancellation);
             var connection = new HelperConnection(stream, new(fullName, key.Text), RemoveAsync);
             foreach (var location in helper.Repositories.Where(location => location.Record is null))
                 await connection.AskAsync(new HelperRequest.AddRepository(location.Volume, location.Settings), new(), cancellation);
@@ -129,6 +130,8 @@ internal sealed class HelperServices(
             new() { Type = "volume", Target = VolumeProgram.Copies },
             .. folders.Select(folder => new Types.Mount { Type = "bind", Source = folder, Target = folder }),
         ];
+        foreach (var volume in helper.HasStaging ? helper.Volumes : [])
+            mounts.Add(Volume(VolumeLabels.StagingPrefix + volume.Source, $"{VolumeProgram.Staging}/{volume.Source}"));
         if (helper.HasKeptCopies)
             mounts.Add(Volume(VolumeLabels.KeptVolume, VolumeProgram.Kept));
         if (helper.Repositories.Count > 0)
@@ -146,16 +149,21 @@ internal sealed class HelperServices(
     }
 
     /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>
+    /// <param name="startHelper">Runs while that container starts.</param>
     private async Task<Stream> ConnectAsync(
-        VolumeProgram program, string name, HelperKey key, byte role, CancellationToken cancellation)
+        VolumeProgram program, string name, HelperKey key, byte role, Func<Task> startHelper, CancellationToken cancellation)
     {
         if (program.IsInside)
+        {
+            await startHelper();
             return await HelperSockets.GreetAsync(key, await HelperSockets.ReachAsync(name, cancellation), role, cancellation);
+        }
         await AwaitTeardownAsync(cancellation);
         var tunnel = DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none",
             "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
         try
         {
+            await startHelper();
             return await HelperSockets.GreetAsync(key, tunnel, role, cancellation);
         }
         catch (Exception e)

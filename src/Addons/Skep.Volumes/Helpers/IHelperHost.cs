@@ -37,6 +37,9 @@ internal sealed record HelperSpec(Types.Node Node)
     /// <summary>Whether it gets the node's kept copies.</summary>
     public bool HasKeptCopies { get; init; }
 
+    /// <summary>Whether it gets the staging copy of each volume.</summary>
+    public bool HasStaging { get; init; }
+
     public bool HasEngine { get; init; }
 
     public IReadOnlyList<BackupLocation> Repositories { get; init; } = [];

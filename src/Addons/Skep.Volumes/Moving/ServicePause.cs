@@ -25,6 +25,9 @@ internal sealed class ServicePause(VolumeContext context)
     /// <inheritdoc cref="ServicePlaces.WaitUntilRunningAsync" path="/param[@name='monitor']"/>
     public TimeSpan Monitor { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Called when the work has proved valid, and the services have been told to start.</summary>
+    public Action? OnStarted { get; init; }
+
     /// <param name="work">Runs while the services are stopped.</param>
     /// <exception cref="CommandException">It has failed or was interrupted. The message says where the services are.</exception>
     public async Task<PauseResult> RunAsync(
@@ -113,6 +116,7 @@ internal sealed class ServicePause(VolumeContext context)
             throw await RecoverAsync(plans, e, leases);
         }
 
+        OnStarted?.Invoke();
         var failure = default(CommandException);
         var ready = worked;
         try

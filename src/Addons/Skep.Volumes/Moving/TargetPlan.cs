@@ -24,7 +24,7 @@ internal sealed record TargetPlan(IReadOnlyList<string> Kept, IReadOnlyList<Help
         // An old copy stays whole until the new one is, since the source may be lost meanwhile. That takes space for both.
         var surplus = present.Sum(volume => Math.Max(0, volume.Allocated - source.Of(volume.Volume).Allocated));
         if (kept.Count == 0 && target.Fits(incoming + surplus))
-            return new([], [.. present.Where(volume => volume.Incoming == 0).Select(volume => new HelperRequest.Seed(volume.Volume, Moves: false))]);
+            return new([], [.. present.Select(volume => new HelperRequest.Seed(volume.Volume, Moves: false))]);
 
         var growth = target.Volumes.Sum(volume => Math.Max(0, source.Of(volume.Volume).Allocated - volume.Allocated - volume.Incoming));
         target.Require(growth + kept.Sum(volume => volume.Allocated), node, string.Join(", ", target.Volumes.Select(volume => volume.Volume)));

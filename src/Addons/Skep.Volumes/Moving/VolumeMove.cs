@@ -1,3 +1,4 @@
+using Skep.Stacks;
 using Skep.View;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Helpers;
@@ -60,6 +61,24 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
     private async Task<(PassResult Copy, PauseResult Pause)> MoveAsync(
         MovePlan plan, bool isReturn, CancellationToken cancellation)
     {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var trial = isReturn ? Task.CompletedTask : new ImageTrial(context).RunAsync(plan, ended.Token);
+        try
+        {
+            return await MoveAsync(plan, isReturn, trial, cancellation);
+        }
+        finally
+        {
+            // After another refusal, it still removes its service.
+            ended.CancelInline();
+            await Task.WhenAny(trial);
+        }
+    }
+
+    /// <param name="trial">The <see cref="ImageTrial"/>, which runs while the helpers start.</param>
+    private async Task<(PassResult Copy, PauseResult Pause)> MoveAsync(
+        MovePlan plan, bool isReturn, Task trial, CancellationToken cancellation)
+    {
         HelperSpec On(Types.Node node) => new(node) { Volumes = [.. plan.Volumes.Select(HelperSpec.MountOf)], HasKeptCopies = node == plan.To };
         await using var helpers = await HelperGroup.StartAsync(context, [On(plan.From), On(plan.To)], cancellation);
         var (source, target) = (helpers[0], helpers[1]);
@@ -68,14 +87,13 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
         var lineages = plan.Names.ToDictionary(name => name, name =>
             Lineage.NameOf(records.GetValueOrDefault(name), disks[0].Of(name)) ?? context.Deploy.NewId());
         var steps = TargetPlan.Of(plan.To, disks[0], disks[1], lineages, replaces || isReturn);
-        if (!isReturn)
-            await new ImageTrial(context).RunAsync(plan, cancellation);
+        await trial;
 
         var run = new Run(context, plan, source, target, lineages);
         PauseResult pause;
         try
         {
-            await run.PrepareTargetAsync(steps, cancellation);
+            await run.PrepareTargetAsync(steps, disks[1], cancellation);
             await run.CopyAsync(cancellation);
             pause = await new ServicePause(context).RunAsync([plan], run.SwitchAsync, cancellation);
         }
@@ -94,12 +112,18 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
     private sealed class Run(
         VolumeContext context, MovePlan plan, Helper source, Helper target, Dictionary<string, string> lineages)
     {
+        private List<VolumeReport> _oldCopies = [];
         private DiskReport? _left;
 
         public PassResult? LastPass { get; private set; }
 
-        public async Task PrepareTargetAsync(TargetPlan steps, CancellationToken cancellation)
+        private string Node => plan.To.Description.Hostname;
+
+        public async Task PrepareTargetAsync(TargetPlan steps, DiskReport disk, CancellationToken cancellation)
         {
+            _oldCopies = [.. steps.Seeds.Where(seed => !seed.Moves).Select(seed => disk.Of(seed.Volume))];
+            if (steps.Kept.Count > 0 && !disk.Volumes.Any(volume => volume.HasOtherData))
+                context.Report($"note: the data has shrunk by more than half since it was on {Node}, or has another history");
             await KeepAsync(steps.Kept, cancellation);
             foreach (var seed in steps.Seeds)
                 await target.AskAsync(seed, cancellation, $"reusing the copy of {seed.Volume}");
@@ -114,7 +138,10 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
                 var began = context.Clock.GetTimestamp();
                 var result = await ReceiveAsync(isLast: false, pass == 1 ? "copying" : "copying changes", cancellation);
                 if (pass == 1)
-                    context.Report($"{Quantities.Size(result.Size)} in {Amounts.Say((result.Files, "file"))} copied");
+                {
+                    context.Report($"{Quantities.Size(result.Size)} in {Amounts.Say((result.Files, "file"))} copied, "
+                        + $"{Quantities.Size(result.Sent)} sent");
+                }
                 if (context.Clock.GetElapsedTime(began) < ShortPass)
                     return;
             }
@@ -128,10 +155,11 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
             await Task.WhenAll(inspecting, receiving);
             (_left, LastPass) = (await inspecting, await receiving);
             var present = await target.AskAsync(new Inspect(), cancellation);
+            if (_oldCopies.Find(old => old.Fingerprint != present.Of(old.Volume).Fingerprint) is { } changed)
+                throw new CommandException($"another program has written to {changed.Volume} on {Node} during the move");
             if (present.Volumes.Any(volume => !volume.IsEmpty && !Lineage.Supersedes(lineages[volume.Volume], _left.Of(volume.Volume), volume)))
                 await KeepAsync([.. plan.Names], cancellation);
-            foreach (var volume in plan.Names)
-                await target.AskAsync(new Swap(volume, lineages[volume]), CancellationToken.None);
+            await target.AskAsync(Swap.Of(plan.Names, volume => lineages[volume]), CancellationToken.None);
 
             await new MoveRecords(context).UpdateAsync(plan.Names, record =>
             {
@@ -162,9 +190,8 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
 
         private async Task KeepAsync(IReadOnlyList<string> volumes, CancellationToken cancellation)
         {
-            var node = plan.To.Description.Hostname;
             if (await target.AskAsync(new Keep(volumes, KeptCopy.NameAt(context.Now)), cancellation) is { Length: > 0 } name)
-                context.Report(KeptCopy.Describe(volumes, name, node));
+                context.Report(KeptCopy.Describe(volumes, name, Node));
         }
     }
 }

@@ -64,7 +64,7 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         await leases.KeepDuringAsync(locked => browser.Helper.AskAsync(request, locked, $"deleting {id}"), cancellation);
         if (request is Forget && (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume) is { } record)
         {
-            var newest = (await browser.ReadAsync(volume, cancellation)).Snapshots.LastOrDefault(snapshot => snapshot.IsUsable);
+            var newest = (await browser.ReadAsync(volume, cancellation)).Newest;
             if (!(record.State.Saved - newest?.Time < TimeSpan.FromSeconds(1)))
                 await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Opened, "true"),
                     (VolumeLabels.Saved, newest?.Time), (VolumeLabels.Verified, null));

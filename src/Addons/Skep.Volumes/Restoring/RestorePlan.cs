@@ -60,6 +60,8 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
             yield return $"note: {note}";
         foreach (var (service, policy) in excluding)
             yield return $"note: {service.Spec.Name} excludes {string.Join(", ", policy.Exclude)} from backups, which will be empty";
+        foreach (var volume in Place is { Stays: true, IsMixed: true } ? Place.Names.Except(Sources.Keys) : [])
+            yield return $"note: {volume} is not restored now. If the interrupted restore included it, it stays half restored";
         var lost = Lost(now) is { } time && Place.Users.Count > 0
             ? $". It lacks the last {Quantities.Time(time.Ticks * TimeSpan.NanosecondsPerTick)}" : "";
         var stale = from == to ? "" : $", without what was written on {from}";

@@ -19,6 +19,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
 
     private string Node => _place.To.Description.Hostname;
 
+    private bool HasPresentData => _replaced.Exists(volume => !_disk.Of(volume).IsEmpty);
+
     /// <summary>Whether an application may be running in the volumes while the new data arrives.</summary>
     private bool IsInUse => _place.From.Description.Hostname == Node
         && _place.Users.Any(service => service.Spec.Mode.Replicated is not { Replicas: 0 });
@@ -40,6 +42,11 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         _disk = await helper.AskAsync(new Inspect(), cancellation);
         if (_replaced.Count == 0 && !replaces && _disk.Volumes.All(volume => volume.IsEmpty))
             throw new NodeRefusalException($"{Node} has no data in {_place.VolumeNames}", "See: skep volume ls");
+        if (!_place.Stays && _disk.Volumes.FirstOrDefault(volume => volume.IsIncomplete && !_replaced.Contains(volume.Volume)) is { } torn)
+        {
+            throw new NodeRefusalException($"{torn.Volume} on {Node} is incomplete: a move or restore was interrupted while it replaced that copy",
+                "Repeat that command with --replace, or restore a backup");
+        }
         // The current copy is what a restore is meant to replace. One under another name is not.
         bool IsCurrent(string volume) => _place.Stays && SourceNameOf(volume) == volume
             && (_place.Users.Count > 0 || _place.Records.ContainsKey(volume));
@@ -67,12 +74,13 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
             };
             await helper.AskAsync(request, cancellation, $"fetching {volume}");
         }
-        await helper.AskAsync(new Keep(_replaced, Name: null), cancellation, "keeping the present data");
+        await helper.AskAsync(new Keep(_replaced, Name: null), cancellation, HasPresentData ? "keeping the present data" : null);
     }
 
     public async Task KeepAsync(string name, CancellationToken cancellation)
     {
-        if (await helper.AskAsync(new Keep(_replaced, name), cancellation, "keeping the last changes") is not { Length: > 0 } kept)
+        var activity = HasPresentData ? "keeping the last changes" : null;
+        if (await helper.AskAsync(new Keep(_replaced, name), cancellation, activity) is not { Length: > 0 } kept)
             return;
         Kept = [.. _replaced.Select(volume => new KeptCopy(volume, kept, _disk.Of(volume).Allocated))];
         context.Report(KeptCopy.Describe(_replaced, kept, Node));
@@ -84,8 +92,7 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
     public async Task SwapAsync()
     {
         // Until the record names this node, the result is only a copy.
-        foreach (var volume in _replaced)
-            await helper.AskAsync(new Swap(volume, _place.Stays ? null : ""), CancellationToken.None);
+        await helper.AskAsync(Swap.Of(_replaced, _ => _place.Stays ? null : ""), CancellationToken.None);
 
         var records = await BackupRecord.ListAsync(context.Api, CancellationToken.None);
         foreach (var volume in _place.Names)

@@ -58,7 +58,7 @@ public sealed class RestoreTest(VolumeContext context)
             {
                 await helper.AskAsync(new Download(location.Volume, snapshot.Id, location.Volume, IsStaged: false),
                     cancellation, $"fetching {location.Volume}");
-                await helper.AskAsync(new Swap(location.Volume, Lineage: null), cancellation);
+                await helper.AskAsync(Swap.Of([location.Volume]), cancellation);
             }
             context.Show($"starting {job.Plan.ServiceNames} a second time, with the restored data");
             await trial.RunAsync(cancellation);

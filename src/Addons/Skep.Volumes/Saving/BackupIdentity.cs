@@ -11,7 +11,7 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
 {
     private string Volume => Record.Volume;
 
-    private Snapshot? Newest => Repository.Snapshots.LastOrDefault(snapshot => snapshot.IsUsable);
+    private Snapshot? Newest => Repository.Newest;
 
     /// <summary>The size of the volume at its newest backup; null if that is not known.</summary>
     private long? FormerBytes => Newest is null ? null : Newest.Tags.Bytes ?? Newest.Size ?? (Record.State.Saved is null ? null : Record.State.Size);

@@ -14,6 +14,7 @@ internal sealed class BackupRun(
 
     private readonly IReadOnlyList<(Types.Service Service, BackupPolicy Policy)> _policies = BackupPolicy.Of(plan.Users);
     private readonly List<BackupIdentity> _volumes = [];
+    private readonly Dictionary<string, UploadReport> _uploads = [];
     private Helper? _helper;
     private DiskReport _disk = new(0, 0, []);
     private BackupResult _result = new(plan);
@@ -27,6 +28,7 @@ internal sealed class BackupRun(
     public HelperSpec HelperSpec => new(plan.From)
     {
         Volumes = [.. plan.Volumes.Select(HelperSpec.MountOf)],
+        HasStaging = stops,
         Repositories = [.. records.Select(BackupLocation.Of)],
         HasEngine = Running.Any(one => (one.Policy.Before ?? one.Policy.After) is not null),
     };
@@ -117,7 +119,13 @@ internal sealed class BackupRun(
         if (!stops)
             return;
         // A copy within the node takes less time than restic, so the services need not wait for that.
-        _disk.Require(_disk.Volumes.Sum(volume => volume.Allocated), plan.From, "a second copy of the data");
+        var size = _disk.Volumes.Sum(volume => volume.Allocated);
+        if (!_disk.Fits(size))
+        {
+            await _helper!.AskAsync(new ClearStaging(), cancellation, "removing the previous staging copy");
+            _disk = await _helper.AskAsync(new Inspect(), cancellation);
+        }
+        _disk.Require(size, plan.From, "a second copy of the data");
         await _helper!.AskAsync(new Stage(IsLast: false), cancellation, "copying");
         await _helper.AskAsync(new Stage(IsLast: false), cancellation, "copying changes");
     }
@@ -125,19 +133,21 @@ internal sealed class BackupRun(
     public Task CopyLastChangesAsync(CancellationToken cancellation) =>
         _helper!.AskAsync(new Stage(IsLast: true), cancellation, "copying the last changes");
 
-    /// <param name="pause">Null if the services did not stop.</param>
-    public async Task UploadAsync(DateTimeOffset time, PauseResult? pause, CancellationToken cancellation)
+    public async Task UploadAsync(DateTimeOffset time, CancellationToken cancellation)
     {
         var excluded = _policies.SelectMany(one => one.Policy.ExcludedOf(one.Service)).ToList();
-        var uploads = new Dictionary<string, UploadReport>();
         foreach (var volume in _volumes)
         {
             var name = volume.Record.Volume;
             var upload = new Upload(name, time, stops, volume.TagsFor(_disk.Of(name)), excluded);
-            uploads[name] = await _helper!.AskAsync(upload, cancellation, $"uploading {name}");
+            _uploads[name] = await _helper!.AskAsync(upload, cancellation, $"uploading {name}");
         }
+    }
 
-        // It counts when all volumes have it.
+    /// <summary>Notes the backup, which counts when all volumes have it.</summary>
+    /// <param name="pause">Null if the services did not stop.</param>
+    public async Task RecordAsync(DateTimeOffset time, PauseResult? pause, CancellationToken cancellation)
+    {
         var away = pause?.Away ?? TimeSpan.Zero;
         foreach (var volume in _volumes)
         {
@@ -146,7 +156,7 @@ internal sealed class BackupRun(
                 context.Report($"warning: {drop}");
             await volume.Record.NoteAsync(context.Api, cancellation,
                 (VolumeLabels.Saved, time),
-                (VolumeLabels.Size, uploads[name].Snapshot.Size),
+                (VolumeLabels.Size, _uploads[name].Snapshot.Size),
                 (VolumeLabels.Away, Math.Round(away.TotalSeconds, 1)),
                 (VolumeLabels.Disk, Math.Round(_disk.Used, 2)),
                 (VolumeLabels.Sources, _disk.Of(name).DirectoryId),
@@ -155,10 +165,10 @@ internal sealed class BackupRun(
         }
         _result = _result with
         {
-            Size = uploads.Values.Sum(upload => upload.Snapshot.Size ?? 0),
-            Sent = uploads.Values.Sum(upload => upload.Added),
+            Size = _uploads.Values.Sum(upload => upload.Snapshot.Size ?? 0),
+            Sent = _uploads.Values.Sum(upload => upload.Added),
             Away = away,
-            Snapshots = uploads.ToDictionary(upload => upload.Key, upload => upload.Value.Snapshot),
+            Snapshots = _uploads.ToDictionary(upload => upload.Key, upload => upload.Value.Snapshot),
         };
         if (pause is { Failure: { } failure, WereRunning: true })
             throw new CommandException($"the data is backed up, but {failure.Message}");

@@ -89,11 +89,14 @@ public sealed class VolumeBackup(VolumeContext context)
         await EachAsync(Healthy(), run => run.PrepareAsync(cancellation));
         var (time, pause) = (context.Now, default(PauseResult));
         var ready = Healthy().ToList();
+        Task? uploading = null;
+        Task UploadAsync() => uploading ??= EachAsync(ready.Where(run => run.Error is null), run => run.UploadAsync(time, cancellation));
         if (ready.FindAll(run => run.Stops) is [_, ..] stopping)
         {
             try
             {
-                pause = await new ServicePause(context).RunAsync([.. stopping.Select(run => run.Plan)], stop =>
+                var services = new ServicePause(context) { OnStarted = () => _ = UploadAsync() };
+                pause = await services.RunAsync([.. stopping.Select(run => run.Plan)], stop =>
                 {
                     time = context.Now;
                     return Task.WhenAll(stopping.Select(run => run.CopyLastChangesAsync(stop)));
@@ -104,7 +107,8 @@ public sealed class VolumeBackup(VolumeContext context)
                 (IsAllOrNothing ? ready : stopping).ForEach(run => run.Fail(e));
             }
         }
-        await EachAsync(ready.Where(run => run.Error is null), run => run.UploadAsync(time, run.Stops ? pause : null, cancellation));
+        await UploadAsync();
+        await EachAsync(ready.Where(run => run.Error is null), run => run.RecordAsync(time, run.Stops ? pause : null, cancellation));
         foreach (var run in runs.Except(ready).Where(run => run.Error is null).ToList())
             run.Fail(new("not backed up, because another volume of its project has failed"));
         return await Task.WhenAll(runs.Select(run => run.FinishAsync(cancellation)));

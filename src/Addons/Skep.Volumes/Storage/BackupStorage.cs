@@ -89,7 +89,7 @@ public sealed partial class BackupStorage
 
     internal static Dictionary<string, string> SettingsIn(string text) => text.Split('\n').Select(line => line.Split('=', 2)).Where(setting => setting.Length == 2).ToDictionary(setting => setting[0], setting => setting[1]);
 
-    internal static string PasswordIn(string settings) => SettingsIn(settings)["RESTIC_PASSWORD"];
+    internal static string? PasswordIn(string settings) => SettingsIn(settings).GetValueOrDefault("RESTIC_PASSWORD");
 
     internal static string WithoutPassword(string text) => Access().Replace(text, "//");
 

@@ -44,21 +44,18 @@ public sealed class ClusterStorage(BackupStorage storage, string origin, string 
         return locations;
     }
 
-    /// <summary>The API hands out no secret, so a helper reads them, on a manager if one takes tasks.</summary>
+    /// <summary>Reads the secrets, on a manager if one takes tasks.</summary>
     /// <exception cref="CommandException">The cluster has no storage.</exception>
     public static async Task<ClusterStorage> ReadAsync(VolumeContext context, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(context);
         if (await new SchedulerService(context.Api).FindSecretsAsync(cancellation) is not ({ } key, { } storage))
             throw new CommandException($"the cluster has no backup storage with a key: {VolumeLabels.UpCommand}");
-        var spec = new HelperSpec(await HelperNodes.AnyAsync(context.Api, cancellation))
-        {
-            Secrets = [StackObjects.Secret(key.ID, key.Spec.Name, SchedulerService.KeyPath),
-                StackObjects.Secret(storage.ID, storage.Spec.Name, SchedulerService.StoragePath)],
-        };
-        await using var helper = await Helper.StartAsync(context, spec, cancellation);
-        Task<string> ReadSecretAsync(string path) => helper.AskAsync(new HelperRequest.ReadSecret(Path.GetFileName(path)), cancellation);
-        return new(BackupStorage.Read(await ReadSecretAsync(SchedulerService.StoragePath)), storage.ID,
-            await ReadSecretAsync(SchedulerService.KeyPath));
+        var contents = await Helper.ReadSecretsAsync(context, await HelperNodes.AnyAsync(context.Api, cancellation),
+        [
+            StackObjects.Secret(storage.ID, storage.Spec.Name, SchedulerService.StoragePath),
+            StackObjects.Secret(key.ID, key.Spec.Name, SchedulerService.KeyPath),
+        ], cancellation);
+        return new(BackupStorage.Read(contents[0]), storage.ID, contents[1]);
     }
 }

@@ -25,13 +25,14 @@ public sealed class OwnStorage(VolumeContext context, BackupStorage storage)
             if ((records.GetValueOrDefault(volume)?.Secret ?? await BackupRecord.FindSpareAsync(context.Api, volume, cancellation)) is { } secret)
                 secrets[volume] = secret;
         }
-        var former = await ReadAsync(plan.From, secrets, cancellation);
+        var former = secrets.Keys.Zip(await Helper.ReadSecretsAsync(context, plan.From, [.. secrets.Values], cancellation)).ToDictionary();
 
         var (locations, untested) = (new List<BackupLocation>(), new List<(BackupLocation Location, bool IsNew)>());
         foreach (var volume in plan.Names)
         {
             var (record, settings) = (records.GetValueOrDefault(volume), former.GetValueOrDefault(volume));
-            var password = settings is null ? Passwords.Make() : BackupStorage.PasswordIn(settings);
+            var password = settings is null ? Passwords.Make() : BackupStorage.PasswordIn(settings)
+                ?? throw new CommandException($"the secret {secrets[volume].SecretName} has no backup password. Remove it if it is not Skep's");
             var location = BackupLocation.In(storage, volume, password, record);
             keep(location);
             var isSamePlace = record is { IsOpened: true } && record.State.Repository == location.Place;
@@ -43,19 +44,6 @@ public sealed class OwnStorage(VolumeContext context, BackupStorage storage)
         if (untested.Count > 0)
             await TestAsync(plan.From, untested, cancellation);
         return locations;
-    }
-
-    /// <summary>The API hands out no secret, so a helper reads them.</summary>
-    private async Task<Dictionary<string, string>> ReadAsync(
-        Types.Node node, Dictionary<string, Types.SecretReference> secrets, CancellationToken cancellation)
-    {
-        var settings = new Dictionary<string, string>();
-        if (secrets.Count == 0)
-            return settings;
-        await using var helper = await Helper.StartAsync(context, new(node) { Secrets = [.. secrets.Values] }, cancellation);
-        foreach (var (volume, secret) in secrets)
-            settings[volume] = await helper.AskAsync(new HelperRequest.ReadSecret(secret.SecretName), cancellation);
-        return settings;
     }
 
     private async Task TestAsync(

@@ -13,6 +13,8 @@ internal sealed class Repository(string volume, Restic restic)
     /// <summary>On append-only storage tagging fails, but leaves the tagged snapshot, which stands for the other one.</summary>
     private static readonly TimeSpan TagTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan AbortInterval = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Snapshots of one volume belong together, on whatever node it was.</summary>
     private static readonly string[] s_host = ["--host", "skep"];
 
@@ -24,8 +26,12 @@ internal sealed class Repository(string volume, Restic restic)
     /// <inheritdoc cref="HelperRequest.OpenRepository"/>
     public RepositoryReport Open(bool writes, bool creates)
     {
+        // Each call spends half a second on the key, so the two overlap.
+        var listing = Task.Run(Snapshots);
         // Its lock is the test of writing.
         var (result, config) = Read(["cat", "config", .. writes ? [] : (string[])["--no-lock"]], isQuick: true);
+        while (result.ExitCode != 0 && Task.WaitAny([listing], AbortInterval) < 0)
+            restic.Abort();
         if (result.ExitCode == ResticResult.NoRepository && creates)
         {
             var created = Read(["init"], isQuick: true).Result;
@@ -37,7 +43,7 @@ internal sealed class Repository(string volume, Restic restic)
         if (result.ExitCode is ResticResult.NoRepository or ResticResult.WrongPassword)
             return new(result.ExitCode == ResticResult.NoRepository ? RepositoryState.Missing : RepositoryState.WrongPassword, "", []);
         result.Check();
-        return new(RepositoryState.Open, $"{JsonNode.Parse(config)?["id"]}", Snapshots());
+        return new(RepositoryState.Open, $"{JsonNode.Parse(config)?["id"]}", listing.GetAwaiter().GetResult());
     }
 
     /// <param name="folder">Has the volume, or its copy.</param>
@@ -46,23 +52,23 @@ internal sealed class Repository(string volume, Restic restic)
         // A program's writes to a mapped file change its times only once they are on the disk.
         if (!upload.IsStaged)
             Disk.Flush($"{folder}/{volume}");
+        var before = upload.IsStaged ? default : StateOf($"{folder}/{volume}");
         string[] excluded = [$"{volume}/{VolumeLayout.Incoming}", $"{volume}/{VolumeLayout.Aside}", .. upload.Excluded.Select(path => $"{path}/*")];
         JsonNode? summary = null;
         var result = restic.Try(new(
         [
-            "backup", "--json", .. s_host, .. (upload.Tags with { Cluster = restic.Cluster }).ToList().Select(tag => $"--tag={tag}"),
+            "backup", "--json", "--no-scan", .. s_host,
+            .. (upload.Tags with { Cluster = restic.Cluster }).ToList().Select(tag => $"--tag={tag}"),
             "--time", upload.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture),
             .. excluded.Select(path => $"--exclude={folder}/{path}"),
-            // A copy has new inodes and change times, by which restic would tell what is unchanged.
-            .. upload.IsStaged ? (string[])["--force"] : [],
             "--", volume,
         ])
-        { Folder = folder, Output = output => summary = ReadProgress(output, "bytes_done", progress) });
+        { Folder = folder, Output = output => summary = ReadProgress(output, "bytes_done", progress, upload.Tags.Bytes) });
         if (result.ExitCode != ResticResult.Incomplete)
             result.Check();
         if ((string?)summary?["snapshot_id"] is not { } id)
             throw new IOException("restic did not say what it backed up");
-        if (!upload.IsStaged && HasForeignFiles(id, $"{folder}/{volume}"))
+        if (!upload.IsStaged && StateOf($"{folder}/{volume}") != before && HasForeignFiles(id, $"{folder}/{volume}"))
             throw Reject(id, SnapshotTags.Unsafe, $"a symbolic link led the backup out of {volume}");
         if (result.Unreadable is not null || (result.ExitCode == ResticResult.Incomplete && !result.HasVanishedFiles))
             throw Reject(id, SnapshotTags.Incomplete, $"the backup of {volume} is incomplete: {result.Unreadable ?? result.Reason}");
@@ -137,6 +143,10 @@ internal sealed class Repository(string volume, Restic restic)
         Files = (long?)json["summary"]?["total_files_processed"] ?? 0,
     };
 
+    /// <summary>Changes when a folder is swapped for a link, even if it is swapped back.</summary>
+    private static (long?, string) StateOf(string folder) =>
+        (Disk.Look(folder)?.Changed, TreeSummary.Of(folder, Disk.Names(folder)).Fingerprint);
+
     /// <summary>See <see cref="SnapshotDevices"/>.</summary>
     private bool HasForeignFiles(string snapshot, string folder)
     {
@@ -157,8 +167,9 @@ internal sealed class Repository(string volume, Restic restic)
         return (result, text);
     }
 
+    /// <param name="size">The total, if restic does not count it.</param>
     /// <returns>The summary.</returns>
-    private static JsonNode? ReadProgress(StreamReader output, string doneField, Action<long, long> progress)
+    private static JsonNode? ReadProgress(StreamReader output, string doneField, Action<long, long> progress, long? size = null)
     {
         JsonNode? summary = null;
         while (output.ReadLine() is { } line)
@@ -166,7 +177,7 @@ internal sealed class Repository(string volume, Restic restic)
             var message = line.StartsWith('{') ? JsonNode.Parse(line) : null;
             if ((string?)message?["message_type"] == "summary")
                 summary = message;
-            else if ((long?)message?["total_bytes"] is { } total)
+            else if (message is not null && (size ?? (long?)message["total_bytes"]) is { } total)
                 progress((long?)message[doneField] ?? 0, total);
         }
         return summary;

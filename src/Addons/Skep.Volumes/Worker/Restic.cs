@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
 using Skep.Volumes.Storage;
@@ -24,7 +25,10 @@ internal sealed class Restic(string settings, WorkerFolders folders)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private Process? _running;
+    private readonly ConcurrentDictionary<Process, bool> _running = [];
+
+    /// <summary>Its files are written once, because calls can overlap.</summary>
+    private readonly Lazy<Dictionary<string, string>> _environment = new(() => PrepareEnvironment(settings, folders));
 
     public string Home => folders.Home;
 
@@ -47,10 +51,16 @@ internal sealed class Restic(string settings, WorkerFolders folders)
 
     public void Abort()
     {
+        foreach (var process in _running.Keys)
+            Kill(process);
+    }
+
+    private static void Kill(Process process)
+    {
         try
         {
-            _running?.Kill(entireProcessTree: true);
-            _running?.WaitForExit();
+            process.Kill(entireProcessTree: true);
+            process.WaitForExit();
         }
         catch (InvalidOperationException)
         {
@@ -60,7 +70,8 @@ internal sealed class Restic(string settings, WorkerFolders folders)
 
     private ResticResult TryOnce(ResticCall call)
     {
-        using var process = _running = Start(call);
+        using var process = Start(call);
+        _running[process] = true;
         var (errors, began) = (new ResticErrors(), Stopwatch.GetTimestamp());
         Task[] readers = [InBackground(() => call.Output(process.StandardOutput)), InBackground(() => errors.Read(process.StandardError))];
         var isTimedOut = false;
@@ -68,9 +79,9 @@ internal sealed class Restic(string settings, WorkerFolders folders)
         {
             isTimedOut = Stopwatch.GetElapsedTime(began) > call.Timeout || errors.FailingFor > call.RetryTimeout;
             if (isTimedOut || readers[0].IsFaulted)
-                Abort();
+                Kill(process);
         }
-        _running = null;
+        _running.TryRemove(process, out _);
         Task.WhenAll(readers).GetAwaiter().GetResult();
         return new(process.ExitCode, isTimedOut ? errors.TimeoutReason : errors.Reason ?? $"exit code {process.ExitCode}")
         {
@@ -90,19 +101,8 @@ internal sealed class Restic(string settings, WorkerFolders folders)
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        var variables = BackupStorage.SettingsIn(settings);
-        if (variables.Remove(BackupStorage.SshKey, out var key) && variables.Remove(BackupStorage.KnownHosts, out var hosts))
-            PrepareSsh(key, hosts);
-        foreach (var (name, value) in variables)
-        {
+        foreach (var (name, value) in _environment.Value)
             start.Environment[name] = value;
-            if (name.StartsWith(BackupStorage.FilePrefix, StringComparison.Ordinal))
-                start.Environment[name[BackupStorage.FilePrefix.Length..]] = WritePrivate($"{folders.Home}/{name}", value);
-        }
-        start.Environment["RESTIC_CACHE_DIR"] = folders.Cache;
-        start.Environment["RESTIC_PROGRESS_FPS"] = "1";
-        start.Environment["TMPDIR"] = folders.Home;
-        start.Environment["TZ"] = "UTC";
         try
         {
             return Process.Start(start)!;
@@ -113,9 +113,28 @@ internal sealed class Restic(string settings, WorkerFolders folders)
         }
     }
 
-    private void PrepareSsh(string key, string hosts)
+    private static Dictionary<string, string> PrepareEnvironment(string settings, WorkerFolders folders)
     {
-        var folder = Directory.CreateDirectory($"{folders.Home}/.ssh").FullName;
+        var environment = new Dictionary<string, string>();
+        var variables = BackupStorage.SettingsIn(settings);
+        if (variables.Remove(BackupStorage.SshKey, out var key) && variables.Remove(BackupStorage.KnownHosts, out var hosts))
+            PrepareSsh(folders.Home, key, hosts);
+        foreach (var (name, value) in variables)
+        {
+            environment[name] = value;
+            if (name.StartsWith(BackupStorage.FilePrefix, StringComparison.Ordinal))
+                environment[name[BackupStorage.FilePrefix.Length..]] = WritePrivate($"{folders.Home}/{name}", value);
+        }
+        environment["RESTIC_CACHE_DIR"] = folders.Cache;
+        environment["RESTIC_PROGRESS_FPS"] = "1";
+        environment["TMPDIR"] = folders.Home;
+        environment["TZ"] = "UTC";
+        return environment;
+    }
+
+    private static void PrepareSsh(string home, string key, string hosts)
+    {
+        var folder = Directory.CreateDirectory($"{home}/.ssh").FullName;
         WritePrivate($"{folder}/known_hosts", hosts);
         File.WriteAllLines($"{folder}/config",
         [

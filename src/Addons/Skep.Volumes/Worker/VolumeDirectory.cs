@@ -13,6 +13,8 @@ internal sealed record VolumeDirectory(string Name, string Path)
 
     private string Incoming => $"{IncomingRoot}/data";
 
+    private bool HasIncoming => Disk.Look(IncomingRoot)?.Kind == FileKind.Folder && Disk.Look(Incoming)?.Kind == FileKind.Folder;
+
     public bool IsEmpty => Entries(Path).Count == 0;
 
     public VolumeReport Inspect()
@@ -31,7 +33,7 @@ internal sealed record VolumeDirectory(string Name, string Path)
     /// <returns>The incoming folder, with what an interrupted command has left there.</returns>
     public string EnsureIncoming()
     {
-        if (Disk.Look(IncomingRoot)?.Kind != FileKind.Folder || Disk.Look(Incoming)?.Kind != FileKind.Folder)
+        if (!HasIncoming)
             Create("data");
         return Incoming;
     }
@@ -54,32 +56,30 @@ internal sealed record VolumeDirectory(string Name, string Path)
         copy.Target.Pass(isLast: true, progress);
     }
 
-    /// <inheritdoc cref="HelperRequest.Seed"/>
-    public void Seed(bool moves, Action<long, long> progress)
+    public void MoveToIncoming()
     {
-        if (!moves)
-        {
-            Load(Path, progress);
-            return;
-        }
         Discard();
-        MoveEntries(Path, EnsureIncoming());
+        var incoming = EnsureIncoming();
+        Entries(Path).ForEach(name => Disk.Rename($"{Path}/{name}", $"{incoming}/{name}"));
     }
 
     /// <inheritdoc cref="HelperRequest.Swap"/>
-    public void Swap(string? lineage)
+    public static void Swap(IReadOnlyList<(VolumeDirectory Volume, string? Lineage)> swaps, OldCopy old)
     {
-        if (Disk.Look(IncomingRoot)?.Kind != FileKind.Folder || Disk.Look(Incoming) is not { Kind: FileKind.Folder } facts)
-            throw new IOException($"something has removed {VolumeLayout.Incoming} from {Name}");
-        var attributes = Disk.AttributesOf(Incoming);
-        SetMark(null);
-        Entries(Path).ForEach(name => Disk.Remove($"{Path}/{name}"));
-        MoveEntries(Incoming, Path);
-        Discard();
-        Disk.MakeLike(Path, facts, attributes);
-        if (lineage is not null)
-            SetMark(new(lineage, Inspect().Fingerprint));
-        Disk.FlushOne(Path);
+        foreach (var (volume, _) in swaps.Where(swap => !swap.Volume.HasIncoming))
+            throw new IOException($"something has removed {VolumeLayout.Incoming} from {volume.Name}");
+        foreach (var (volume, _) in swaps)
+        {
+            volume.SetMark(CopyMark.Incomplete);
+            Disk.FlushOne(volume.Path);
+        }
+        foreach (var (volume, _) in swaps)
+            volume.MergeIncoming(old);
+        foreach (var (volume, lineage) in swaps)
+        {
+            volume.SetMark(lineage is null ? null : new(lineage, volume.Inspect().Fingerprint));
+            Disk.FlushOne(volume.Path);
+        }
     }
 
     public void Discard() => Disk.Remove(IncomingRoot);
@@ -105,7 +105,16 @@ internal sealed record VolumeDirectory(string Name, string Path)
     private static List<string> Entries(string folder) =>
         Disk.Names(folder).FindAll(name => name is not (VolumeLayout.Incoming or VolumeLayout.Aside));
 
-    private static void MoveEntries(string from, string to) => Entries(from).ForEach(name => Disk.Rename($"{from}/{name}", $"{to}/{name}"));
+    private void MergeIncoming(OldCopy old)
+    {
+        var (facts, attributes) = (Disk.Look(Incoming)!.Value, Disk.AttributesOf(Incoming));
+        using (var incoming = OpenFolder.At(Incoming))
+        using (var present = OpenFolder.At(Path))
+            old.Merge(incoming, present, Name);
+        Discard();
+        Disk.MakeLike(Path, facts, attributes);
+        Disk.Flush(Path);
+    }
 
     /// <summary>Creates an empty folder that only root can reach, in the place of all incoming data.</summary>
     private string Create(string name)

@@ -7,14 +7,18 @@ using static Skep.Volumes.Helpers.HelperRequest;
 namespace Skep.Volumes.Worker;
 
 /// <summary>Where a helper finds things.</summary>
-/// <param name="Staging">On the volumes' disk, and out of the applications' reach.</param>
+/// <param name="Scratch">On the volumes' disk, and out of the applications' reach.</param>
 /// <param name="Home">In memory.</param>
-internal sealed record WorkerFolders(string Volumes, string Staging, string Kept, string Cache, string Home)
+internal sealed record WorkerFolders(string Volumes, string Scratch, string Staging, string Kept, string Cache, string Home)
 {
     public string Restic { get; init; } = "restic";
 
+    /// <summary>The part of the disk that may be taken for staging copies to stay.</summary>
+    public double MaxUseWithStaging { get; init; } = 0.5;
+
     public static WorkerFolders InContainer { get; } =
-        new(VolumeProgram.Folder, VolumeProgram.Copies, VolumeProgram.Kept, VolumeProgram.Cache, VolumeProgram.Home);
+        new(VolumeProgram.Folder, VolumeProgram.Copies, VolumeProgram.Staging, VolumeProgram.Kept, VolumeProgram.Cache,
+            VolumeProgram.Home);
 }
 
 /// <summary>Carries out the requests of a command, one at a time.</summary>
@@ -24,6 +28,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
     private const int BufferSize = 64 << 10;
 
     private readonly KeptCopies _kept = new(folders.Kept);
+    private readonly OldCopy _old = new();
     private readonly Dictionary<string, Repository> _repositories = [];
     private readonly ConcurrentStack<Action> _deferred = new();
     private readonly Action<long, long> _progress = listener.Progress ?? ((_, _) => { });
@@ -61,6 +66,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
             case ReadSecret secret:
                 return File.ReadAllText($"/run/secrets/{Path.GetFileName(secret.Name)}");
             case RemoveVolume remove:
+                NodeEngine.RemoveVolumeAsync(VolumeLabels.StagingPrefix + remove.Volume).GetAwaiter().GetResult();
                 return NodeEngine.RemoveVolumeAsync(remove.Volume).GetAwaiter().GetResult();
             default:
                 throw new IOException($"unknown request {request.GetType().Name}");
@@ -88,8 +94,11 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
             case Send send:
                 StartSending(send.To);
                 break;
+            case Seed { Moves: true } seed:
+                DirectoryOf(seed.Volume).MoveToIncoming();
+                break;
             case Seed seed:
-                DirectoryOf(seed.Volume).Seed(seed.Moves, _progress);
+                _old.Folders[seed.Volume] = DirectoryOf(seed.Volume).Path;
                 break;
             case LoadKept load:
                 DirectoryOf(load.Into).Load(_kept.PathOf(load.Volume, load.Name), _progress);
@@ -98,7 +107,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 _kept.Remove(remove.Volume, remove.Name);
                 break;
             case Swap swap:
-                DirectoryOf(swap.Volume).Swap(swap.Lineage);
+                VolumeDirectory.Swap([.. swap.Lineages.Select(one => (DirectoryOf(one.Key), one.Value))], _old);
                 break;
             case Discard { IsDeferred: true }:
                 _deferred.Push(DiscardAll);
@@ -110,8 +119,10 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 DirectoryOf(mark.Volume).SetMark(mark.As);
                 break;
             case Stage stage:
-                _staging ??= new(PathsOf(volume => volume.Path), PathsOf(volume => CreateStaging(volume.Name)));
-                _staging.Target.Pass(stage.IsLast, _progress, isLasting: false);
+                (_staging ??= StartStaging()).Target.Pass(stage.IsLast, _progress, isLasting: false);
+                break;
+            case ClearStaging:
+                ClearStagingCopies();
                 break;
             case AddRepository add:
                 _repositories[add.Volume] = new(add.Volume, new(add.Settings, folders));
@@ -143,18 +154,25 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
 
     private DiskReport InspectDisk()
     {
-        var disk = new DriveInfo(folders.Staging);
-        double used = disk.TotalSize - disk.TotalFreeSpace;
         var volumes = Volumes;
         // A volume may be a file system of its own.
-        var free = volumes.Select(volume => Disk.FreeSpace(volume.Path)).Append(disk.AvailableFreeSpace).Min();
-        return new(free, used / Math.Max(1, used + disk.AvailableFreeSpace), [.. volumes.Select(volume => volume.Inspect())]);
+        var free = volumes.Select(volume => volume.Path).Append(folders.Scratch).Min(Disk.FreeSpace);
+        return new(free, DiskUse(), [.. volumes.Select(volume => volume.Inspect())]);
+    }
+
+    private double DiskUse()
+    {
+        var disk = new DriveInfo(folders.Scratch);
+        double used = disk.TotalSize - disk.TotalFreeSpace;
+        return used / Math.Max(1, used + disk.AvailableFreeSpace);
     }
 
     private void DownloadSnapshot(Download download)
     {
         var volume = DirectoryOf(download.Into);
-        var folder = download.IsStaged ? CreateStaging(download.Into) : volume.CreateDownloadFolder();
+        var folder = download.IsStaged
+            ? Directory.CreateDirectory($"{folders.Scratch}/{download.Into}").FullName
+            : volume.CreateDownloadFolder();
         RepositoryOf(download.Volume).Download(download.Snapshot, folder, _progress);
         var restored = $"{folder}/{download.Volume}";
         if (Disk.Look(restored)?.Kind != FileKind.Folder)
@@ -182,7 +200,8 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
     private CopyTarget AcceptSource(bool isInPlace)
     {
         var source = acceptSource();
-        return new(PathsOf(volume => isInPlace ? volume.Path : volume.EnsureIncoming()), Reader(source), Writer(source));
+        var paths = PathsOf(volume => isInPlace ? volume.Path : volume.EnsureIncoming());
+        return new(paths, Reader(source), Writer(source)) { Old = _old };
     }
 
     /// <summary>One failure does not leave the rest undone.</summary>
@@ -209,9 +228,21 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
         }
     }
 
-    private void ClearAll() => Volumes.ForEach(volume => volume.Clear());
+    private LocalCopy StartStaging()
+    {
+        _deferred.Push(() =>
+        {
+            if (DiskUse() > folders.MaxUseWithStaging)
+                ClearStagingCopies();
+        });
+        return new(PathsOf(volume => volume.Path), PathsOf(volume => StagingOf(volume).Path));
+    }
 
-    private string CreateStaging(string volume) => Directory.CreateDirectory($"{folders.Staging}/{volume}").FullName;
+    private void ClearStagingCopies() => Volumes.ForEach(volume => StagingOf(volume).Clear());
+
+    private VolumeDirectory StagingOf(VolumeDirectory volume) => volume with { Path = $"{folders.Staging}/{volume.Name}" };
+
+    private void ClearAll() => Volumes.ForEach(volume => volume.Clear());
 
     private Dictionary<string, string> PathsOf(Func<VolumeDirectory, string> path) => Volumes.ToDictionary(volume => volume.Name, path);
 

@@ -58,6 +58,7 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
 
         await new Poller(context.Clock, ContainerTimeout)
             .UntilAsync(() => RemoveContainersAsync(engine, volume, cancellation), cancellation);
+        await engine.EnsureDeletedAsync($"/volumes/{Uri.EscapeDataString(VolumeLabels.StagingPrefix + volume)}", cancellation);
         await engine.EnsureDeletedAsync(path, cancellation);
         context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
     }

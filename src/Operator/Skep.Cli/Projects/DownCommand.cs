@@ -83,7 +83,8 @@ internal sealed class DownCommand(Option<string?> host)
         if (failures.Count > 0)
         {
             throw new CommandException(
-                $"cannot remove {string.Join(", ", failures.Keys)}. Fix the cause, and run the command again")
+                $"cannot remove {string.Join(", ", failures.Keys)}. Fix the cause, and run the command again. "
+                + "Without ssh, use: skep volume rm VOLUME --node NODE")
             {
                 Details = [.. failures.Select(failure => $"{failure.Key} {failure.Value}")],
             };

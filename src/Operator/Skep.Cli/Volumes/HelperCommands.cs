@@ -26,7 +26,13 @@ internal static class HelperCommands
         var to = new Option<string>("--to") { Description = "Service name of the helper", Required = true };
         yield return new Command("connect", "Connect stdin and stdout to another helper.") { to }.Hide().Does(async (arguments, cancellation) =>
         {
+            // The first byte comes when the helper runs. Until then, its name would be looked up outside the cluster.
+            await using var input = Console.OpenStandardInput();
+            var first = new byte[1];
+            if (await input.ReadAsync(first, cancellation) == 0)
+                return;
             await using var program = await HelperSockets.ReachAsync(arguments.GetRequiredValue(to), cancellation);
+            await program.WriteAsync(first, cancellation);
             await StandardStreams.JoinAsync(program, cancellation);
         });
     }

@@ -19,7 +19,7 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
     /// <summary>Whether the volume's record names this node; null if it has no record.</summary>
     public bool? IsCurrent { get; init; }
 
-    /// <summary>Whether an import or restore has not finished.</summary>
+    /// <summary>Whether an import, move or restore has not finished.</summary>
     public bool IsIncomplete { get; init; }
 
     /// <summary>The name of a kept copy; null for the volume itself.</summary>
@@ -29,7 +29,9 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
     {
         { Services.Count: > 0 } => string.Join(", ", Services) + (VolumeLabels.IsFiles(Volume) ? " (shipped folder)" : ""),
         { Volume: NodeStorage.Volume } => "the backups of other volumes",
+        _ when Volume.StartsWith(VolumeLabels.StagingPrefix, StringComparison.Ordinal) => "backups (a staging copy, safe to remove)",
         { Kept: not null } => $"nobody: {Kept}",
+        { IsIncomplete: true, IsCurrent: not true } => "nobody: an incomplete copy",
         { IsCopy: true } => "nobody: an old copy",
         _ => "nobody",
     };
@@ -133,7 +135,9 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
             users.ContainsKey(key) ? saved.GetValueOrDefault(key.Volume) : null)
         {
             IsCurrent = records?.GetValueOrDefault(key.Volume) is { } record ? record.NodeId == key.Node : null,
-            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { } home && home.NodeId == key.Node && (home.IsImporting || home.IsRestoring),
+            IsIncomplete = records?.GetValueOrDefault(key.Volume) is { } home && home.NodeId == key.Node
+                ? home.IsImporting || home.IsRestoring
+                : found.GetValueOrDefault(key)?.IsIncomplete == true,
         });
         return new([.. rows.Concat(kept).OrderBy(row => row.Volume, StringComparer.Ordinal)
             .ThenBy(row => row.Node, StringComparer.Ordinal)], unknown);

@@ -53,21 +53,27 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
 
     private async Task<object?> SwapAsync(Swap swap)
     {
-        var (copy, state) = (_volumes[swap.Volume], _disks.StateOf(_volumes[swap.Volume]));
-        var incoming = state.Incoming ?? throw new CommandException("there is no incoming data");
-        (state.Mark, state.Incoming) = (null, null);
-        _disks.Replace(copy, [SimulatedDisks.Torn]);
+        var incoming = swap.Lineages.Keys.ToDictionary(
+            volume => volume, volume => StateOf(volume).Incoming ?? throw new CommandException("there is no incoming data"));
+        foreach (var volume in incoming.Keys)
+        {
+            (StateOf(volume).Mark, StateOf(volume).Incoming) = (Skep.Volumes.Files.CopyMark.Incomplete, null);
+            _disks.Replace(_volumes[volume], [SimulatedDisks.Torn]);
+        }
         await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, 2));
         if (!HasPower)
             return null;
-        _disks.Replace(copy, incoming);
-        state.Mark = swap.Lineage is null ? null : new(swap.Lineage, _disks.Inspect(copy).Fingerprint);
+        foreach (var (volume, lineage) in swap.Lineages)
+        {
+            _disks.Replace(_volumes[volume], incoming[volume]);
+            StateOf(volume).Mark = lineage is null ? null : new(lineage, _disks.Inspect(_volumes[volume]).Fingerprint);
+        }
         return new Done();
     }
 
     private object Apply(HelperRequest request, Dictionary<string, List<string>> before)
     {
-        if (request is Receive or Download or LoadKept or Stage or Seed { Moves: false } or Keep { Volumes.Count: > 0 }
+        if (request is Receive or Download or LoadKept or Stage or Keep { Volumes.Count: > 0 }
             && _disks.FillingUp.Contains(host))
             throw new CommandException("No space left on device");
         switch (request)
@@ -111,7 +117,7 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
             case Finish when _discardsAtEnd:
                 _volumes.Keys.ToList().ForEach(volume => StateOf(volume).Incoming = null);
                 break;
-            case Finish:
+            case Finish or ClearStaging:
                 break;
             case Mark mark:
                 StateOf(mark.Volume).Mark = mark.As;

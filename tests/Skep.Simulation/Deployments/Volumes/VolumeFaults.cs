@@ -18,6 +18,14 @@ internal sealed class VolumeFaults(VolumeWorld world, Application app, FaultCoun
     /// <summary>Sometimes breaks something that a command will need.</summary>
     public void PrepareFor(string command)
     {
+        if (command.Split(' ') is [_, "use", var volume, var node]
+            && _cluster.Hosts.Single(one => one.Name == node).Volumes.GetValueOrDefault(volume) is { } old
+            && world.Disks.Inspect(old).IsOldCopy && _random.Next(2) == 0)
+        {
+            Note("a power loss during a move back has torn the old copy");
+            world.Referee.Lose(() => world.Disks.Replace(old, [SimulatedDisks.Torn]));
+            world.Disks.StateOf(old).Mark = Skep.Volumes.Files.CopyMark.Incomplete;
+        }
         var host = _cluster.Hosts[_random.Next(_cluster.Hosts.Count)];
         switch (_random.Next(10))
         {
