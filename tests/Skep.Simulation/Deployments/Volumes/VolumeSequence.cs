@@ -91,6 +91,7 @@ internal sealed class VolumeSequence
         var (node, replace) = (Pick(_cluster.Hosts).Name, _random.Next(3) == 0 ? " --replace" : "");
         var kept = _world.Disks.Kept.Keys.Where(key => key.Volume == volume).ToList();
         var snapshots = _world.Storage.SnapshotsOf(volume);
+        bool HasOldCopy(SimulatedHost host) => host.Volumes.GetValueOrDefault(volume) is { } copy && _world.Disks.Inspect(copy).IsOldCopy;
         return _random.Next(16) switch
         {
             < 5 => $"volume move {volume} {node}{replace}",
@@ -99,7 +100,7 @@ internal sealed class VolumeSequence
             7 => $"volume restore {volume} --to {node}{replace}",
             8 when snapshots.Count > 0 => $"volume restore {volume} --snapshot {Pick(snapshots).Snapshot.ShortId}",
             9 when kept.Count > 0 && Pick(kept) is var copy => $"volume restore {volume} --snapshot {copy.Name} --to {copy.Host.Name}",
-            10 => $"volume use {volume} {node}",
+            10 => $"volume use {volume} {(_cluster.Hosts.FirstOrDefault(HasOldCopy)?.Name ?? node)}",
             11 when kept.Count > 0 && Pick(kept) is var copy => $"volume rm {volume} --snapshot {copy.Name} --node {copy.Host.Name}",
             12 => $"volume rm {volume} --node {node}",
             13 => $"volume backup --project {Application.Project}",
@@ -111,6 +112,7 @@ internal sealed class VolumeSequence
     private async Task FollowAdviceAsync()
     {
         Referee.IsFollowingAdvice = true;
+        var failed = new HashSet<string>();
         for (var round = 0; round < MaxAdvice; round++)
         {
             await _loop.Delay(s_settling);
@@ -119,8 +121,13 @@ internal sealed class VolumeSequence
             var advice = Advice.In($"{_lastError}\n{Advice.Why(_cluster)}", volume => !IsIntact(volume));
             if (advice.Count == 0 && _app.Runs && round > 0)
                 break;
-            // Any command ends the pause of a killed one.
-            await RunAsync(advice.Count > 0 ? Pick(advice) : $"volume backup {Application.Volumes[round % Application.Volumes.Count]}");
+            // Nobody repeats what has failed while there is other advice. Any command ends the pause of a killed one.
+            var command = advice.Except(failed).ToList() is [_, ..] untried ? Pick(untried)
+                : advice.Count > 0 ? Pick(advice)
+                : $"volume backup {Application.Volumes[round % Application.Volumes.Count]}";
+            await RunAsync(command);
+            if (_lastError.Length > 0)
+                failed.Add(command);
         }
         await _loop.Delay(s_settling);
         if (!await RunsAgainAsync())
