@@ -22,7 +22,9 @@ public partial class CommandException(string message) : Exception(message)
     public bool IsOutOfSequence => Message.Contains("out of sequence", StringComparison.Ordinal);
 
     /// <summary>Whether an object of that name exists already.</summary>
-    public bool IsNameTaken => HttpStatus == 409 || Message.Contains("already exists", StringComparison.Ordinal);
+    public bool IsNameTaken => HttpStatus == 409 || Message.Contains("already exists", StringComparison.Ordinal)
+        // A stock manager answers so, with status 500, if two requests create a network at the same moment.
+        || Message.Contains("name conflicts with an existing object", StringComparison.Ordinal);
 
     /// <summary>Lines that stand below the message, such as what a container said.</summary>
     public IReadOnlyList<string> Details { get; init; } = [];
