@@ -8,27 +8,7 @@ internal sealed class KeptCopies(string root) : IDisposable
 {
     private const string Partial = "partial";
 
-    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(5);
-
-    private readonly Dictionary<string, FileStream> _locks = [];
     private (string Volumes, LocalCopy Copy)? _current;
-
-    /// <summary>Keeps other helpers that can change the volume waiting, until this one ends.</summary>
-    public void Lock(string volume)
-    {
-        for (var began = TimeProvider.System.GetTimestamp(); !_locks.ContainsKey(volume) && Directory.Exists(root); Thread.Sleep(100))
-        {
-            try
-            {
-                _locks[volume] = new($"{root}/.{volume}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
-                return;
-            }
-            catch (IOException) when (File.Exists($"{root}/.{volume}.lock") && TimeProvider.System.GetElapsedTime(began) < LockTimeout)
-            {
-                // Another helper has it.
-            }
-        }
-    }
 
     public IEnumerable<KeptCopy> List() =>
         from volume in Disk.Names(root).Order(StringComparer.Ordinal)
@@ -89,12 +69,7 @@ internal sealed class KeptCopies(string root) : IDisposable
             Disk.Remove($"{root}/{volume}");
     }
 
-    public void Dispose()
-    {
-        _current?.Copy.Dispose();
-        foreach (var file in _locks.Values)
-            file.Dispose();
-    }
+    public void Dispose() => _current?.Copy.Dispose();
 
     private string PartialOf(string volume) => $"{root}/{volume}/{Partial}";
 }

@@ -28,6 +28,8 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
     private const int BufferSize = 64 << 10;
 
     private readonly KeptCopies _kept = new(folders.Kept);
+    private readonly VolumeLocks _dataLocks = new(folders.Kept);
+    private readonly VolumeLocks _stagingLocks = new(folders.Cache);
     private readonly OldCopy _old = new();
     private readonly Dictionary<string, Repository> _repositories = [];
     private readonly ConcurrentStack<Action> _deferred = new();
@@ -43,7 +45,10 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
     public object Do(HelperRequest request)
     {
         // The helper of a killed command may still be completing a swap.
-        Volumes.ForEach(volume => _kept.Lock(volume.Name));
+        Volumes.ForEach(volume => _dataLocks.Lock(volume.Name));
+        // That of an interrupted backup may still be clearing the staging copy.
+        if (request is Stage or ClearStaging)
+            Volumes.ForEach(volume => _stagingLocks.Lock(volume.Name));
         switch (request)
         {
             case HelperRequest<Done> step:
@@ -85,6 +90,8 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
     {
         _staging?.Dispose();
         _kept.Dispose();
+        _dataLocks.Dispose();
+        _stagingLocks.Dispose();
     }
 
     private void Run(HelperRequest<Done> request)
