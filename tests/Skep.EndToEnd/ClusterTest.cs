@@ -38,7 +38,16 @@ public abstract class ClusterTest(Cluster cluster) : IAsyncLifetime
             await Cluster.MakeAnew();
             return;
         }
-        await Cluster.Clear();
+        try
+        {
+            await Cluster.Clear();
+        }
+        catch (XunitException)
+        {
+            // What this test has left must not fail the later ones too.
+            await Cluster.MakeAnew();
+            throw;
+        }
     }
 
     /// <summary>For what only skepd promises.</summary>

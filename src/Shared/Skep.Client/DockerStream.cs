@@ -9,7 +9,7 @@ public static class DockerStream
     /// <summary>Starts a docker command. What is written goes to its standard input, and reads return its standard output.</summary>
     /// <param name="host">The address of the API; null for docker's own choice.</param>
     /// <exception cref="CommandException">This machine has no docker command.</exception>
-    public static Stream Open(string? host, params IReadOnlyList<string> arguments)
+    public static ProcessStream Open(string? host, params IReadOnlyList<string> arguments)
     {
         var endpoint = DockerEndpoint.Find(host);
         var start = new ProcessStartInfo("docker", [.. endpoint.Context is null ? new[] { "-H", endpoint.Address } : [], .. arguments]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };

@@ -4,12 +4,14 @@ namespace Skep.Client;
 
 /// <summary>Uses a process as a connection: written bytes go to its standard input, and reads return its standard output.</summary>
 /// <param name="failure">Makes the exception for a process that ended without an answer.</param>
-internal sealed class ProcessStream(Process process, Func<(int ExitCode, string Errors), Exception> failure) : Stream
+public sealed class ProcessStream(Process process, Func<(int ExitCode, string Errors), Exception> failure) : Stream
 {
     private readonly Stream _input = process.StandardInput.BaseStream;
     private readonly Stream _output = process.StandardOutput.BaseStream;
     private readonly Task<string> _errors = ProcessText.ReadAsync(process, process.StandardError);
     private bool _hasAnswered;
+
+    public bool HasExited => process.HasExited;
 
     public override bool CanRead => true;
 

@@ -156,7 +156,13 @@ public sealed class Cluster : IAsyncLifetime
         foreach (var host in new[] { "h1", "h2" })
             await Eventually.SeeAsync($"no service's container on {host}", 40, () => EngineHttp.ContainersAsync(Hosts.EngineSocket(host), "com.docker.swarm.service.name", all: true), ids => ids.Length == 0);
         foreach (var network in (await EngineHttp.ListAsync(manager, "/networks")).Where(n => n!["Scope"]!.GetValue<string>() == "swarm" && n["Name"]!.GetValue<string>() != "ingress"))
-            await Eventually.SeeAsync($"network {network!["Name"]} to go", 20, () => client.DeleteAsync($"/v1.41/networks/{network["Id"]}"), answer => answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.NotFound);
+        {
+            await Eventually.SeeAsync($"network {network!["Name"]} to go", 20, async () =>
+            {
+                using var answer = await client.DeleteAsync($"/v1.41/networks/{network["Id"]}");
+                return answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.NotFound ? null : await answer.Content.ReadAsStringAsync();
+            }, refusal => refusal is null);
+        }
     }
 
     /// <summary>Prints what the cluster is like after a failed test. The services are gone when somebody reads of the failure.</summary>

@@ -15,9 +15,6 @@ internal sealed class HelperServices(
 
     private const int MaxAttempts = 3;
 
-    private static readonly TimeSpan TeardownTimeout = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
-
     private readonly DockerApi _api = context.Api;
     private readonly StackObjects _objects = VolumeProgram.Objects(context.Api);
     private readonly HelperLeftovers _leftovers = new(context);
@@ -142,14 +139,12 @@ internal sealed class HelperServices(
         var spec = program.Once(["volume", "keep"], mounts, new() { Replicated = new() { Replicas = 1 } }, [$"node.id=={helper.Node.ID}"]);
         spec.Labels![HelperLeftovers.Label] = string.Join(' ', helper.Volumes.Select(mount => Path.GetFileName(mount.Target)));
         var container = spec.TaskTemplate.ContainerSpec!;
-        container.Labels = new() { [HelperLeftovers.Label] = "true" };
         container.Secrets = [.. helper.Secrets, .. helper.Repositories.Select(location => location.Record)
             .OfType<BackupRecord>().Select(record => record.Secret)];
         return spec;
     }
 
-    /// <summary>From outside, a container on the manager's node passes the bytes on, so only the Docker API is needed.</summary>
-    /// <param name="startHelper">Runs while that container starts.</param>
+    /// <param name="startHelper">Runs while the tunnel starts.</param>
     private async Task<Stream> ConnectAsync(
         VolumeProgram program, string name, HelperKey key, byte role, Func<Task> startHelper, CancellationToken cancellation)
     {
@@ -158,32 +153,19 @@ internal sealed class HelperServices(
             await startHelper();
             return await HelperSockets.GreetAsync(key, await HelperSockets.ReachAsync(name, cancellation), role, cancellation);
         }
-        await AwaitTeardownAsync(cancellation);
-        var tunnel = DockerStream.Open(host, "run", "-i", "--rm", "--network", _objects.FullName(Network), "--log-driver", "none",
-            "--read-only", "--cap-drop", "ALL", program.Image, "volume", "connect", "--to", name);
+        var tunnel = new HelperTunnel(context, host, program.Image, _objects.FullName(Network));
+        var stream = tunnel.Open(name);
         try
         {
-            await startHelper();
-            return await HelperSockets.GreetAsync(key, tunnel, role, cancellation);
+            await Task.WhenAll(startHelper(), tunnel.JoinAsync(stream, cancellation));
+            return await HelperSockets.GreetAsync(key, stream, role, cancellation);
         }
         catch (Exception e)
         {
-            await tunnel.DisposeAsync();
+            await stream.DisposeAsync();
             if (e is IOException { InnerException: CommandException reason })
                 throw reason;
             throw;
-        }
-    }
-
-    /// <summary>An engine removes a helper's container seconds after its end. See <see cref="IsRace"/>.</summary>
-    private async Task AwaitTeardownAsync(CancellationToken cancellation)
-    {
-        for (var began = context.Clock.GetTimestamp(); context.Clock.GetElapsedTime(began) < TeardownTimeout;)
-        {
-            var helpers = await _api.ListAsync<Types.ContainerSummary>("/containers/json?all=1", cancellation, ("label", HelperLeftovers.Label));
-            if (helpers.Count == 0 || helpers.Any(container => container.State == "running"))
-                return;
-            await Task.Delay(PollInterval, context.Clock, cancellation);
         }
     }
 }

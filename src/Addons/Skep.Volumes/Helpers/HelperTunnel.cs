@@ -1,0 +1,68 @@
+using System.Text.Json.Nodes;
+using Skep.Stacks;
+using Skep.Stacks.Engine;
+
+namespace Skep.Volumes.Helpers;
+
+/// <summary>
+/// A container on the manager's node that connects its standard streams to a helper, so that a command needs only the
+/// Docker API.
+/// </summary>
+/// <remarks>
+/// It joins the helpers' network after it has started. An engine removes a network with its last task, even while a
+/// container is joining. If that fails the container's start, its address stays allocated until the engine restarts,
+/// and the network cannot be removed. A running container can try again, which releases the address.
+/// </remarks>
+/// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
+internal sealed class HelperTunnel(DeployContext context, string? host, string image, string network)
+{
+    private const int MaxAttempts = 5;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The engine may have to pull the image.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly string _name = $"{VolumeProgram.Stack}_tunnel-{context.NewId()}";
+
+    /// <summary>Starts the container, which ends when the stream is disposed. It is usable after <see cref="JoinAsync"/>.</summary>
+    public ProcessStream Open(string helper) => DockerStream.Open(host, "run", "-i", "--rm", "--name", _name,
+        "--network", "none", "--log-driver", "none", "--read-only", "--cap-drop", "ALL", image, "volume", "connect", "--to", helper);
+
+    /// <summary>Returns early if docker run has failed. The stream then reports why.</summary>
+    public async Task JoinAsync(ProcessStream stream, CancellationToken cancellation)
+    {
+        if (!await WaitUntilRunningAsync(stream, cancellation))
+            return;
+        await ChangeAsync("none/disconnect");
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await ChangeAsync($"{network}/connect");
+                return;
+            }
+            catch (CommandException e) when (attempt < MaxAttempts && e.HttpStatus != 0)
+            {
+                await Task.Delay(PollInterval * attempt, context.Clock, CancellationToken.None);
+            }
+        }
+    }
+
+    /// <summary>It is not cancelled, because a container that ends while it joins leaks its address too.</summary>
+    private Task<JsonNode?> ChangeAsync(string action) =>
+        context.Api.PostAsync($"/networks/{action}", new JsonObject { ["Container"] = _name }, CancellationToken.None);
+
+    private async Task<bool> WaitUntilRunningAsync(ProcessStream stream, CancellationToken cancellation)
+    {
+        for (var began = context.Clock.GetTimestamp(); !stream.HasExited;)
+        {
+            if (await context.Api.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, ("name", _name)) is [_, ..])
+                return true;
+            if (context.Clock.GetElapsedTime(began) > StartTimeout)
+                throw new CommandException($"the container {_name} does not start on the manager's node");
+            await Task.Delay(PollInterval, context.Clock, cancellation);
+        }
+        return false;
+    }
+}
