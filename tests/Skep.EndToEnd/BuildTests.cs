@@ -139,6 +139,38 @@ public sealed class BuildTests(SecondCluster second) : SecondClusterTest(second)
         Assert.Contains("warning: web is built for linux/s390x, but its nodes are linux/", plan, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_image_is_built_for_the_architecture_of_its_nodes()
+    {
+        using var ann = new Workstation(Cluster) { HasBuildx = true };
+        await StartRegistryAsync(ann);
+        await using var pi = new SimulatedNode();
+        await pi.JoinAsync(Cluster, "pi", "aarch64");
+        await Cluster.Docker("node update --label-add kind=small pi");
+        ann.Write("compose.yaml", """
+            services:
+              web: { build: ., command: /app, deploy: { placement: { constraints: [node.labels.kind==small] } } }
+            """);
+        ann.Write("Dockerfile", """
+            FROM --platform=$BUILDPLATFORM box:1 AS build
+            ARG TARGETARCH
+            RUN echo $TARGETARCH >/app
+            FROM scratch
+            COPY --from=build /app /
+            """);
+
+        Assert.Contains("building web for linux/arm64 on h1", await ann.RunAsync("skep deploy -y"), StringComparison.Ordinal);
+        Assert.Equal(["pi"], (await Cluster.Docker("service ps shop_web --format {{.Node}}")).Lines);
+        const string Platforms = "{{range.Spec.TaskTemplate.Placement.Platforms}}{{.Architecture}}{{end}}";
+        Assert.Equal(["arm64"], (await Cluster.Docker($"service inspect shop_web -f {Platforms}")).Lines);
+
+        // Without the constraint, it stays on the nodes that can run that image.
+        ann.Write("compose.yaml", "services: { web: { build: ., command: /app, deploy: { replicas: 3 } } }");
+        Assert.Contains("nodes with linux/amd64 do not run it", await ann.RunAsync("skep deploy -y"), StringComparison.Ordinal);
+        Assert.Equal(["pi", "pi", "pi"], (await Cluster.Docker("service ps shop_web -f desired-state=running --format {{.Node}}")).Lines);
+        await Cluster.MakeAnew();
+    }
+
     /// <summary>The lab's kernel has no routing mesh.</summary>
     private async Task StartRegistryAsync(Workstation workstation) =>
         await workstation.RunAsync($"skep image up --every-node --image {await Monitoring.LoadAgentAsync(Cluster.Hosts)}");
