@@ -48,6 +48,45 @@ public sealed class VolumeFailureTests
     }
 
     [Fact]
+    public async Task A_move_back_fails_if_another_program_writes_to_the_old_copy_meanwhile()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4"));
+        await cluster.ExecAsync("notes_app", "echo first >/data/note");
+        await cluster.VolumeAsync("move notes_data h3 --yes");
+        // From now on its container ignores the stop signal, so the move waits until the test kills it.
+        await cluster.DockerAsync("service update -q --no-resolve-image --stop-signal WINCH --stop-grace-period 5m notes_app");
+        await cluster.ExecAsync("notes_app", "echo second >/data/note");
+        var (host, container) = await cluster.ContainerAsync("notes_app");
+
+        var move = cluster.RefusesAsync("another program has written to notes_data on h4", "move notes_data h4 --yes");
+        await Eventually.SeeAsync("the pause", 120,
+            () => cluster.DockerAsync("service ls -q --filter label=skep.volume.pause"), paused => paused.Length > 0);
+        await File.WriteAllTextAsync($"{cluster.DataOf("notes_data", "h4")}/note", "stray");
+        await VolumeCluster.DockerOnAsync(cluster.Hosts.EngineSocket(host), $"kill {container}");
+        await move;
+
+        Assert.Equal("h3", (await cluster.ContainerAsync("notes_app")).Host);
+        Assert.Equal("second", await cluster.ExecAsync("notes_app", "cat /data/note"));
+        Assert.Equal("stray", await File.ReadAllTextAsync($"{cluster.DataOf("notes_data", "h4")}/note"));
+        await cluster.RefusesAsync("h4 has other data", "move notes_data h4 --yes");
+    }
+
+    [Fact]
+    public async Task Commands_in_quick_succession_leak_no_address_of_the_helpers_network()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h1", "stop: false"));
+        await cluster.ExecAsync("notes_app", "echo saved >/data/note");
+        // Each starts while the engine of h1 removes the network with the tasks of the one before.
+        for (var round = 0; round < 10; round++)
+            await cluster.VolumeAsync($"backup notes_data --yes --to {cluster.Hosts.Folder}");
+        await Eventually.SeeAsync("the network to be unused", 30,
+            () => Command.Run(Cluster.DockerCli, ["-H", cluster.Socket, "network", "rm", "skep-volumes_helpers"], TimeSpan.FromMinutes(1)),
+            result => result.ExitCode == 0);
+    }
+
+    [Fact]
     public async Task A_service_that_fails_on_restored_data_gets_its_former_data_back()
     {
         await using var cluster = await VolumeCluster.StartAsync();
