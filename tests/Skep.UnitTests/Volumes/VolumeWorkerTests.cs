@@ -104,6 +104,26 @@ public sealed class VolumeWorkerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_does_not_stage_until_the_helper_of_an_interrupted_one_has_ended()
+    {
+        File.WriteAllText($"{Data}/rows", "1");
+        // As in the cluster, the helpers of backups have no kept copies, and so no lock on the data.
+        var folders = Folders() with { Kept = $"{_folder}/missing" };
+        using var next = new VolumeWorker(folders, new(), () => throw new NotSupportedException());
+        Task staging;
+        using (var interrupted = new VolumeWorker(folders with { MaxUseWithStaging = 0 }, new(), () => throw new NotSupportedException()))
+        {
+            interrupted.Do(new Stage(IsLast: false));
+            staging = Task.Run(() => next.Do(new Stage(IsLast: true)), TestContext.Current.CancellationToken);
+            // Without the lock, it would be done by then, and lose its copy.
+            await Task.WhenAny(staging, Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken));
+            interrupted.Abort();
+        }
+        await staging;
+        Assert.Equal("", Rsync.Differences(Data, Staging));
+    }
+
+    [Fact]
     public void Holes_and_odd_dates_survive()
     {
         using (var file = File.Create($"{Data}/sparse"))
@@ -238,15 +258,16 @@ public sealed class VolumeWorkerTests : IDisposable
         _worker?.Dispose();
         _ = (Data, Staging);
         Disk.Remove(Folder("scratch"));
-        var folders = new WorkerFolders(
-            Folder("volumes"), Folder("scratch"), Folder("staging"), Folder("kept"), Folder("cache"), Folder("home"))
+        _worker = new(Folders(restic), new(Data: _fetched.AddRange), () => throw new NotSupportedException());
+        Ask(new AddRepository(Volume, $"RESTIC_REPOSITORY={Folder("storage")}/{Volume}\nRESTIC_PASSWORD=secret\n"));
+    }
+
+    private WorkerFolders Folders(string? restic = null) =>
+        new(Folder("volumes"), Folder("scratch"), Folder("staging"), Folder("kept"), Folder("cache"), Folder("home"))
         {
             Restic = restic ?? s_restic.Value,
             MaxUseWithStaging = _maxDiskUse,
         };
-        _worker = new(folders, new(Data: _fetched.AddRange), () => throw new NotSupportedException());
-        Ask(new AddRepository(Volume, $"RESTIC_REPOSITORY={Folder("storage")}/{Volume}\nRESTIC_PASSWORD=secret\n"));
-    }
 
     private Snapshot BackUp(bool isStaged, string? restic = null)
     {
