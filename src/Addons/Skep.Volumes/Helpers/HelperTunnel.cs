@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Skep.Stacks;
 using Skep.Stacks.Engine;
 
 namespace Skep.Volumes.Helpers;
