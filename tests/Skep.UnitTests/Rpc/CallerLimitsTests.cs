@@ -43,10 +43,17 @@ public sealed class CallerLimitsTests : RawCallerTest
     {
         s_allowed.SetResult();
         await OpenAsync();
-        for (var stream = 1; stream < 7; stream += 2)
+        try
         {
-            await SendAsync(FrameType.Headers, Frame.EndHeaders, stream, Headers("/test.Echo/Unary"));
-            await SendBeginningAsync(stream, 40_000);
+            for (var stream = 1; stream < 7; stream += 2)
+            {
+                await SendAsync(FrameType.Headers, Frame.EndHeaders, stream, Headers("/test.Echo/Unary"));
+                await SendBeginningAsync(stream, 40_000);
+            }
+        }
+        catch (IOException)
+        {
+            // The server may close the connection before the last frames are written.
         }
         await ClosedAsync();
     }
