@@ -21,6 +21,9 @@ public interface IAgentObserver
     /// <param name="from">The former state; null when the task is new to the node.</param>
     void TaskMoved(Wire.TaskState? from, Wire.TaskState to) { }
 
+    /// <summary>The node was told to shut down a task that had not ended.</summary>
+    void TaskStopped() { }
+
     /// <param name="wasWanted">Whether the task should still run: the node was not asked to shut it down first.</param>
     void TaskRemoved(Wire.TaskState state, bool wasWanted) { }
 

@@ -93,6 +93,10 @@ public sealed class Worker(IExecutor executor, ReportQueue reports, IAgentObserv
             // The desired state never goes back, and the rest of a task does not change.
             return;
         }
+        else if (task.State <= Wire.TaskState.Running && task.Desired < Wire.TaskState.Shutdown && assigned.DesiredState >= Wire.TaskState.Shutdown)
+        {
+            observer.TaskStopped();
+        }
         task.Desired = assigned.DesiredState;
         if (task.Desired >= Wire.TaskState.Shutdown && task.Operation is not TaskOperation.Shutdown)
             GiveUp(task);

@@ -21,7 +21,7 @@ internal sealed class FleetFigures(TimeProvider time) : IAgentObserver
     private readonly Dictionary<string, int> _managers = [];
     private readonly Dictionary<string, long> _errors = [];
     private long _opened, _connected, _lateHeartbeats, _statuses, _statusCalls, _removed, _removedWanted, _lost, _joined, _starting;
-    private long _slow, _stuck, _deaths, _returns, _emptyReturns;
+    private long _stopped, _slow, _stuck, _deaths, _returns, _emptyReturns;
     private long _waveBegan, _waveEnded, _waveTasks;
     private DateTimeOffset? _allRunningAt;
 
@@ -40,6 +40,9 @@ internal sealed class FleetFigures(TimeProvider time) : IAgentObserver
     public long Statuses => Interlocked.Read(ref _statuses);
 
     public long StatusCalls => Interlocked.Read(ref _statusCalls);
+
+    /// <summary>How many tasks that had not ended were told to shut down.</summary>
+    public long Stopped => Interlocked.Read(ref _stopped);
 
     public long Removed => Interlocked.Read(ref _removed);
 
@@ -123,6 +126,8 @@ internal sealed class FleetFigures(TimeProvider time) : IAgentObserver
         else if (from is { } before && IsOnTheWay(before) && !IsOnTheWay(to))
             OneLessStarts();
     }
+
+    public void TaskStopped() => Interlocked.Increment(ref _stopped);
 
     public void TaskRemoved(Wire.TaskState state, bool wasWanted)
     {

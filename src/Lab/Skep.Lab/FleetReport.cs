@@ -81,6 +81,7 @@ internal sealed class FleetReport(AgentsOptions options, FleetFigures figures, S
             ["last_wave_tasks"] = wave?.Tasks,
             ["tasks_started"] = executor.Started,
             ["tasks_restarted"] = executor.Restarted,
+            ["tasks_stopped"] = figures.Stopped,
             ["tasks_removed"] = figures.Removed,
             ["tasks_removed_while_wanted"] = figures.RemovedWanted,
             ["tasks_lost"] = figures.Lost,

@@ -15,6 +15,9 @@ public sealed record DispatchOptions
     /// <summary>How long a node whose heartbeat is overdue still counts as alive when messages from it are unread. Then the check is repeated.</summary>
     public TimeSpan UnreadPatience { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a silent node counts as alive, at most, while connections wait for their handshakes.</summary>
+    public TimeSpan MaxSilenceWhileBehind { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>The time after which a failed report to the leader is repeated. It doubles with each failure, up to <see cref="LastRepeat"/>.</summary>
     public TimeSpan FirstRepeat { get; init; } = TimeSpan.FromMilliseconds(250);
 

@@ -140,9 +140,9 @@ public sealed class DispatcherService(IManager manager, NodeSessions sessions, N
         var own = reached is null ? null : manager.Store.Read(state => state.Managers.GetValueOrDefault(manager.Self.Id)?.Addr);
         var address = IPEndPoint.TryParse(own ?? "", out var advertised) ? advertised.Address.ToString() : context.PeerAddress();
         if (sessions.Find(nodeId, request.SessionId) is { } session)
-            await sessions.ArriveAsync(nodeId, session.Id, request.Description, address, context.CancellationToken);
+            await sessions.ArriveAsync(nodeId, session.Id, request.Description, address, isResumed: true, context.CancellationToken);
         else
-            session = await sessions.RegisterAsync(nodeId, request.Description, address, context.CancellationToken);
+            session = await sessions.RegisterAsync(nodeId, request.Description, address, context.CancellationToken, isResumed: request.SessionId.Length > 0);
         if (context is ServerCall { Connection: var connection })
             session.HasUnread = () => connection.HasUnread;
         if (reached is not null)

@@ -94,7 +94,14 @@ public sealed record HostWithoutEngine(string NodeId, string Hostname, string Ad
 /// <param name="Address">The node's IP address as that manager sees it; empty: unchanged.</param>
 /// <param name="Run">The run of the manager that holds the session, see <see cref="State.Manager.Run"/>.</param>
 /// <param name="SessionId">The session; if this and Run are empty, the recorded session stays.</param>
-public sealed record NodeArrived(string NodeId, Wire.NodeDescription? Description, string Address, string Run = "", string SessionId = "") : Input<None>;
+public sealed record NodeArrived(string NodeId, Wire.NodeDescription? Description, string Address, string Run = "", string SessionId = "") : Input<None>
+{
+    /// <summary>Whether the engine has had a session since it started, so that its containers have kept running.</summary>
+    public bool IsResumed { get; init; }
+
+    /// <summary>An engine waits 5 s for its session. After that, the TLS handshake must be paid for again.</summary>
+    public override bool GoesFirst => true;
+}
 
 /// <summary>
 /// A node that the state shows as UNKNOWN or DOWN still holds its session: its manager was out of reach for a while. Ignored unless that session is the recorded
@@ -102,9 +109,13 @@ public sealed record NodeArrived(string NodeId, Wire.NodeDescription? Descriptio
 /// </summary>
 public sealed record NodeHeld(string NodeId, string SessionId) : Input<None>;
 
-/// <summary>A node's heartbeats stopped, so the node is DOWN. Ignored unless that session is the recorded one.</summary>
+/// <summary>A node's heartbeats stopped, so the node is DOWN. Ignored unless that session is the recorded one and READY.</summary>
 /// <param name="Message">The reason, as docker node inspect shows it.</param>
-public sealed record NodeLost(string NodeId, string SessionId, string Message) : Input<None>;
+public sealed record NodeLost(string NodeId, string SessionId, string Message) : Input<None>
+{
+    /// <summary>Whether many nodes of that manager are silent. The node is then UNKNOWN, and has time to return.</summary>
+    public bool IsOneOfMany { get; init; }
+}
 
 /// <summary>The task statuses that a node reports. A status is dropped if the task is not that node's, or if it goes backwards.</summary>
 public sealed record TaskStatusReport(string NodeId, IReadOnlyList<KeyValuePair<string, Wire.TaskStatus>> Statuses) : Input<None>;

@@ -25,6 +25,9 @@ public sealed record MemberWorld
     /// <summary>Says whether this machine had time to spare since the last call.</summary>
     public Func<bool> HasTimeToSpare { get; init; } = () => true;
 
+    /// <inheritdoc cref="Skep.Dispatch.Sessions.NodeSessions.IsBehind"/>
+    public Func<bool> IsBehind { get; init; } = () => false;
+
     /// <summary>Wraps the manager for the parts that serve nodes. A test can break a promise here.</summary>
     public Func<IManager, IManager> SeenByNodes { get; init; } = manager => manager;
 

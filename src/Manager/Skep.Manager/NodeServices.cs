@@ -20,7 +20,10 @@ public sealed class NodeServices : IAsyncDisposable
     {
         var (time, options, loggers) = (world.Time, world.Dispatch, world.Loggers);
         var seenByNodes = world.SeenByNodes(manager);
-        _sessions = new NodeSessions(manager, options, time, new Random(BitConverter.ToInt32(world.NewBytes(4))), loggers.CreateLogger<NodeSessions>());
+        _sessions = new NodeSessions(manager, options, time, new Random(BitConverter.ToInt32(world.NewBytes(4))), loggers.CreateLogger<NodeSessions>())
+        {
+            IsBehind = world.IsBehind,
+        };
         _cutOff = new CutOff(leader, _sessions, time, loggers.CreateLogger<CutOff>());
         _unheld = new UnheldSessions(leader, manager, _sessions, time, loggers.CreateLogger<UnheldSessions>());
         _feeds = new NodeFeeds(manager.Store);

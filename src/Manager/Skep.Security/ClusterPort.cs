@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -25,8 +26,17 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     /// <summary>The most handshakes that have begun. Each takes about 80 KB. When many engines come back at once, they may answer slowly.</summary>
     private const int MostHandshakes = 512;
 
-    /// <summary>How long a connection waits for its handshake to begin. Engines give up after the same time.</summary>
+    /// <summary>How long a connection may take to begin its handshake. Engines give up after the same time.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long a connection waits in the queue. After that, its engine would give up before it has a session, and the
+    /// handshake would be wasted. Closing the connection costs nothing, and the engine tries again.
+    /// </summary>
+    private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Longer than an engine's pause between two attempts.</summary>
+    private static readonly TimeSpan BehindTime = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a handshake may take once it has begun.</summary>
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
@@ -34,6 +44,8 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     private readonly Crowd _waiting = new(MostWaiting);
     private readonly Crowd _shaking = new(MostHandshakes);
     private readonly HandshakeQueue _handshakes = new(HandshakesAtATime);
+    private readonly HandshakeQueue _handshakesOfManagers = new(HandshakesAtATime);
+    private long _turnedAwayAt;
 
     // Linux: getsockopt(IPPROTO_TCP, TCP_INFO) begins with the state of the connection.
     private const int TcpLevel = 6;
@@ -46,6 +58,12 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     private const int TlsHeaderBytes = 5;
     private const int TlsLengthAt = 3;
     private const int MaxTlsRecord = 16 * 1024;
+
+    /// <summary>Connections from these addresses have a queue of their own, so that Raft does not wait for engines.</summary>
+    public Func<IPAddress, bool> IsManagerAddress { get; init; } = _ => false;
+
+    /// <summary>Whether a connection has lately waited in vain for its handshake.</summary>
+    public bool IsBehind => Volatile.Read(ref _turnedAwayAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < BehindTime;
 
     /// <summary>Does the TLS handshake with a caller. Returns null when the caller is refused, and logs the reason.</summary>
     public async Task<RpcPeer?> AdmitAsync(PolledStream bytes, CancellationToken stopping)
@@ -78,7 +96,7 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
         {
             if (!await HasSaidHelloAsync(bytes, address, cancellation).ConfigureAwait(false))
                 return null;
-            var place = await _handshakes.EnterAsync(origin, cancellation).ConfigureAwait(false);
+            var place = await QueueAsync(address.Address, origin, cancellation).ConfigureAwait(false);
             // The queue continues on the thread that freed the place. This moves on to the connection's own thread.
             await bytes.TurnAsync();
             if (!HasGone(bytes.Socket))
@@ -90,6 +108,22 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
             // This counts like a closed connection.
         }
         return null;
+    }
+
+    private async Task<IDisposable> QueueAsync(IPAddress address, object origin, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(QueueTimeout);
+        try
+        {
+            var queue = IsManagerAddress(address) ? _handshakesOfManagers : _handshakes;
+            return await queue.EnterAsync(origin, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            Volatile.Write(ref _turnedAwayAt, Stopwatch.GetTimestamp());
+            throw;
+        }
     }
 
     private async Task<bool> HasSaidHelloAsync(PolledStream bytes, IPEndPoint address, CancellationToken cancellation)

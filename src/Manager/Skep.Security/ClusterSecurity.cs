@@ -17,6 +17,10 @@ public sealed class ClusterSecurity(IManager manager, ManagerCertificate certifi
     private readonly ClusterTrust _trust = new(certificate, time);
     private readonly BackgroundWork _work = new(time, loggers.CreateLogger<ClusterSecurity>());
     private IDisposable? _watching;
+    private ClusterPort? _port;
+
+    /// <inheritdoc cref="ClusterPort.IsBehind"/>
+    public bool IsBehind => _port?.IsBehind == true;
 
     /// <summary>The log of refused connections, calls and certificate requests on this port.</summary>
     public RefusalLog Refusals { get; } = new(time, loggers.CreateLogger<RefusalLog>());
@@ -37,7 +41,10 @@ public sealed class ClusterSecurity(IManager manager, ManagerCertificate certifi
     /// <summary>Creates the server of the cluster port, which checks the certificate of each connection and the role of each call.</summary>
     public RpcServer Serve(System.Net.IPEndPoint listen, MethodTable methods)
     {
-        var port = new ClusterPort(certificate, _trust, IsLockedOut, Refusals, loggers.CreateLogger<ClusterPort>());
+        var port = _port = new ClusterPort(certificate, _trust, IsLockedOut, Refusals, loggers.CreateLogger<ClusterPort>())
+        {
+            IsManagerAddress = IsManagerAddress,
+        };
         var authorization = new CallAuthorization(_trust, manager, isRaftMember, Refusals, loggers.CreateLogger<CallAuthorization>());
         // The server uses real time to find out whether a caller is still connected, because the network knows no other time.
         var server = new RpcServer(listen, port.AdmitAsync, methods, authorization.AuthorizeAsync, TimeProvider.System, loggers.CreateLogger<RpcServer>());
@@ -76,6 +83,9 @@ public sealed class ClusterSecurity(IManager manager, ManagerCertificate certifi
 
     private bool IsFormerManager(RpcPeer peer) => (peer as ClusterPeer)?.Verify(_trust)?.Identity is { Role: NodeRole.Manager } node
         && manager.Store.Read(state => state.Managers.GetValueOrDefault(node.NodeId) is { IsMember: false } || LockedOut.Contains(state, node.NodeId));
+
+    private bool IsManagerAddress(System.Net.IPAddress address) => manager.Store.Read(state => state.Managers.Values.Any(other =>
+        System.Net.IPEndPoint.TryParse(other.Addr, out var known) && known.Address.Equals(address)));
 
     private bool IsLockedOut(NodeIdentity node) => manager.Store.Read(state => LockedOut.Contains(state, node.NodeId));
 }

@@ -115,6 +115,7 @@ public abstract partial class ClusterPicture
         [
             .. ClusterTroubles.Of(Managers, Nodes),
             .. ClusterTroubles.Of(Nodes, Time),
+            .. IsSkep ? ClusterTroubles.PausedEvictions(Nodes) : [],
             .. FullNetworks.Of(Networks, cases.SelectMany(about => about.Groups, (about, group) => (about.Service, group)), UsersOf),
             .. RegistryTroubles.Merge(cases.SelectMany(about => ServiceTroubles.Of(about with
             {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 
 namespace Skep.View;
 
@@ -54,6 +55,20 @@ internal static class ClusterTroubles
         return lost.Where(node => node.Manager != "unreachable").Select(node => new Trouble("warning", "node", node.Id, node.Name, $"{node.Name} is down{(node.Message.Length > 0 ? $": {node.Message}" : "")}.",
             "check that the host and Docker are running. If it is permanently lost: `docker node rm --force "
             + $"{CommandName(nodes, node)}`", Since: node.Since));
+    }
+
+    /// <summary>Skep's managers wait longer for nodes that fall silent together.</summary>
+    public static IEnumerable<Trouble> PausedEvictions(IReadOnlyList<NodeRow> nodes)
+    {
+        var silent = nodes.Where(node => node.State == "unknown" && node.Message.StartsWith(SilentNodes.MessagePrefix, StringComparison.Ordinal)).ToList();
+        var total = nodes.Count(node => node.State != "down");
+        if (!SilentNodes.AreMany(silent.Count, total))
+            yield break;
+        yield return new(SilentNodes.AreMost(silent.Count, total) ? "critical" : "warning", "node", "", "",
+            string.Create(CultureInfo.InvariantCulture, $"{silent.Count} of {total} nodes lost contact with the managers at once: "
+                + $"{ServiceTroubles.Names([.. silent.Select(node => node.Name)])}. Evictions are paused while they reconnect."),
+            "check the network to the managers. To reschedule a node's tasks now: "
+            + $"`docker node update --availability drain {CommandName(nodes, silent[0])}`", Since: silent.Min(node => node.Since));
     }
 
     /// <summary>Which nodes get no new tasks because somebody wanted it so. That is no trouble, but it explains many.</summary>

@@ -86,6 +86,11 @@ public sealed class Hosts : IAsyncDisposable
     /// <summary>Ends an engine with kill -9; its containers stay, as after a crash.</summary>
     public Task KillEngine(string host) => Netlab(20, "kill", host);
 
+    /// <summary>Disconnects a host's network.</summary>
+    public Task Unplug(string host) => Netlab(20, "unplug", host);
+
+    public Task Plug(string host) => Netlab(20, "plug", host);
+
     /// <summary>Starts a program on a host in the background under a name.</summary>
     public Task Start(string host, string name, params string[] command) => Netlab(20, ["start", host, name, .. command]);
 

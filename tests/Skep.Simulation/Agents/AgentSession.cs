@@ -28,12 +28,14 @@ internal sealed class AgentSession(World world, SimulatedAgent agent, ManagerHos
     {
         try
         {
-            var messages = _connection.Stream<Wire.SessionMessage>((stream, ended) =>
-                process.Dispatcher.Session(new Wire.SessionRequest { Description = Description() }, stream, Call(ended)));
+            if (!world.Network.IsCut(agent.Number, host.Number))
+                await host.Handshakes.ShakeAsync(world.Loop);
+            var request = new Wire.SessionRequest { Description = Description(), SessionId = agent.LastSessionId };
+            var messages = _connection.Stream<Wire.SessionMessage>((stream, ended) => process.Dispatcher.Session(request, stream, Call(ended)));
             var first = await world.Loop.Within(messages.NextAsync(), CallTimeout);
             if (_connection.IsBroken)
                 return;
-            _id = first.SessionId;
+            _id = agent.LastSessionId = first.SessionId;
             WasOpen = true;
             world.Trace.Note($"{agent.NodeId} has session {_id} with {host.Name}");
             Heed(first);

@@ -37,6 +37,9 @@ internal sealed class SimulatedAgent
     /// <summary>The present session, or the last one.</summary>
     public AgentSession? Session { get; private set; }
 
+    /// <summary>Stock engines name it when they open the next session. They forget it when they restart.</summary>
+    public string LastSessionId { get; set; } = "";
+
     public bool IsUp { get; private set; }
 
     /// <summary>Where managers are, by their numbers, as the last session said.</summary>
@@ -57,7 +60,7 @@ internal sealed class SimulatedAgent
     {
         if (!IsUp)
             return;
-        IsUp = false;
+        (IsUp, LastSessionId) = (false, "");
         _life++;
         Session?.End();
         Tasks.Stop(containersToo);

@@ -43,6 +43,8 @@ internal sealed class ManagerHost
     /// <summary>Time that a write takes; a slow disk takes longer.</summary>
     public TimeSpan DiskLatency { get; set; } = TimeSpan.FromMilliseconds(0.5);
 
+    public SimulatedHandshakes Handshakes { get; } = new();
+
     public MachineClock Clock { get; }
 
     /// <summary>Null while skepd does not run.</summary>

@@ -47,6 +47,7 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
             NewBytes = skepd.NewBytes,
             ChannelTo = ChannelTo,
             SeenByNodes = world.Seams.SeenByNodes,
+            IsBehind = () => host.Handshakes.IsBehind(world.Loop.Now),
             Dispatch = world.Options.Dispatch,
             Loads = new SimulatedLoads(world, host.Random, skepd.Time),
             Repositories = new SimulatedRepository(world, host.Random, skepd.Time),

@@ -73,11 +73,12 @@ public sealed class SessionBalanceTests : IAsyncDisposable
     public async Task A_node_that_was_sent_away_and_arrives_nowhere_is_lost()
     {
         await StartAsync(60, "m1");
-        _engines.ForEach(engine => engine.Dead = true);
         _time.Advance(TimeSpan.FromSeconds(1));
         _time.Advance(TimeSpan.FromSeconds(1));
         var sent = _engines.First(engine => engine.Session!.Ended.IsCancellationRequested);
-        await Eventually.EqualAsync(Wire.NodeStatus.Types.State.Down, () => _leader.Store.Read(s => s.Nodes[sent.NodeId].Status.State), meanwhile: () => _time.Advance(TimeSpan.FromSeconds(1)));
+        sent.Dead = true;
+        await PassAsync(TimeSpan.FromMinutes(1));
+        await Eventually.EqualAsync(Wire.NodeStatus.Types.State.Down, () => _leader.Store.Read(s => s.Nodes[sent.NodeId].Status.State));
     }
 
     [Fact]

@@ -31,6 +31,9 @@ public sealed class FiguresTests
     [InlineData("joined_s")]
     [InlineData("running_s")]
     [InlineData("tasks_lost")]
+    [InlineData("tasks_displaced")]
+    [InlineData("nodes_falsely_down")]
+    [InlineData("tls_handshake_ms")]
     [InlineData("tasks_restarted")]
     [InlineData("failover_s")]
     [InlineData("manager_cpu_s")]
@@ -59,6 +62,8 @@ public sealed class FiguresTests
         Assert.True(Example.IsGood);
         Assert.False((Example with { Reached = false }).IsGood);
         Assert.False((Example with { TasksLost = 1 }).IsGood);
+        Assert.False((Example with { TasksDisplaced = 1 }).IsGood);
+        Assert.False((Example with { NodesFalselyDown = 1 }).IsGood);
         Assert.False((Example with { WritesLost = 1 }).IsGood);
     }
 

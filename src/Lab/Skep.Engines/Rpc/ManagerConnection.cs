@@ -66,6 +66,8 @@ internal sealed class ManagerConnection : IDisposable
             socket = bytes.Socket;
             stream = new SslStream(bytes, leaveInnerStreamOpen: false);
             await stream.AuthenticateAsClientAsync(tls, limit.Token).ConfigureAwait(false);
+            // Real engines have a machine each, so the handshakes of some do not delay the reports of others.
+            bytes.MoveTo(Pollers.Common);
             var connection = new ManagerConnection(bytes, stream, address);
             connection.Greet();
             _ = connection.ReadAsync();
@@ -90,7 +92,8 @@ internal sealed class ManagerConnection : IDisposable
             var socket = new Socket(addresses[i].AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
-                return await PolledStream.ConnectAsync(socket, new IPEndPoint(addresses[i], port), ownsSocket: false, cancellation).ConfigureAwait(false);
+                return await PolledStream.ConnectAsync(socket, new IPEndPoint(addresses[i], port), ownsSocket: false, cancellation, Pollers.Door)
+                    .ConfigureAwait(false);
             }
             catch (Exception e)
             {

@@ -25,6 +25,9 @@ internal sealed record AgentsReport
     /// <summary>How many tasks were taken from an engine although they should run. A real engine would have killed their containers.</summary>
     public long TasksRemovedWhileWanted { get; set; }
 
+    /// <summary>How many tasks an engine was told to shut down.</summary>
+    public long TasksStopped { get; set; }
+
     public long LateHeartbeats { get; set; }
 
     public long Reconnects { get; set; }

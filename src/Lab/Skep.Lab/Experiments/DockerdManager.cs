@@ -26,7 +26,7 @@ internal sealed class DockerdManager(LabNetwork network, string folder, int numb
             StartContainerd();
         File.Delete(Path.Combine(Folder, "dockerd.pid"));
         // No container runs on it, so it needs neither a bridge nor iptables. The mounts that it makes go away with it.
-        return LabProcess.Start(Name, Network, Path.Combine(Folder, "dockerd.log"), [.. PrivateMounts, program,
+        return LabProcess.Start(Name, Network, Path.Combine(Folder, "dockerd.log"), [.. Limit, .. PrivateMounts, program,
             "-H", "unix://" + Socket, "--containerd", ContainerdSocket, "--data-root", Path.Combine(Folder, "data"), "--exec-root", Path.Combine(Folder, "exec"),
             "--pidfile", Path.Combine(Folder, "dockerd.pid"), "--bridge", "none", "--iptables=false"]);
     }

@@ -16,6 +16,9 @@ internal sealed class Experiment : IDisposable
     private readonly LabManagers _managers;
     private readonly Burst _burst;
     private readonly ManyNetworks _networks;
+    private readonly DownNodes _down = new();
+    private Task _watchingNodes = Task.CompletedTask;
+    private double _handshake;
     private AgentsProcess? _agents;
     private AgentsReport? _report;
     private string? _phase;
@@ -29,7 +32,7 @@ internal sealed class Experiment : IDisposable
         _plan = plan;
         _host = host;
         _narrator = new Narrator(narration, Now);
-        _managers = LabManagers.Create(plan.Peer, plan.Managers, host.Network, host.Folder);
+        _managers = LabManagers.Create(plan, host.Network, host.Folder);
         _burst = new Burst(plan, _managers, Timeline, Now, _narrator);
         _networks = new ManyNetworks(plan.Networks, _managers, _narrator);
     }
@@ -47,6 +50,8 @@ internal sealed class Experiment : IDisposable
     {
         _narrator.Head(FormattableString.Invariant($"{_plan.Name}: {_plan.Tasks:#,##0} tasks on {_plan.Nodes:#,##0} simulated engines, ")
             + $"{_plan.Managers} {(_plan.Peer == Peer.Skep ? "skepd" : "stock dockerd")} as manager{(_plan.Managers > 1 ? "s" : "")}; files in {_host.Folder}");
+        _handshake = await HandshakeCost.MeasureAsync(cancellation);
+        _narrator.Say("TLS handshake", string.Create(CultureInfo.InvariantCulture, $"{_handshake:0.0} ms of CPU on this host, for both ends"));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         end.CancelAfter(_plan.TimeLimit);
         var work = WorkAsync(end.Token);
@@ -55,6 +60,7 @@ internal sealed class Experiment : IDisposable
         await Task.WhenAny(work, watch);
         await end.CancelAsync();
         await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _watchingNodes;
         await watch;
         try
         {
@@ -87,6 +93,7 @@ internal sealed class Experiment : IDisposable
         _phase = "the managers start";
         await _managers.FormAsync(cancellation);
         _narrator.Say("managers up", string.Join(", ", _managers.Addresses));
+        _watchingNodes = _down.WatchAsync(() => _managers.Api, await _managers.Api.NodeIdsAsync(cancellation), cancellation);
 
         _phase = "agents join";
         _agents = AgentsProcess.Start(_host.Network, _host.Folder, _plan, _managers.Addresses, await _managers.WorkerTokenAsync(cancellation));
@@ -209,6 +216,8 @@ internal sealed class Experiment : IDisposable
             RunningS = Round(_burst.Lists.ReachedAt - _burst.ScaledAt),
             TasksRunning = _burst.Lists.Running - _burst.MissingTasks,
             TasksLost = report.TasksRemovedWhileWanted + _burst.MissingTasks,
+            TasksDisplaced = report.TasksStopped + report.TasksRemovedWhileWanted,
+            NodesFalselyDown = _down.Count,
             TasksRestarted = report.TasksRestarted,
             FailoverS = _burst.KilledAt is { } killed ? Round(_burst.Writes.FirstAfter(killed)) : null,
             KilledAtRunning = _burst.KilledAtRunning,
@@ -238,6 +247,8 @@ internal sealed class Experiment : IDisposable
             StatusCalls = report.StatusCalls,
             StartLatencyS = _plan.StartLatency,
             Processors = Environment.ProcessorCount,
+            ManagerCpus = _plan.ManagerCpus,
+            TlsHandshakeMs = Round(_handshake),
             LoadAverage = _load,
         };
     }

@@ -23,6 +23,10 @@ internal sealed class ExperimentCommand
     private readonly Option<int> _seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private readonly Option<string> _startLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
     private readonly Option<double> _idle = LabOptions.Seconds("--idle", "Idle time before the burst, to measure the cost of the nodes alone", 0);
+    private readonly Option<double?> _managerCpus = new("--manager-cpus")
+    {
+        Description = "Limit each manager to this many CPUs, such as 0.25 (default: no limit)",
+    };
     private readonly Option<bool> _json = LabOptions.Json();
     private readonly Option<string?> _html = new("--html") { Description = $"Write the report to this file, or '{NoFile}' (default: lab-NAME.html in the current folder; with --json: {NoFile})" };
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the directory with logs and data" };
@@ -43,13 +47,13 @@ internal sealed class ExperimentCommand
         var command = new Command(_default.Name, string.Create(CultureInfo.InvariantCulture, $"""
             {_default.Nodes:#,##0} simulated engines, {_default.Tasks:#,##0} tasks, {_default.Managers} manager{(_default.Managers > 1 ? "s" : "")}{(_default.KillsLeader ? "; the leader is killed in the middle and started again" : "")}{(_default.Networks > 0 ? $"; first {_default.Networks:#,##0} networks with services of their own, then all tasks behind one published port" : "")}.
             It starts managers and agents in a network namespace (as root), scales one service, reports, and cleans up.
-            The exit code is 0 if all tasks ran and nothing was lost.
+            The exit code is 0 if all tasks ran, nothing was lost, and no node or task was evicted.
 
             Example:
               skep lab {_default.Name} --nodes 500 --tasks 5000 --html {_default.Name}.html
             """))
         {
-            _managers, _nodes, _tasks, _peer, _timeLimit, _seed, _startLatency, _idle, _json, _html, _keep,
+            _managers, _managerCpus, _nodes, _tasks, _peer, _timeLimit, _seed, _startLatency, _idle, _json, _html, _keep,
         };
         if (_default.KillsLeader)
             command.Add(_noKill);
@@ -86,7 +90,11 @@ internal sealed class ExperimentCommand
                 + $"{figures.NodesJoined} of {plan.Nodes} nodes joined, {figures.TasksRunning} of {plan.Tasks} tasks "
                 + "ran");
         if (!figures.IsGood)
-            throw new CommandException($"lost: {figures.TasksLost} tasks, {figures.WritesLost} of {figures.WritesAcknowledged} acknowledged writes");
+        {
+            throw new CommandException(
+                $"lost: {figures.TasksLost} tasks, {figures.WritesLost} of {figures.WritesAcknowledged} acknowledged writes; "
+                + $"displaced: {figures.TasksDisplaced} tasks; falsely down: {figures.NodesFalselyDown} nodes");
+        }
     }
 
     /// <exception cref="CommandException">An option has a value that makes no sense.</exception>
@@ -99,6 +107,7 @@ internal sealed class ExperimentCommand
     private ExperimentPlan Read(ParseResult arguments) => _default with
     {
         Managers = Within(_managers, arguments.GetValue(_managers), 1, 7),
+        ManagerCpus = arguments.GetValue(_managerCpus) is { } cpus ? AgentsCommand.Within(_managerCpus.Name, cpus, 0.01, 1024) : null,
         Nodes = Within(_nodes, arguments.GetValue(_nodes), 1, 20_000),
         Tasks = Within(_tasks, arguments.GetValue(_tasks), 1, 10_000_000),
         Networks = _default.Networks > 0 ? Within(_networks, arguments.GetValue(_networks), 1, 50_000) : 0,

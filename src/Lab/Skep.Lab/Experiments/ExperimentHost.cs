@@ -23,27 +23,30 @@ internal sealed class ExperimentHost : IAsyncDisposable
     public static async Task<ExperimentHost> CreateAsync(bool keepsFolder)
     {
         foreach (var left in await LabNetwork.RemoveLeftAsync())
+        {
             Remove(FolderOf(left));
+            CpuLimits.Remove(left);
+        }
         return new ExperimentHost(await LabNetwork.CreateAsync(), keepsFolder);
     }
 
     public async ValueTask DisposeAsync()
     {
         await Network.DisposeAsync();
+        CpuLimits.Remove(Network.Name);
         if (!_keepsFolder)
             Remove(Folder);
     }
 
-    private static string FolderOf(string network) => Path.Combine(Path.GetTempPath(), network);
-
-    private static void Remove(string folder)
+    /// <summary>A process that was just killed may still write to its folder, or be in its cgroup.</summary>
+    public static void Retry(Action removal)
     {
-        // A process that was just killed may still write to the folder.
-        for (var attempt = 0; Directory.Exists(folder); attempt++)
+        for (var attempt = 0; ; attempt++)
         {
             try
             {
-                Directory.Delete(folder, recursive: true);
+                removal();
+                return;
             }
             catch (IOException) when (attempt < 20)
             {
@@ -51,4 +54,12 @@ internal sealed class ExperimentHost : IAsyncDisposable
             }
         }
     }
+
+    private static string FolderOf(string network) => Path.Combine(Path.GetTempPath(), network);
+
+    private static void Remove(string folder) => Retry(() =>
+    {
+        if (Directory.Exists(folder))
+            Directory.Delete(folder, recursive: true);
+    });
 }

@@ -14,6 +14,9 @@ internal sealed record ExperimentPlan
 
     public required int Managers { get; init; }
 
+    /// <summary>The CPU limit of each manager; null for none.</summary>
+    public double? ManagerCpus { get; init; }
+
     /// <summary>Whether the leader is killed in the middle of the burst, and started again.</summary>
     public bool KillsLeader { get; init; }
 

@@ -50,6 +50,12 @@ internal sealed record Figures
     /// <summary>How many tasks were taken from engines although they should run, or were not RUNNING any more a moment after all were.</summary>
     public long TasksLost { get; init; }
 
+    /// <summary>How many tasks were stopped or removed on a node that never failed.</summary>
+    public long TasksDisplaced { get; init; }
+
+    /// <summary>How many engines the managers marked as down. None has failed.</summary>
+    public int NodesFalselyDown { get; init; }
+
     /// <summary>How many tasks were started again on the same engine.</summary>
     public long TasksRestarted { get; init; }
 
@@ -123,12 +129,18 @@ internal sealed record Figures
 
     public required int Processors { get; init; }
 
+    /// <summary>The CPU limit of each manager; null for none.</summary>
+    public double? ManagerCpus { get; init; }
+
+    /// <summary>See <see cref="HandshakeCost"/>.</summary>
+    public double TlsHandshakeMs { get; init; }
+
     /// <summary>The machine's load average before the experiment, which shows what else was running.</summary>
     public required double LoadAverage { get; init; }
 
-    /// <summary>Whether the goal was reached, and nothing was lost that had been acknowledged or had run.</summary>
+    /// <summary>Whether the goal was reached, nothing was lost that had been acknowledged or had run, and nothing was evicted.</summary>
     [JsonIgnore]
-    public bool IsGood => Reached && TasksLost == 0 && WritesLost == 0;
+    public bool IsGood => Reached && TasksLost == 0 && WritesLost == 0 && TasksDisplaced == 0 && NodesFalselyDown == 0;
 
     public string ToJson() => JsonSerializer.Serialize(this, FiguresJson.Default.Figures);
 

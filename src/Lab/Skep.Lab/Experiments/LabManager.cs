@@ -26,6 +26,9 @@ internal abstract class LabManager(LabNetwork network, string folder, int number
     /// <summary>The costs of all runs, up to the last <see cref="SampleAsync"/>.</summary>
     public ManagerCosts Costs => _before + _present;
 
+    /// <summary>The words before its command, see <see cref="CpuLimits"/>.</summary>
+    public string[] Limit { get; init; } = [];
+
     protected LabNetwork Network { get; } = network;
 
     protected string Folder { get; } = folder;

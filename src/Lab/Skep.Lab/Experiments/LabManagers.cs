@@ -20,12 +20,17 @@ internal sealed class LabManagers : IDisposable
     public SwarmApi Api => (_all.Find(m => m != _leader) ?? _all[0]).Api;
 
     /// <exception cref="CommandException">The managers' program was not found.</exception>
-    public static LabManagers Create(Peer peer, int count, LabNetwork network, string folder)
+    public static LabManagers Create(ExperimentPlan plan, LabNetwork network, string folder)
     {
-        var program = Program(peer);
-        return new LabManagers([.. Enumerable.Range(1, count).Select<int, LabManager>(number => peer == Peer.Skep
-            ? new SkepdManager(network, Path.Combine(folder, SwarmApi.Numbered("manager", number)), number, program)
-            : new DockerdManager(network, Path.Combine(folder, SwarmApi.Numbered("manager", number)), number, program))]);
+        var (program, limits) = (Program(plan.Peer), new CpuLimits(network.Name, plan.ManagerCpus));
+        LabManager Manager(int number)
+        {
+            var own = Path.Combine(folder, SwarmApi.Numbered("manager", number));
+            return plan.Peer == Peer.Skep
+                ? new SkepdManager(network, own, number, program) { Limit = limits.PrefixOf(number) }
+                : new DockerdManager(network, own, number, program) { Limit = limits.PrefixOf(number) };
+        }
+        return new LabManagers([.. Enumerable.Range(1, plan.Managers).Select(Manager)]);
     }
 
     /// <summary>Starts the managers and makes them one cluster, which has a leader and runs no tasks on its managers.</summary>

@@ -1,3 +1,8 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Skep.Docker;
+using Skep.Docker.Json;
+
 namespace Skep.Lab.Experiments;
 
 /// <summary>The requests of an experiment to one manager, in Docker's API. Every call throws <see cref="CommandException"/> when it fails or is refused.</summary>
@@ -29,6 +34,19 @@ internal sealed class SwarmApi(DockerApi api)
         return managers.Exists(manager => manager.Leader) && managers.TrueForAll(manager => manager.Reachability == "reachable")
             ? [.. managers.OrderByDescending(manager => manager.Leader).Select(manager => manager.Addr)]
             : null;
+    }
+
+    public async Task<IReadOnlySet<string>> NodeIdsAsync(CancellationToken cancellation) =>
+        (await api.ListAsync<Types.Node>(NodeList, cancellation)).Select(node => node.ID).ToHashSet();
+
+    /// <summary>Does <c>docker events</c> for nodes.</summary>
+    public async IAsyncEnumerable<Types.EventMessage> NodeEventsAsync(
+        DateTimeOffset since, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var path = FormattableString.Invariant($"/events?since={since.ToUnixTimeSeconds()}&{ListFilters.Of([("type", "node")])}");
+        using var lines = new StreamReader(await api.FollowAsync(path, cancellation));
+        while (await lines.ReadLineAsync(cancellation) is { } line)
+            yield return JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!;
     }
 
     /// <summary>Keeps tasks off the managers. The simulated engines, which join later, run them all.</summary>

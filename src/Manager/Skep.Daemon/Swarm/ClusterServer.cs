@@ -58,6 +58,9 @@ internal sealed class ClusterServer : IAsyncDisposable
     /// <summary>Reads the logs of tasks, from engines that are connected to this manager or to others.</summary>
     public ILogReader Logs => _logs;
 
+    /// <inheritdoc cref="ClusterPort.IsBehind"/>
+    public bool IsBehind => _security.IsBehind;
+
     /// <exception cref="IOException">The port is taken.</exception>
     public void Start()
     {

@@ -41,6 +41,7 @@ internal sealed class RunningManager : IOpenMember
             ChannelTo = raftId => Peers!.ChannelOf(raftId),
             LoopScheduler = _loopThread,
             HasTimeToSpare = new IdleTime().WasThere,
+            IsBehind = () => _server?.IsBehind == true,
             Dispatch = options.Dispatch,
             Faults = options.Faults,
             Loads = options.Loads,

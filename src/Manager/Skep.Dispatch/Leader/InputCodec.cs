@@ -30,10 +30,14 @@ internal static class InputCodec
                 Address = arrived.Address,
                 Run = arrived.Run,
                 SessionId = arrived.SessionId,
+                IsResumed = arrived.IsResumed,
             },
         },
         NodeHeld held => new ForwardedInput { NodeHeld = new ForwardedHolding { NodeId = held.NodeId, SessionId = held.SessionId } },
-        NodeLost lost => new ForwardedInput { NodeLost = new ForwardedLoss { NodeId = lost.NodeId, SessionId = lost.SessionId, Message = lost.Message } },
+        NodeLost lost => new ForwardedInput
+        {
+            NodeLost = new() { NodeId = lost.NodeId, SessionId = lost.SessionId, Message = lost.Message, IsOneOfMany = lost.IsOneOfMany },
+        },
         TaskStatusReport report => new ForwardedInput { TaskStatuses = new ForwardedReports { Nodes = { Encode(report) } } },
         TaskStatusReports reports => new ForwardedInput { TaskStatuses = new ForwardedReports { Nodes = { reports.Reports.Select(Encode) } } },
         AttachNetwork attach => new ForwardedInput { AttachNetwork = new ForwardedAttach { NodeId = attach.NodeId, Config = attach.Config, ContainerId = attach.ContainerId } },
@@ -52,9 +56,15 @@ internal static class InputCodec
         ForwardedInput.InputOneofCase.RemoveManager => new RemoveManager(input.RemoveManager),
         ForwardedInput.InputOneofCase.CertificateIssued => new CertificateIssued(input.CertificateIssued.NodeId, input.CertificateIssued.Certificate, input.CertificateIssued.Availability),
         ForwardedInput.InputOneofCase.HostWithoutEngine => new HostWithoutEngine(input.HostWithoutEngine.NodeId, input.HostWithoutEngine.Hostname, input.HostWithoutEngine.Address),
-        ForwardedInput.InputOneofCase.NodeArrived => new NodeArrived(input.NodeArrived.NodeId, input.NodeArrived.Description, input.NodeArrived.Address, input.NodeArrived.Run, input.NodeArrived.SessionId),
+        ForwardedInput.InputOneofCase.NodeArrived => new NodeArrived(input.NodeArrived.NodeId, input.NodeArrived.Description, input.NodeArrived.Address, input.NodeArrived.Run, input.NodeArrived.SessionId)
+        {
+            IsResumed = input.NodeArrived.IsResumed,
+        },
         ForwardedInput.InputOneofCase.NodeHeld => new NodeHeld(input.NodeHeld.NodeId, input.NodeHeld.SessionId),
-        ForwardedInput.InputOneofCase.NodeLost => new NodeLost(input.NodeLost.NodeId, input.NodeLost.SessionId, input.NodeLost.Message),
+        ForwardedInput.InputOneofCase.NodeLost => new NodeLost(input.NodeLost.NodeId, input.NodeLost.SessionId, input.NodeLost.Message)
+        {
+            IsOneOfMany = input.NodeLost.IsOneOfMany,
+        },
         ForwardedInput.InputOneofCase.TaskStatuses => new TaskStatusReports([.. input.TaskStatuses.Nodes.Select(Decode)]),
         ForwardedInput.InputOneofCase.AttachNetwork => new AttachNetwork(input.AttachNetwork.NodeId, input.AttachNetwork.Config, input.AttachNetwork.ContainerId),
         ForwardedInput.InputOneofCase.DetachNetwork => new DetachNetwork(input.DetachNetwork.NodeId, input.DetachNetwork.AttachmentId),

@@ -6,14 +6,21 @@ namespace Skep.Dispatch.Sessions;
 /// <summary>One registration of one node with this manager. It ends when the node registers again, is removed, or falls silent.</summary>
 public sealed class NodeSession : IDisposable
 {
+    /// <summary>The part of the grace period after which a heartbeat is overdue. One is due after a third of it.</summary>
+    private const double OverdueShare = 0.4;
+
+    private readonly TimeProvider _time;
     private readonly ITimer _silence;
     private readonly CancellationTokenSource _end = new();
     private int _reporting;
+    private long _heardAt;
+    private long _graceTicks;
 
     internal NodeSession(string nodeId, string id, TimeSpan grace, TimeProvider time, Action<NodeSession> onSilence)
     {
         NodeId = nodeId;
         Id = id;
+        (_time, _heardAt, _graceTicks) = (time, time.GetTimestamp(), grace.Ticks);
         _silence = time.CreateTimer(state => onSilence((NodeSession)state!), this, grace, Timeout.InfiniteTimeSpan);
         Ended = _end.Token;
     }
@@ -43,10 +50,23 @@ public sealed class NodeSession : IDisposable
     /// <summary>Whether the node has sent something that this manager has not read yet.</summary>
     internal Func<bool> HasUnread { get; set; } = static () => false;
 
+    /// <summary>The time since the last heartbeat.</summary>
+    internal TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _heardAt));
+
+    internal bool IsOverdue => Silence.Ticks > OverdueShare * Volatile.Read(ref _graceTicks);
+
     internal void Beat(TimeSpan grace)
     {
+        Volatile.Write(ref _heardAt, _time.GetTimestamp());
+        Volatile.Write(ref _graceTicks, grace.Ticks);
+        Wait(grace);
+    }
+
+    /// <summary>Sets the time until the silence is looked at again.</summary>
+    internal void Wait(TimeSpan time)
+    {
         if (!Ended.IsCancellationRequested)
-            _silence.Change(grace, Timeout.InfiniteTimeSpan);
+            _silence.Change(time, Timeout.InfiniteTimeSpan);
     }
 
     internal void End()

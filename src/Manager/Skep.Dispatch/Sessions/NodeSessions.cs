@@ -22,6 +22,7 @@ public sealed class NodeSessions : IDisposable
     private readonly Random _random;
     private readonly ILogger<NodeSessions> _logger;
     private readonly IDisposable _subscription;
+    private readonly SilenceCount _silent;
 
     /// <param name="random">Makes jitter and session ids. It is used under a lock.</param>
     public NodeSessions(IManager manager, DispatchOptions options, TimeProvider time, Random random, ILogger<NodeSessions> logger)
@@ -32,8 +33,12 @@ public sealed class NodeSessions : IDisposable
         _random = random;
         _logger = logger;
         _work = new BackgroundWork(time, logger);
+        _silent = new(manager, recorded => Find(recorded.NodeId, recorded.SessionId) is { IsOverdue: false }, time);
         _subscription = manager.Store.Subscribe(OnChanges, OnReset);
     }
+
+    /// <summary>Whether connections wait for this manager, so that a silent node may be trying to reconnect.</summary>
+    public Func<bool> IsBehind { get; init; } = () => false;
 
     public int Count => _sessions.Count;
 
@@ -45,7 +50,8 @@ public sealed class NodeSessions : IDisposable
     /// Unavailable: too many registrations, no leader, a new manager that the cluster does not know yet, or the node has registered again. NotFound, PermissionDenied: the
     /// leader does not accept it as a node of this cluster.
     /// </exception>
-    public async Task<NodeSession> RegisterAsync(string nodeId, Wire.NodeDescription? description, string address, CancellationToken cancellation)
+    public async Task<NodeSession> RegisterAsync(
+        string nodeId, Wire.NodeDescription? description, string address, CancellationToken cancellation, bool isResumed = false)
     {
         // This comes before the rate limit. A manager that has just joined refuses the engine beside it until the cluster knows this run of the manager,
         // and that engine knows no other manager. If its attempts counted, the limit would keep it out for good.
@@ -54,7 +60,7 @@ public sealed class NodeSessions : IDisposable
         var sessionId = NextSessionId();
         // If the node's earlier manager still lives, it has perhaps sent the node here.
         var mayStay = _manager.Store.Read(state => state.Sessions.TryGetValue(nodeId, out var earlier) && SessionHolder.Of(state, earlier) is { } holder && SessionHolder.Lives(holder));
-        await ArriveAsync(nodeId, sessionId, description, address, cancellation);
+        await ArriveAsync(nodeId, sessionId, description, address, isResumed, cancellation);
         var session = new NodeSession(nodeId, sessionId, Grace(), _time, OnSilence)
         {
             MovableFrom = _time.GetElapsedTime(0) + (mayStay ? _options.TimeBetweenMoves : TimeSpan.Zero),
@@ -78,8 +84,12 @@ public sealed class NodeSessions : IDisposable
     }
 
     /// <summary>Tells the leader that a node has opened a session, or its stream again. The node's description (labels, plugins) may have changed.</summary>
-    public Task ArriveAsync(string nodeId, string sessionId, Wire.NodeDescription? description, string address, CancellationToken cancellation) =>
-        _manager.SubmitAsync(new NodeArrived(nodeId, description, address, _manager.Self.Run, sessionId), cancellation).OrRefusalAsync();
+    public Task ArriveAsync(
+        string nodeId, string sessionId, Wire.NodeDescription? description, string address, bool isResumed, CancellationToken cancellation)
+    {
+        var arrived = new NodeArrived(nodeId, description, address, _manager.Self.Run, sessionId) { IsResumed = isResumed };
+        return _manager.SubmitAsync(arrived, cancellation).OrRefusalAsync();
+    }
 
     /// <summary>The node's present session.</summary>
     /// <exception cref="RpcException">InvalidArgument "session invalid": the node must register again.</exception>
@@ -115,11 +125,11 @@ public sealed class NodeSessions : IDisposable
             End(nodeId);
     }
 
-    /// <summary>The sessions that the state records with this manager and that are not here, except those of nodes that are down.</summary>
+    /// <summary>The sessions that the state records with this manager and that are not here, except those of nodes that are already missed.</summary>
     internal HashSet<(string NodeId, string SessionId)> UnheldIn(ClusterState state) => [.. state.Sessions.Values
         .Where(recorded => recorded.Run == _manager.Self.Run
             && !(_sessions.TryGetValue(recorded.NodeId, out var here) && here.Id == recorded.SessionId)
-            && state.Nodes.ContainsKey(recorded.NodeId) && !IsDown(state, recorded.NodeId))
+            && IsReady(state, recorded.NodeId))
         .Select(recorded => (recorded.NodeId, recorded.SessionId))];
 
     /// <summary>Reports a node as lost that left this manager and did not come back.</summary>
@@ -182,12 +192,13 @@ public sealed class NodeSessions : IDisposable
     /// <summary>
     /// Reports a silent node as lost, unless messages from it are still unread. Otherwise a manager that is behind would take live nodes for lost, and moving their tasks
     /// would put it further behind. This ends, because the server closes a connection from which it has read nothing for long (RpcConnection).
+    /// The same holds for a node that may be waiting for its handshake.
     /// </summary>
     private void OnSilence(NodeSession session)
     {
-        if (session.HasUnread())
+        if (session.HasUnread() || (IsBehind() && session.Silence < _options.MaxSilenceWhileBehind && !_silent.AreMany()))
         {
-            session.Beat(_options.UnreadPatience);
+            session.Wait(_options.UnreadPatience);
             return;
         }
         if (!_sessions.TryRemove(KeyValuePair.Create(session.NodeId, session)))
@@ -212,8 +223,12 @@ public sealed class NodeSessions : IDisposable
         }
     }
 
-    private Task LoseAsync(string nodeId, string sessionId) =>
-        RepeatAsync(new NodeLost(nodeId, sessionId, "heartbeat failure"), state => IsRecorded(state, nodeId, sessionId) && !IsDown(state, nodeId));
+    private async Task LoseAsync(string nodeId, string sessionId)
+    {
+        bool Needed(ClusterState state) => IsRecorded(state, nodeId, sessionId) && IsReady(state, nodeId);
+        if (_manager.Store.Read(Needed))
+            await RepeatAsync(new NodeLost(nodeId, sessionId, "heartbeat failure") { IsOneOfMany = _silent.AreMany() }, Needed);
+    }
 
     /// <summary>Tells the leader, which doubts a node, that the node's session lives here. The leader may have lost sight of this manager for a while.</summary>
     private void SayHeld(NodeSession session)
@@ -276,7 +291,7 @@ public sealed class NodeSessions : IDisposable
 
     private static bool IsDoubted(Wire.Node node) => node.Status?.State is Wire.NodeStatus.Types.State.Unknown or Wire.NodeStatus.Types.State.Down;
 
-    private static bool IsDown(ClusterState state, string nodeId) => state.Nodes[nodeId].Status?.State == Wire.NodeStatus.Types.State.Down;
+    private static bool IsReady(ClusterState state, string nodeId) => state.Nodes.TryGetValue(nodeId, out var node) && !IsDoubted(node);
 
     private void CheckRate(string nodeId)
     {

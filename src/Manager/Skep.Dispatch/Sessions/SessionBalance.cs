@@ -68,6 +68,9 @@ public sealed class SessionBalance : IDisposable
         var (managers, recorded) = _manager.Store.Read(state => (state.Managers.Count, state.Sessions.Count));
         if (managers < 2 || (!_giving && !IsTooMany(_sessions.Count, (double)recorded / managers)))
             return;
+        // Each move costs a handshake, and nodes without a session need theirs first.
+        if (_sessions.IsBehind() || _manager.Store.Read(AreNodesReconnecting))
+            return;
         var counts = _manager.Store.Read(CountSessions);
         if (!counts.ContainsKey(_manager.Self.Id))
             return;
@@ -82,7 +85,7 @@ public sealed class SessionBalance : IDisposable
         }
         var surplus = _sessions.Count - (int)Math.Ceiling(mean);
         if (_giving && surplus > 0)
-            Send(counts, Math.Clamp(surplus / 20, 1, _options.MaxMovesPerSecond));
+            Send(counts, Math.Min(Math.Clamp(surplus / 20, 1, _options.MaxMovesPerSecond), (2 * _options.MaxMovesPerSecond) - _underway.Count));
         else
             _giving = false;
     }
@@ -127,6 +130,9 @@ public sealed class SessionBalance : IDisposable
         }
         return counts;
     }
+
+    private static bool AreNodesReconnecting(ClusterState state) =>
+        state.Sessions.Keys.Any(id => state.Nodes.GetValueOrDefault(id)?.Status?.State == Wire.NodeStatus.Types.State.Unknown);
 
     private static bool IsRecorded(ClusterState state, NodeSession session) =>
         state.Sessions.TryGetValue(session.NodeId, out var recorded) && recorded.SessionId == session.Id;

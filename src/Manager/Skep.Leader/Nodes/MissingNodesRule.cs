@@ -1,3 +1,4 @@
+using Skep.Docker;
 using NodeState = Skep.Wire.NodeStatus.Types.State;
 
 namespace Skep.Leader.Nodes;
@@ -5,6 +6,7 @@ namespace Skep.Leader.Nodes;
 /// <summary>
 /// Handles nodes whose session ended with the manager that held it. Such a node is UNKNOWN until it registers elsewhere, and DOWN if that takes too long. A live manager reports
 /// its silent nodes itself (<see cref="NodeLost"/>); this rule acts for managers that can no longer do so. A change of leader does not affect nodes whose manager is alive.
+/// Nodes that fall silent together are awaited here too. See <see cref="EvictionPause"/>.
 /// </summary>
 /// <remarks>
 /// A host without an engine has no session: it is READY while its manager is reachable, and DOWN otherwise. Cost: O(1) for each change of a node, O(nodes) when a
@@ -12,23 +14,30 @@ namespace Skep.Leader.Nodes;
 /// </remarks>
 public sealed class MissingNodesRule : IRule
 {
-    private const string LeadershipMessage = "Node moved to \"unknown\" state due to leadership change in cluster";
+    private const string LeadershipMessage = $"{SilentNodes.MessagePrefix} due to leadership change in cluster";
 
     private readonly WorkSet<string> _nodes = new();
     private readonly Dictionary<string, DateTimeOffset> _deadlines = [];
     private readonly PriorityQueue<string, DateTimeOffset> _timers = new();
+    private readonly HashSet<string> _down = [];
+    private EvictionPause _pause = new();
+    private bool _someReturned;
+    private bool _someLeft;
+    private bool _isForced;
     private bool _managersChanged;
     private int _membersGone;
     private bool _termBegins;
 
     public bool HasWork => _managersChanged || _nodes.Count > 0;
 
-    public DateTimeOffset? NextDue => _timers.TryPeek(out _, out var due) ? due : null;
+    public DateTimeOffset? NextDue => _timers.TryPeek(out _, out var due) ? (due > _pause.Until ? due : _pause.Until) : null;
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _deadlines.Clear();
         _timers.Clear();
+        _down.Clear();
+        _pause = new();
         _nodes.Clear();
         foreach (var nodeId in state.Nodes.Keys)
             _nodes.Add(nodeId);
@@ -67,20 +76,34 @@ public sealed class MissingNodesRule : IRule
         }
         while (!turn.Exhausted && _nodes.TryTake(out var nodeId))
         {
-            if (turn.State.Nodes.TryGetValue(nodeId, out var node))
+            var node = turn.State.Nodes.GetValueOrDefault(nodeId);
+            if (node?.Status?.State == NodeState.Down)
+                _down.Add(nodeId);
+            else
+                _down.Remove(nodeId);
+            if (node is not null)
                 Look(turn, node);
             else
                 _deadlines.Remove(nodeId);
         }
+        UpdatePause(turn);
         if (_nodes.Count == 0)
             (_termBegins, _membersGone) = (false, 0);
-        while (!turn.Exhausted && _timers.TryPeek(out var missing, out var due) && due <= turn.Now)
+        while (!turn.Exhausted && _pause.Until <= turn.Now && _timers.TryPeek(out var missing, out var due) && due <= turn.Now)
         {
             _timers.Dequeue();
             // The timer of a node that has returned is ignored.
             if (_deadlines.TryGetValue(missing, out var deadline) && deadline == due && _deadlines.Remove(missing))
                 Set(turn, missing, NodeState.Down, "heartbeat failure");
         }
+    }
+
+    private void UpdatePause(Turn turn)
+    {
+        // After --force-new-cluster the operator has said that hosts are gone, and the deadlines are longer already.
+        var total = turn.State.Nodes.Count - _down.Count;
+        _pause.Update(turn.Now, Heartbeats.PeriodOf(turn.State), _deadlines.Count, _isForced ? int.MaxValue : total, _someReturned, _someLeft);
+        (_someReturned, _someLeft, _isForced) = (false, false, _isForced && _deadlines.Count > 0);
     }
 
     private void Look(Turn turn, Wire.Node node)
@@ -93,7 +116,7 @@ public sealed class MissingNodesRule : IRule
         else if (node.Status?.State == NodeState.Ready && Doubt(turn.State, node.Id) is { } reason)
             Miss(turn, node.Id, reason);
         else
-            _deadlines.Remove(node.Id);
+            _someReturned |= _deadlines.Remove(node.Id) && node.Status?.State == NodeState.Ready;
     }
 
     private void Miss(Turn turn, string nodeId, string reason)
@@ -110,6 +133,8 @@ public sealed class MissingNodesRule : IRule
         if (_membersGone == 0 && _deadlines.ContainsKey(nodeId))
             return;
         var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil)).Append(turn.Now + Heartbeats.TimeToReturn(turn.State, _membersGone)).Max();
+        _isForced |= _membersGone > 0 || turn.State.Managers.Values.Any(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil) > turn.Now);
+        _someLeft = true;
         _deadlines[nodeId] = deadline;
         _timers.Enqueue(nodeId, deadline);
     }
@@ -123,8 +148,8 @@ public sealed class MissingNodesRule : IRule
         if (holder is not null && SessionHolder.Lives(holder))
             return null;
         if (holder is { Unreachable: true })
-            return $"Node moved to \"unknown\" state: manager {holder.Id} at {holder.Addr}, which holds its session, cannot be reached";
-        return _termBegins ? LeadershipMessage : "Node moved to \"unknown\" state: the manager that held its session was restarted or has left";
+            return $"{SilentNodes.MessagePrefix}: manager {holder.Id} at {holder.Addr}, which holds its session, cannot be reached";
+        return _termBegins ? LeadershipMessage : $"{SilentNodes.MessagePrefix}: the manager that held its session was restarted or has left";
     }
 
     private static void FollowManager(Turn turn, Wire.Node host)

@@ -1,3 +1,5 @@
+using Skep.Docker;
+
 namespace Skep.Leader.Nodes;
 
 /// <summary>Handles nodes that join, register and are lost.</summary>
@@ -70,6 +72,8 @@ internal static class NodeInputs
         {
             turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = arrived.NodeId, State = Wire.NodeStatus.Types.State.Ready, Addr = arrived.Address } });
         }
+        if (arrived.IsResumed && present.Status.State == Wire.NodeStatus.Types.State.Down)
+            ReturningTasks.Keep(turn, arrived.NodeId);
     }
 
     public static void Held(Turn turn, NodeHeld held)
@@ -81,6 +85,8 @@ internal static class NodeInputs
         if (SessionHolder.Of(turn.State, session) is not { } holder || !SessionHolder.Lives(holder))
             throw new ControlException(ControlError.Unavailable, $"the manager that holds the session of node {held.NodeId} is not reachable for the leader");
         turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = held.NodeId, State = Wire.NodeStatus.Types.State.Ready } });
+        if (node.Status?.State == Wire.NodeStatus.Types.State.Down)
+            ReturningTasks.Keep(turn, held.NodeId);
     }
 
     public static void LeadershipBegan(Turn turn, LeadershipBegan began)
@@ -95,11 +101,14 @@ internal static class NodeInputs
 
     public static void Lost(Turn turn, NodeLost lost)
     {
-        // A node that was removed meanwhile, or has registered elsewhere, is not lost.
-        if (!turn.State.Nodes.TryGetValue(lost.NodeId, out var node) || node.Status?.State == Wire.NodeStatus.Types.State.Down
+        // A node that was removed meanwhile, or has registered elsewhere, is not lost. One that is UNKNOWN has a deadline.
+        if (!turn.State.Nodes.TryGetValue(lost.NodeId, out var node) || node.Status?.State != Wire.NodeStatus.Types.State.Ready
             || (turn.State.Sessions.GetValueOrDefault(lost.NodeId)?.SessionId ?? "") != lost.SessionId)
             return;
-        turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = lost.NodeId, State = Wire.NodeStatus.Types.State.Down, Message = lost.Message } });
+        var (state, message) = lost.IsOneOfMany
+            ? (Wire.NodeStatus.Types.State.Unknown, $"{SilentNodes.MessagePrefix}: many nodes stopped sending heartbeats at once")
+            : (Wire.NodeStatus.Types.State.Down, lost.Message);
+        turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = lost.NodeId, State = state, Message = message } });
     }
 
     private static Wire.Node Find(Turn turn, string nodeId) =>

@@ -31,7 +31,7 @@ internal sealed class TaskBatch(Turn turn)
         return id;
     }
 
-    /// <summary>Moves a task's desired state forward; it never goes back.</summary>
+    /// <summary>Moves a task's desired state forward, never back.</summary>
     public void SetDesired(TaskRecord task, Wire.TaskState desired)
     {
         if (task.DesiredState < desired)

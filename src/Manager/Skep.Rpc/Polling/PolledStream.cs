@@ -82,7 +82,8 @@ public sealed class PolledStream : Stream
     /// <param name="socket">A new socket. If this fails, the caller must dispose it.</param>
     /// <param name="ownsSocket">Whether the stream disposes the socket.</param>
     /// <exception cref="SocketException">The connection could not be made.</exception>
-    public static async Task<PolledStream> ConnectAsync(Socket socket, IPEndPoint to, bool ownsSocket, CancellationToken cancellation)
+    public static async Task<PolledStream> ConnectAsync(
+        Socket socket, IPEndPoint to, bool ownsSocket, CancellationToken cancellation, Pollers? pollers = null)
     {
         ArgumentNullException.ThrowIfNull(socket);
         socket.Blocking = false;
@@ -94,7 +95,7 @@ public sealed class PolledStream : Stream
         {
             // The connection is being made.
         }
-        var stream = new PolledStream(socket, ownsSocket, isConnected: false, Pollers.Common);
+        var stream = new PolledStream(socket, ownsSocket, isConnected: false, pollers ?? Pollers.Common);
         try
         {
             await stream.WaitAsync(stream._writer, forRead: false, cancellation).ConfigureAwait(false);

@@ -221,7 +221,8 @@ public sealed class MissingNodesRuleTests
         harness.Settle();
         Assert.All(harness.State.Nodes.Values, node => Assert.Equal(NodeState.Unknown, node.Status.State));
         Assert.All(harness.State.Nodes.Values, node => Assert.Contains("due to leadership change", node.Status.Message, StringComparison.Ordinal));
-        harness.Advance(TimeSpan.FromSeconds(31));
+        harness.Advance(TimeSpan.FromSeconds(301));
+        Assert.InRange(harness.Batches[^1].Mutations.Count, 1, 102);
         Assert.All(harness.State.Nodes.Values, node => Assert.Equal(NodeState.Down, node.Status.State));
     }
 
