@@ -31,7 +31,7 @@ public static class Planner
         var placement = VolumePlacement.Of(deployment, cluster, options.AbandonedVolumes);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
         List<Service> removed = [.. RemovedBy(deployment, cluster), .. ServersInPlaceOfJobs(steps)];
-        steps = StepOrder.Arrange(StepOrder.NewFirst(steps), removed, cluster)
+        steps = StepOrder.Arrange(AffinityOrder.Of(StepOrder.NewFirst(steps), deployment.Name, cluster), removed, cluster)
             .ConvertAll(step => step with { StaysOn = step.RestartsTasks ? UnprotectedHome.Of(step, cluster, cluster) : null });
         var release = RecordedProject.Of(deployment, steps, cluster);
         var adopted = Adoption.ReleasesOf(deployment.Name, cluster);

@@ -51,6 +51,7 @@ public abstract partial class ClusterPicture
             task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceTroubles.Standing(service, newest) : standing,
             .. paused,
             .. ServiceTroubles.Of(about),
+            .. task.Length > 0 ? [] : PlacementOf(serviceId),
             .. task.Length > 0 ? [] : _addresses.Value.Troubles.Where(trouble => trouble.Id == serviceId),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf).Where(trouble => about.Groups.Any(group => group.Error.StartsWith(FullNetworks.ReasonOf(trouble.Name), StringComparison.Ordinal))),
             .. task.Length > 0 ? [] : Data.TwoWriters(serviceId, all).Concat(Data.Of(serviceId)),
@@ -59,6 +60,9 @@ public abstract partial class ClusterPicture
 
     /// <summary>What keeps a service's oldest waiting task from each node; empty where it is not known.</summary>
     protected abstract IReadOnlyList<NodeObstacles> ObstaclesOf(string serviceId);
+
+    /// <summary>How well the affinity of a service is met.</summary>
+    protected virtual IEnumerable<Trouble> PlacementOf(string serviceId) => [];
 
     /// <summary>How the last commit of each followed repository stands.</summary>
     protected virtual IReadOnlyList<Trouble> Repositories => [];

@@ -90,6 +90,7 @@ internal static class WaitingTasks
         {
             var text when text.StartsWith("has port ", StringComparison.Ordinal) => "port",
             var text when text.EndsWith("which is the limit", StringComparison.Ordinal) => "limit",
+            var text when text.Contains($"({AffinityRule.Label}.", StringComparison.Ordinal) => "affinity",
             var text when text.StartsWith("lacks ", StringComparison.Ordinal) && (text.Contains(" CPUs", StringComparison.Ordinal) || text.EndsWith(" of memory", StringComparison.Ordinal)) => "room",
             _ => "",
         }).OrderByDescending(group => group.Count()).FirstOrDefault(group => group.Key.Length > 0) switch
@@ -99,6 +100,7 @@ internal static class WaitingTasks
                 "only one task per node can publish a host port: `docker service scale "
                 + $"{about.Service.Name}={about.Service.Running}`, or publish it without mode=host",
             { Key: "limit" } fits => string.Create(CultureInfo.InvariantCulture, $"`docker service update --replicas-max-per-node {(about.Service.Wanted + fits.Count() - 1) / fits.Count()} {about.Service.Name}`"),
+            { Key: "affinity" } => "change the affinity rule, or add a node that meets it",
             { Key: "room" } fits => LessFor(about, [.. fits.Select(node => node.Node)]),
             _ => "",
         };

@@ -9,7 +9,11 @@ internal static class PlanChecks
     private const int CrashLoopMinutes = 5;
 
     private static readonly (string Label, string Key)[] s_automation =
-        [("skep.schedule", "x-schedule"), ("skep.scale", "x-scale"), ("skep.rebalance", "x-rebalance")];
+    [
+        ("skep.schedule", "x-schedule"), ("skep.scale", "x-scale"), ("skep.rebalance", "x-rebalance"),
+        // The plan itself follows skep.affinity.data.
+        .. new[] { "require", "prefer", "avoid", "forbid" }.Select(kind => ($"skep.affinity.{kind}", "x-affinity")),
+    ];
 
     public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
     [
@@ -21,6 +25,7 @@ internal static class PlanChecks
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
+        .. AffinityChecks.Of(plan, cluster),
         .. MountChecks.Of(plan, cluster, options),
         .. DataHints.Of(plan, cluster, options),
         .. Size(plan),

@@ -4,20 +4,22 @@ namespace Skep.Planning.Volumes;
 
 /// <summary>
 /// Chooses the node of each service with data: the node that has the data, or for new data the fitting node with the
-/// fewest volumes. Services that share a volume or host folder get the same node.
+/// best affinity and the fewest volumes. Services that share a volume or host folder get the same node.
 /// </summary>
 internal sealed class VolumePlacement
 {
     private const int MaxNamedNodes = 5;
 
     private readonly ClusterFacts _cluster;
+    private readonly VolumeAffinity _affinity;
     private readonly IReadOnlySet<string> _abandoned;
     private readonly Dictionary<string, NodeTraits> _nodes = [];
     private readonly Dictionary<string, int> _volumeCounts;
 
-    private VolumePlacement(ClusterFacts cluster, IReadOnlySet<string> abandoned)
+    private VolumePlacement(Deployment deployment, ClusterFacts cluster, IReadOnlySet<string> abandoned)
     {
         (_cluster, _abandoned) = (cluster, abandoned);
+        _affinity = new(deployment, cluster, _nodes);
         _volumeCounts = cluster.VolumeRecords.Values.CountBy(record => record.NodeId).ToDictionary();
     }
 
@@ -29,9 +31,9 @@ internal sealed class VolumePlacement
 
     public static VolumePlacement Of(Deployment deployment, ClusterFacts cluster, IReadOnlySet<string> abandoned)
     {
-        var placement = new VolumePlacement(cluster, abandoned);
+        var placement = new VolumePlacement(deployment, cluster, abandoned);
         var services = deployment.Services.Where(service => service.Data.Count > 0).ToLookup(service => service.Spec.IsPerNode());
-        foreach (var group in GroupsOf(services[false]))
+        foreach (var group in GroupsOf(services[false]).OrderBy(placement._affinity.IsFree))
             placement.Place(group);
         foreach (var service in services[true])
             placement.CheckPerNode(service);
@@ -142,13 +144,16 @@ internal sealed class VolumePlacement
         bool HasCopy(Node node) => locations.Exists(
             location => _cluster.VolumeSearches.GetValueOrDefault(location.Source)?.Found.Contains(node.ID) == true);
         var formerPins = group.Select(service => _cluster.FindService(service.Name)?.Spec.PinnedNode()).ToHashSet();
+        var costOn = _affinity.CostsOf(group);
         var chosen = _cluster.Nodes
             .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
             .Where(node => group.TrueForAll(service => service.Spec.Fits(node) && HasPlatform(service.Spec, node)))
             .Where(node => group.TrueForAll(service => (service.Home ?? node.ID) == node.ID))
             .OrderBy(node => HasCopy(node) != wantsCopy)
+            .ThenBy(node => costOn(node).Violated)
             .ThenBy(SpareManagers.IsSpare)
             .ThenBy(node => !formerPins.Contains(node.ID))
+            .ThenBy(costOn)
             .ThenBy(node => _volumeCounts.GetValueOrDefault(node.ID))
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)
             .FirstOrDefault();

@@ -1,3 +1,4 @@
+using Skep.Leader.Affinity;
 using Skep.Leader.Rebalancing;
 using static Skep.Wire.AutomationLabels;
 
@@ -21,7 +22,7 @@ public sealed class Rebalance(ILoadSource source, TimeProvider time) : IErrand
     public string Name => "rebalancing";
 
     public bool IsWokenBy(Change change) => change is ClusterChange || (change is ServiceChange { New: { } service } changed
-        && ((IsAsked(service) && !IsAsked(changed.Old)) || (_sleeps && service.Spec.Annotations.Flag(Wire.AutomationLabels.Rebalance) == true)));
+        && ((IsAsked(service) && !IsAsked(changed.Old)) || (_sleeps && IsOptedIn(service))));
 
     public async Task<TimeSpan> RunAsync(ErrandRun run)
     {
@@ -46,7 +47,16 @@ public sealed class Rebalance(ILoadSource source, TimeProvider time) : IErrand
 
     private static bool IsIdle(Wire.Service service) => service.Automation is null or { Moves.Count: 0, RebalanceFailure.Length: 0 };
 
-    private static List<Wire.Service> Wanted(ClusterState state) => [.. state.Services.Values.Where(service => IsAsked(service) || Movability.IsAutomatic(state, service))];
+    private static bool IsOptedIn(Wire.Service service) =>
+        service.Spec.Annotations.Flag(Wire.AutomationLabels.Rebalance) == true || AffinityRepair.HasRequiredRules(service);
+
+    private static bool IsBalanced(ClusterState state, Wire.Service service) => IsAsked(service) || Movability.IsAutomatic(state, service);
+
+    private static List<Wire.Service> Wanted(ClusterState state)
+    {
+        var linked = AffinityRepair.ServicesOf(state);
+        return [.. state.Services.Values.Where(service => IsBalanced(state, service) || linked.Contains(service.Id))];
+    }
 
     /// <returns>How long the plan took.</returns>
     private async Task<TimeSpan> PlanAsync(ErrandRun run, bool isDue)
@@ -55,7 +65,9 @@ public sealed class Rebalance(ILoadSource source, TimeProvider time) : IErrand
         var (began, state) = (time.GetTimestamp(), run.Store.Read(state => state.Clone()));
         var services = Wanted(state).FindAll(service => IsIdle(service) && (isDue || IsAsked(service)));
         var now = time.GetUtcNow();
-        var moves = RebalancePlan.Of(state, state.Cluster.IsPaused() ? [] : services, used, task => !TaskMover.Rests(state.Services[task.ServiceId], task, now), (service, node) => IsAsked(service) || _steady.Contains(node))
+        var balanced = services.Where(service => IsBalanced(state, service)).Select(service => service.Id).ToHashSet();
+        bool MayMove(TaskRecord task) => balanced.Contains(task.ServiceId) && !TaskMover.Rests(state.Services[task.ServiceId], task, now);
+        var moves = RebalancePlan.Of(state, state.Cluster.IsPaused() ? [] : services, used, MayMove, (service, node) => IsAsked(service) || _steady.Contains(node))
             .ToLookup(move => move.Task.ServiceId);
         if (isDue)
             _steady = [.. state.Nodes.Values.Where(node => node is { Status.State: Wire.NodeStatus.Types.State.Ready, Spec.Availability: Wire.NodeSpec.Types.Availability.Active }).Select(node => node.Id)];

@@ -26,6 +26,7 @@ public static class AutomatedServices
         try
         {
             Movability.Validate(service.Spec);
+            Docker.AffinityRule.Parse(service.Spec.Annotations.Labels, isGlobal: service.Spec is not { Global: null, GlobalJob: null });
             Schedule.OwnOf(service.Spec);
             ScalePolicy.Of(service.Spec);
         }

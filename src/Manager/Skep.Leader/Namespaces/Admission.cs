@@ -15,7 +15,7 @@ internal static class Admission
     private static readonly string[] s_harmlessLabels =
     [
         "skep.deploy.version", "skep.deploy.time", "skep.former-version-of", "skep.volume.",
-        Wire.AutomationLabels.Rebalance, Wire.AutomationLabels.Schedule, Wire.AutomationLabels.Scale,
+        Wire.AutomationLabels.Rebalance, Wire.AutomationLabels.Schedule, Wire.AutomationLabels.Scale, Docker.AffinityRule.Label,
         // Only the namespace's own edges read these.
         "skep.ports", "skep.edge.",
     ];

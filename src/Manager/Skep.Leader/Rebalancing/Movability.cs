@@ -45,7 +45,7 @@ public static class Movability
             _ = (labels.Flag(""), labels.Flag(SharedMounts));
     }
 
-    private static bool IsData(Mount mount) =>
+    internal static bool IsData(Mount mount) =>
         mount.Type != Mount.Types.Type.Tmpfs && !s_everywhere.Contains(mount.Source) && !Docker.VolumeLabels.IsFiles(mount.Source);
 
     internal static string NameOf(ClusterState state, string nodeId) => state.Nodes.GetValueOrDefault(nodeId)?.Description is { Hostname.Length: > 0 } node ? node.Hostname : nodeId;

@@ -15,7 +15,7 @@ public sealed record MoveTasks(Service Seen, IReadOnlyList<PlannedMove> Moves) :
 internal static class RebalanceInputs
 {
     /// <summary>Each step of a move writes the service to the log, with those that wait. The next plan has the rest.</summary>
-    private const int MostMoves = 100;
+    public const int MostMoves = 100;
 
     public static RebalanceServicesResponse Ask(Turn turn, RebalanceServicesRequest request)
     {

@@ -1,9 +1,10 @@
+using Skep.Leader.Affinity;
 using Skep.Leader.Scheduling;
 
 namespace Skep.Leader.Rebalancing;
 
 /// <summary>How the tasks of one service are spread: over the branches of its placement preferences, and last over nodes.</summary>
-internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters)
+internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters, ServiceAffinity? affinity)
 {
     private readonly string[] _descriptors = [.. service.Spec.Task.Placement?.Preferences.Select(preference => preference.Spread?.SpreadDescriptor ?? "") ?? []];
     private readonly Dictionary<WeighedNode, string[]> _branches = [];
@@ -13,6 +14,11 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters)
     public Wire.Service Service => service;
 
     public NodeFilters Filters => filters;
+
+    public ServiceAffinity? Affinity => affinity;
+
+    /// <summary>Its running tasks that no move is under way for. Only with <see cref="Affinity"/>.</summary>
+    public List<TaskRecord> Settled { get; } = [];
 
     public bool HasPreferences => _descriptors.Length > 0;
 
@@ -24,6 +30,10 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters)
     public int On(WeighedNode node) => _onNode.GetValueOrDefault(node);
 
     public string LeafOf(WeighedNode node) => BranchesOf(node).LastOrDefault("");
+
+    /// <summary>Nodes of one group differ only by their load.</summary>
+    public (string, AffinityCost?, string) GroupOf(WeighedNode node) => (LeafOf(node), affinity?.CostOn(node.Room.Node),
+        affinity is { DependsOnOwnTasks: true } ? string.Join(' ', affinity.Links.Select(link => TaskDomains.DomainOf(link.Rule, node.Room.Node))) : "");
 
     public int InLeafOf(WeighedNode node) => _inBranch.GetValueOrDefault(LeafOf(node));
 
@@ -39,6 +49,17 @@ internal sealed class ServiceSpread(Wire.Service service, NodeFilters filters)
     {
         var (_, more, _, fewer) = Compare(from, to);
         return more - fewer - 1;
+    }
+
+    /// <summary>Whether its affinity is at least as well met after a move.</summary>
+    public bool Allows(WeighedNode from, WeighedNode to)
+    {
+        if (affinity is null)
+            return true;
+        affinity.Count(from.Room.Node.Id, -1);
+        var (before, after) = (affinity.CostOn(from.Room.Node), affinity.CostOn(to.Room.Node));
+        affinity.Count(from.Room.Node.Id, 1);
+        return after.Violated == 0 && !before.IsBelow(after);
     }
 
     public string Describe(WeighedNode from, WeighedNode to)

@@ -1,3 +1,5 @@
+using Skep.Leader.Affinity;
+
 namespace Skep.Leader.Scheduling;
 
 /// <summary>
@@ -11,7 +13,7 @@ internal sealed class NodeFilters
 
     /// <param name="task">Any of the tasks. Tasks with the same spec and endpoint have the same requirements.</param>
     /// <param name="ofNode">The task's requirements for the node itself.</param>
-    public NodeFilters(TaskRecord task, NodeDemand ofNode)
+    public NodeFilters(TaskRecord task, NodeDemand ofNode, ServiceAffinity? affinity = null)
     {
         var spec = task.Spec.Spec;
         OfNode = ofNode;
@@ -38,6 +40,8 @@ internal sealed class NodeFilters
         // Cluster (CSI) volumes are not supported yet, so no task that mounts one can run.
         if (ofNode.ClusterVolume)
             Add(Obstacle.Volumes, _ => false, _ => "cannot have cluster volumes");
+        if (affinity is not null)
+            Add(Obstacle.Affinity, node => affinity.CostOn(node.Node).Violated == 0, node => affinity.ObstacleOn(node.Node));
     }
 
     /// <summary>Whether it matters what other tasks take of the nodes.</summary>

@@ -1,3 +1,5 @@
+using Skep.Leader.Affinity;
+
 namespace Skep.Leader.Scheduling;
 
 /// <summary>Tells people what keeps a waiting task from each node.</summary>
@@ -6,6 +8,7 @@ public sealed class NodeRoom
     private readonly ClusterState _state;
     private readonly Lazy<NodeLoad[]> _empty;
     private readonly Lazy<NodeLoad[]> _used;
+    private readonly Lazy<AffinityIndex> _affinities;
 
     /// <param name="state">A copy, because this may take a look at every task.</param>
     public NodeRoom(ClusterState state)
@@ -15,12 +18,14 @@ public sealed class NodeRoom
         NodeLoad[] Sorted(Func<Wire.Node, NodeLoad> loadOf) => [.. state.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal).Select(loadOf)];
         _empty = new(() => Sorted(node => new NodeLoad(node) { Role = NodeRoles.Of(state, node) }));
         _used = new(() => Sorted(node => NodeLoads.LoadOf(state, node)));
+        _affinities = new(() => AffinityIndex.Of(state));
     }
 
     /// <summary>All nodes that its namespace uses, each with everything that keeps the task from it. A node without obstacles will take it at the next turn.</summary>
     public IReadOnlyList<(Wire.Node Node, IReadOnlyList<string> Obstacles)> ObstaclesOf(TaskRecord task)
     {
-        var filters = new NodeFilters(task, NodeDemand.Of(_state, task));
+        var affinity = ServiceAffinity.Of(_state, _affinities.Value, task, () => new(_state));
+        var filters = new NodeFilters(task, NodeDemand.Of(_state, task), affinity);
         return [.. (filters.DependOnTasks ? _used : _empty).Value.Where(node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner).Select(node => (node.Node, filters.ObstaclesOn(node)))];
     }
 }

@@ -12,6 +12,7 @@ public sealed class Obstacle
     public static readonly Obstacle Replicas = new("replicas", "max replicas per node limit exceed", (_, words) => words);
     public static readonly Obstacle Volumes = new("volumes", "cannot fulfill requested CSI volume mounts");
     public static readonly Obstacle Data = new("data", Docker.VolumeWait.Marker, (_, words) => $"a volume {words} another node");
+    public static readonly Obstacle Affinity = new("affinity", "affinity rules not satisfied");
 
     internal const string NoNode = "no suitable node";
 
@@ -20,7 +21,7 @@ public sealed class Obstacle
     private const string NoNetwork = "network";
 
     private static readonly Obstacle[] s_all =
-        [Data, NotReady, Resources, Plugins, Constraints, Platform, Ports, Replicas, Volumes];
+        [Data, NotReady, Resources, Plugins, Constraints, Platform, Ports, Replicas, Volumes, Affinity];
 
     private readonly string _words;
     private readonly Func<string, string, string> _say;

@@ -1,3 +1,5 @@
+using Skep.Leader.Affinity;
+
 namespace Skep.Leader.Scheduling;
 
 /// <summary>
@@ -31,9 +33,12 @@ public sealed class SchedulingRule : IRule
     private readonly AssignmentPlan _plan = new();
     private readonly SharedFilters _filters = new();
     private readonly Dictionary<NodeDemand, LeastLoadedNodes> _leastLoaded = [];
-    private readonly HashSet<PendingGroup> _toldTooLittle = []; // groups with a task whose explanation is out of date
+    private readonly HashSet<PendingGroup> _toldTooLittle = []; // groups that wait for a time, or whose explanation is out of date
     private readonly HashSet<PendingGroup> _withVolumes = []; // groups that a volume record can affect
+    private readonly HashSet<PendingGroup> _withAffinity = []; // groups that may wait for the tasks of other services
+    private AffinityIndex _affinities = new();
     private ClusterState _state = new();
+    private bool _placesChanged;
     private bool _recordsChanged;
     private bool _retry;
     private bool _isPlanned; // the present changes were already counted when they were planned
@@ -42,7 +47,7 @@ public sealed class SchedulingRule : IRule
     public bool HasWork =>
         _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
         || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
-        || (_recordsChanged && _withVolumes.Count > 0);
+        || (_recordsChanged && _withVolumes.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
 
     public DateTimeOffset? NextDue
     {
@@ -71,8 +76,10 @@ public sealed class SchedulingRule : IRule
         _toldTooLittle.Clear();
         _leastLoaded.Clear();
         _withVolumes.Clear();
+        _withAffinity.Clear();
+        _affinities = AffinityIndex.Of(state);
         _plan.Clear();
-        _retry = _recordsChanged = false;
+        _retry = _recordsChanged = _placesChanged = false;
         _nodes.Rebuild(state, now);
         foreach (var task in OldestFirst(state.Tasks.All))
         {
@@ -103,7 +110,10 @@ public sealed class SchedulingRule : IRule
             case TaskChange task: NoteTask(task.Old, task.New); break;
             case NodeChange node: NoteNode(node.Old, node.New); break;
             case ManagerChange manager: NoteManager(manager.Old?.NodeId); NoteManager(manager.New?.NodeId); break;
-            case ConfigChange config: _recordsChanged |= VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New); break;
+            case ServiceChange service: _affinities.Update(service.Old, service.New); _placesChanged = true; break;
+            case ConfigChange config when VolumePin.IsRecord(config.Old) || VolumePin.IsRecord(config.New):
+                _recordsChanged = _placesChanged = true;
+                break;
         }
     }
 
@@ -140,7 +150,7 @@ public sealed class SchedulingRule : IRule
             return;
         switch (_nodes.Update(old, task))
         {
-            case LoadChange.Fuller: _loads++; break;
+            case LoadChange.Fuller: _loads++; _placesChanged = true; break;
             case LoadChange.Freer: MoreMayFit(old!.NodeId); break;
         }
         var waited = old is not null && PendingGroup.IsWaiting(old);
@@ -155,6 +165,7 @@ public sealed class SchedulingRule : IRule
 
     private void NoteNode(Wire.Node? old, Wire.Node? node)
     {
+        _affinities.Update(old, node);
         if (node is null)
         {
             _nodes.Remove(old!.Id);
@@ -235,7 +246,12 @@ public sealed class SchedulingRule : IRule
                 Queue(group);
             }
         }
-        _retry = _recordsChanged = false;
+        if (_placesChanged)
+        {
+            foreach (var group in _withAffinity)
+                Queue(group);
+        }
+        _retry = _recordsChanged = _placesChanged = false;
         while (_changedNodes.TryTake(out var nodeId))
         {
             if (!_refusedByNode.Remove(nodeId, out var tasks))
@@ -267,7 +283,10 @@ public sealed class SchedulingRule : IRule
         if (turn.State.Tasks.Find(taskId) is not { } task || !PendingGroup.IsWaiting(task))
             return;
         var node = _nodes.Find(task.NodeId);
-        var filters = FiltersOf(task, GroupKey.Of(task), cache);
+        var affinity = ServiceAffinity.Of(_state, _affinities, task, () => new(_state));
+        foreach (var replaced in affinity?.ReplacedBy(_state, task) ?? [])
+            affinity!.Count(replaced.NodeId, -1);
+        var filters = affinity is null ? FiltersOf(task, GroupKey.Of(task), cache) : new(task, NodeDemand.Of(_state, task), affinity);
         if (node is not null && filters.Pass(node))
         {
             Assign(turn, task, node);
@@ -283,6 +302,18 @@ public sealed class SchedulingRule : IRule
     /// <summary>Plans nodes for tasks of a group until the plan has as many tasks as the limit. Returns the number of nodes checked.</summary>
     private int Place(Turn turn, PendingGroup group, int limit)
     {
+        if (_state.Services.TryGetValue(group.Sample.ServiceId, out var service)
+            && _affinities.AwaitsStackUntil(_state, service, turn.Now) is { } until)
+        {
+            group.ExplainAgainAt = until;
+            _toldTooLittle.Add(group);
+            _withAffinity.Add(group);
+            return 0;
+        }
+        TaskDomains? domains = null;
+        if (ServiceAffinity.Of(_state, _affinities, group.Sample, () => domains = new(_state)) is { } affinity)
+            return PlaceByAffinity(turn, group, limit, affinity) + domains!.TasksRead;
+        _withAffinity.Remove(group);
         var looked = 0;
         var ranking = group.Ranking is { } kept && kept.Loads == _loads && turn.Now - kept.MadeAt < RankingLife ? kept : null;
         var filters = ranking?.Filters ?? _filters.Of(_state, group.Sample);
@@ -311,9 +342,7 @@ public sealed class SchedulingRule : IRule
         }
         if (group.First is null)
         {
-            _groups.Remove(group.Key);
-            _withVolumes.Remove(group);
-            _toldTooLittle.Remove(group);
+            Forget(group);
         }
         else if (_plan.Count < limit)
         {
@@ -326,6 +355,42 @@ public sealed class SchedulingRule : IRule
             Queue(group);
         }
         return looked;
+    }
+
+    private int PlaceByAffinity(Turn turn, PendingGroup group, int limit, ServiceAffinity affinity)
+    {
+        // The rules read the tasks from the state.
+        limit -= _plan.Count;
+        EmitPlan(turn);
+        group.Ranking = null;
+        _loads++;
+        var filters = new NodeFilters(group.Sample, NodeDemand.Of(_state, group.Sample), affinity);
+        var placement = new AffinityPlacement(turn, group, affinity, filters, CandidatesFor(filters.OfNode));
+        var fits = placement.Run(_plan, limit, NodesPerTurn);
+        _placesChanged |= _plan.Count > 0;
+        if (group.First is null)
+        {
+            Forget(group);
+        }
+        else if (fits)
+        {
+            Queue(group);
+        }
+        else
+        {
+            _withAffinity.Add(group);
+            EmitPlan(turn);
+            Explain(turn, group, filters);
+        }
+        return placement.Looked;
+    }
+
+    private void Forget(PendingGroup group)
+    {
+        _groups.Remove(group.Key);
+        _withVolumes.Remove(group);
+        _withAffinity.Remove(group);
+        _toldTooLittle.Remove(group);
     }
 
     private IReadOnlyList<NodeLoad> CandidatesFor(NodeDemand demand)

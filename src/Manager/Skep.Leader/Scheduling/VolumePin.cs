@@ -41,7 +41,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
 
     public static bool IsRecord(Config? config) => VolumeRecord.Parse(config?.Spec?.Annotations?.Labels) is not null;
 
-    private static bool CanHaveRecord(Mount mount)
+    public static bool CanHaveRecord(Mount mount)
     {
         var driver = mount.VolumeOptions?.DriverConfig;
         return mount.Type == Mount.Types.Type.Volume

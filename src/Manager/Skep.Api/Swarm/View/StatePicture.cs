@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Skep.Api.Swarm.Conversion;
+using Skep.Leader.Affinity;
 using Skep.Leader.Allocation;
 using Skep.Leader.Scheduling;
 using Skep.Routes;
@@ -83,6 +84,11 @@ internal sealed class StatePicture : ClusterPicture
         _state.Tasks.OfService(serviceId).Where(task => task is { State: Wire.TaskState.Pending, IsWanted: true }).MinBy(task => task.CreatedAt) is { } waiting
             ? [.. _room.Value.ObstaclesOf(waiting).Select(node => new NodeObstacles(node.Node.Description?.Hostname ?? node.Node.Id, node.Obstacles))]
             : [];
+
+    protected override IEnumerable<Trouble> PlacementOf(string serviceId) => _state.Services.TryGetValue(serviceId, out var service)
+        ? AffinityReport.Of(_state, service).Select(report => new Trouble(
+            report.Remedy.Length == 0 ? "good" : "warning", "service", serviceId, service.Spec.Annotations.Name, report.Text, report.Remedy))
+        : [];
 
     /// <summary>How many addresses of each network are taken: <see cref="AddressUse.Count"/>, or an earlier count.</summary>
     public Func<ClusterState, IReadOnlyDictionary<string, long>> AddressesInUse { get; init; } = AddressUse.Count;

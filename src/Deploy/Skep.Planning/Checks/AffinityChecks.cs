@@ -1,0 +1,46 @@
+using Skep.Planning.Specs;
+
+namespace Skep.Planning.Checks;
+
+/// <summary>Finds affinity rules that are invalid, or that would keep a service from starting.</summary>
+internal static class AffinityChecks
+{
+    public static IEnumerable<Finding> Of(DeployPlan plan, ClusterFacts cluster) =>
+        plan.Services.SelectMany(step => Problems(step, plan, cluster)
+            .Select(problem => new Finding($"services.{step.Wanted.Key}.x-affinity", problem.Text, problem.IsRefusal)));
+
+    /// <returns>The name of the service that a rule of the project means; null if there is none.</returns>
+    public static string? TargetOf(AffinityRule rule, Deployment deployment, ClusterFacts cluster) => Array.Find(
+        rule.NamesIn(deployment.Name), name => deployment.Services.Any(service => service.Name == name)
+            || (deployment.IsPartial && cluster.FindService(name) is not null) || cluster.Others.Any(service => service.Spec.Name == name));
+
+    private static List<(string Text, bool IsRefusal)> Problems(ServiceStep step, DeployPlan plan, ClusterFacts cluster)
+    {
+        IReadOnlyList<AffinityRule> rules;
+        try
+        {
+            rules = AffinityRule.Parse(step.Wanted.Spec.Labels, step.Wanted.Spec.IsGlobal());
+        }
+        catch (FormatException e)
+        {
+            return [(e.Message, true)];
+        }
+        var problems = new List<(string, bool)>();
+        foreach (var rule in rules)
+        {
+            if (TargetOf(rule, plan.Release, cluster) is not { } target)
+            {
+                problems.Add(($"there is no service {rule.Service} in the project or the cluster", rule.Kind == AffinityRule.Require));
+                continue;
+            }
+            var other = plan.Services.FirstOrDefault(service => service.Name == target && service != step);
+            if (rule.IsRequired && step.Node is { } own && other?.Node is { } theirs
+                && (rule.DomainOf(own) is { } domain && domain == rule.DomainOf(theirs)) == rule.IsAnti)
+            {
+                problems.Add(($"{step.Wanted.Key} must {(rule.IsAnti ? "not " : "")}share its {rule.DomainName} with {rule.Service}, but their "
+                    + $"data is on {own.Hostname} and {theirs.Hostname}. Change the rule or the nodes, or first run: skep volume move", true));
+            }
+        }
+        return problems;
+    }
+}

@@ -1,0 +1,57 @@
+using Skep.Docker;
+using Skep.Leader.Rebalancing;
+using Skep.Wire;
+
+namespace Skep.Leader.Affinity;
+
+/// <summary>One sentence of skep why about where a service runs.</summary>
+/// <param name="Remedy">Empty if all tasks are where they should be.</param>
+public sealed record AffinityReport(string Text, string Remedy)
+{
+    public static IReadOnlyList<AffinityReport> Of(ClusterState state, Service service)
+    {
+        if (service.Spec is not { Global: null, GlobalJob: null }
+            || ServiceAffinity.Of(state, AffinityIndex.Of(state), service, () => new(state)) is not { } affinity)
+            return [];
+        var name = service.Spec.Annotations.Name;
+        var tasks = state.Tasks.OfService(service.Id).Where(task => TaskDomains.IsPlaced(task) && state.Nodes.ContainsKey(task.NodeId)).ToList();
+        var written = AffinityRule.Of(service.Spec.Annotations.Labels);
+        var reports = affinity.Links.Where(link => affinity.IsOwn(link) && written.Contains(link.Rule)).Select(OfRule).ToList();
+        if (affinity.Data is { } data)
+        {
+            var (sites, holders) = (Names(data.Sites), Names(data.Holders));
+            reports.Add(Count($"{name} prefers site {sites}, where {holders} has data", node => !affinity.IsRemote(node),
+                $"; to spread it over all sites: `docker service update --label-add {AffinityRule.DataLabel}=false {name}`"));
+        }
+        return reports;
+
+        AffinityReport OfRule(AffinityLink link)
+        {
+            var rule = link.Rule;
+            if (link.Target is not { } target)
+                return new($"{name} has the rule {rule}, but there is no such service.", $"create {rule.Service}, or change the rule");
+            var verb = rule.Kind switch
+            {
+                AffinityRule.Require => "must",
+                AffinityRule.Prefer => "prefers to",
+                AffinityRule.Avoid => "prefers not to",
+                _ => "must not",
+            };
+            var other = target.Id == service.Id ? "its other tasks" : target.Spec.Annotations.Name;
+            return Count($"{name} {verb} share its {rule.DomainName} with {other}", node => affinity.IsMet(link, node));
+        }
+
+        AffinityReport Count(string wish, Func<Node, bool> isMet, string otherRemedy = "")
+        {
+            var met = tasks.Count(task => affinity.Without([task], () => isMet(state.Nodes[task.NodeId])));
+            var text = tasks.Count == 0 ? $"{wish}." : FormattableString.Invariant($"{wish}: met by {met} of {tasks.Count} tasks.");
+            if (met == tasks.Count)
+                return new(text, "");
+            return new(text, (Movability.Obstacle(state, service) is { } obstacle
+                ? $"its tasks are not moved, because {obstacle}"
+                : $"`skep cluster rebalance {name}` moves the others, if a node has room") + otherRemedy);
+        }
+    }
+
+    private static string Names(IEnumerable<string> names) => string.Join(" or ", names.Order(StringComparer.Ordinal).Take(5));
+}
