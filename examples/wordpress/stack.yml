@@ -69,8 +69,6 @@ services:
     deploy:
       replicas: 2
       endpoint_mode: dnsrr
-      placement:
-        constraints: ["node.labels.site == ${SITE:-a}"]
       update_config: {parallelism: 1, order: start-first, failure_action: rollback, monitor: 10s}
       rollback_config: {parallelism: 0, order: start-first}
 
@@ -90,7 +88,6 @@ services:
       replicas: 2
       placement:
         max_replicas_per_node: 1
-        constraints: ["node.labels.site == ${SITE:-a}"]
       update_config: {parallelism: 1, order: "${WEB_ORDER:-start-first}", failure_action: rollback, monitor: 5s}
 
 networks:

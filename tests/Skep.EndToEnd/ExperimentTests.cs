@@ -37,6 +37,23 @@ public sealed class ExperimentTests
     }
 
     [Fact]
+    [Trait("Category", "long")]
+    public async Task Engines_in_ten_sites_run_all_tasks() => Assert.Equal(10, (await RunAsync("c2m"))["sites"]!.GetValue<int>());
+
+    [Fact]
+    [Trait("Category", "long")]
+    public async Task Managers_in_three_sites_survive_the_loss_of_each()
+    {
+        SkipUnlessPossible();
+        string[] arguments = ["lab", "sites", "--topology", "3(3)", "--sites", "a-b=40,a-c=40,b-c=40", "--nodes", "12", "--json"];
+        var rows = JsonNode.Parse((await Command.Run(SkepTool.Program, arguments, 3 * Limit)).OrFail().Out)!.AsArray();
+        Assert.Equal([null, "a", "b", "c"], rows.Select(row => row!["lost_site"]?.GetValue<string>()));
+        // No write can be faster than a round trip.
+        Assert.All(rows, row => Assert.True(row!["write_ms"]!.GetValue<double>() >= 40, row.ToJsonString()));
+        Assert.All(rows.Skip(1), row => Assert.NotEqual(row!["lost_site"]!.GetValue<string>(), row["leader_site"]!.GetValue<string>()));
+    }
+
+    [Fact]
     public async Task A_time_limit_ends_it_with_what_was_reached()
     {
         SkipUnlessPossible();

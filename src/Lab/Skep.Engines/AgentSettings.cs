@@ -6,6 +6,9 @@ public sealed record AgentSettings
     /// <summary>What the node tells managers about itself.</summary>
     public required Wire.NodeDescription Description { get; init; }
 
+    /// <summary>The address from which it connects to managers; null for any.</summary>
+    public System.Net.IPAddress? LocalAddress { get; init; }
+
     /// <summary>How many task statuses one call has at most. Stock engines send one.</summary>
     public int StatusesPerCall { get; init; } = 1;
 

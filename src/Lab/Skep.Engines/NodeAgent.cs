@@ -87,7 +87,8 @@ public sealed class NodeAgent : IDisposable
         var isOpen = false;
         try
         {
-            using var connection = await ManagerConnection.OpenAsync(peer.Address, ClusterTls.ForNode(_credentials, _time), power).ConfigureAwait(false);
+            using var connection = await ManagerConnection.OpenAsync(peer.Address, ClusterTls.ForNode(_credentials, _time), power, _settings.LocalAddress)
+                .ConfigureAwait(false);
             await using var _ = power.Register(() => _remains = connection.LosePower()).ConfigureAwait(false);
             await new ManagerSession(connection, _worker, _reports, _settings, _clock, _observer, _time).RunAsync(_sessionId, OnMessage).ConfigureAwait(false);
         }

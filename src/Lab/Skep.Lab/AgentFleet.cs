@@ -104,6 +104,12 @@ internal sealed class AgentFleet : IDisposable
             StatusesPerCall = _options.StatusesPerCall,
             Assignments = _assignments,
         };
+        if (_options.Sites.Count > 0)
+        {
+            var (site, address) = _options.Sites[index % _options.Sites.Count];
+            settings.Description.Engine = new(settings.Description.Engine) { Labels = { [Docker.AffinityRule.SiteLabel] = site } };
+            settings = settings with { LocalAddress = address };
+        }
         var agent = new NodeAgent(credentials, _options.Managers, settings, _heartbeats, Containers(index), Figures, random, _time);
         var node = new FleetNode(agent);
         node.PowerOn();

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using Skep.Engines.Simulated;
 
 namespace Skep.Lab;
@@ -52,6 +53,10 @@ internal static class AgentsCommand
     };
     private static readonly Option<double?> Duration = LabOptions.OptionalDuration("--duration", "Stop after this time (default: on Ctrl-C or SIGTERM)");
     private static readonly Option<string> Prefix = new("--prefix") { Description = "Hostnames are PREFIX and a number", DefaultValueFactory = _ => "agent-" };
+    private static readonly Option<string?> SiteAddresses = new("--site-addresses")
+    {
+        Description = "NAME=IP,...: engines get the engine label site=NAME in turn, and connect from that local address",
+    };
     private static readonly Option<int> JoinParallel = new("--join-parallel")
     {
         Description = "Maximum number of engines that join at once",
@@ -73,6 +78,7 @@ internal static class AgentsCommand
             """)
         {
             Manager, Token, Count, Report, Json, Seed, StartLatency, FailRate, Deaths, ReturnAfter, ReturnEmpty, Slow, Stuck, Duration, Prefix, JoinParallel, BatchStatuses, StatusInterval,
+            SiteAddresses,
         };
         command.SetAction(RunAsync);
         return command;
@@ -107,6 +113,7 @@ internal static class AgentsCommand
             Count = Within("--count", arguments.GetValue(Count), 1, 100_000),
             JoinParallel = Within("--join-parallel", arguments.GetValue(JoinParallel), 1, 10_000),
             Prefix = arguments.GetValue(Prefix)!,
+            Sites = [.. (arguments.GetValue(SiteAddresses)?.Split(',') ?? []).Select(ParseSite)],
             StatusesPerCall = arguments.GetValue(BatchStatuses) ? BatchedStatuses : 1,
             Seed = arguments.GetValue(Seed),
             Simulation = new SimulationOptions { MinStartLatency = min, MaxStartLatency = max, FailRate = Within("--fail-rate", arguments.GetValue(FailRate), 0, 1) },
@@ -116,6 +123,11 @@ internal static class AgentsCommand
             ReportPath = arguments.GetValue(Report),
         };
     }
+
+    private static (string Name, IPAddress Address) ParseSite(string text) =>
+        text.Split('=') is [{ Length: > 0 } name, var ip] && IPAddress.TryParse(ip, out var address)
+            ? (name, address)
+            : throw new CommandException($"invalid --site-addresses '{text}': use NAME=IP, such as fra=192.0.2.1");
 
     private static TroubleOptions ReadTrouble(ParseResult arguments)
     {

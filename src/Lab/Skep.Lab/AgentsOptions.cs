@@ -1,3 +1,4 @@
+using System.Net;
 using Skep.Engines.Simulated;
 
 namespace Skep.Lab;
@@ -20,6 +21,9 @@ internal sealed record AgentsOptions
 
     /// <summary>How many statuses one call has, at most. Stock engines send one.</summary>
     public int StatusesPerCall { get; init; } = 1;
+
+    /// <summary>The engines belong to these sites in turn, and connect from their addresses.</summary>
+    public IReadOnlyList<(string Name, IPAddress Address)> Sites { get; init; } = [];
 
     public int Seed { get; init; } = 1;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Skep.Lab.Cloud;
 using Skep.Lab.Experiments;
+using Skep.Lab.Sites;
 
 namespace Skep.Lab;
 
@@ -12,6 +13,7 @@ public static class LabCommand
         var command = new Command("lab", "Run scale experiments with simulated engines. Example: skep lab swarm2k --help") { AgentsCommand.Create(), CloudCommand.Create() };
         foreach (var experiment in ExperimentCommand.CreateAll())
             command.Add(experiment);
+        command.Add(new SitesCommand().Create());
         return command;
     }
 }

@@ -110,7 +110,7 @@ public sealed partial class DocsTests
     [InlineData("-H unix:///run/skep.sock backup verify FILE", null)]
     [InlineData("lab c1m --managers 3 [--json]", null)]
     [InlineData("stauts", "skep has no command 'stauts'")]
-    [InlineData("lab c2m", "lab has no command 'c2m'")]
+    [InlineData("lab c9m", "lab has no command 'c9m'")]
     [InlineData("status --yaml", "status has no option '--yaml'")]
     public void A_command_that_does_not_exist_is_found(string words, string? flaw) => Assert.Equal(flaw, FlawOf(words));
 

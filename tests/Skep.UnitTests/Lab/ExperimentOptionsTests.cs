@@ -19,6 +19,13 @@ public sealed class ExperimentOptionsTests
     }
 
     [Fact]
+    public void C2m_has_the_size_of_Nomads_record()
+    {
+        var plan = ExperimentCommand.Read("c2m");
+        Assert.Equal((6100, 2_000_000, 3, true, 10), (plan.Nodes, plan.Tasks, plan.Managers, plan.KillsLeader, plan.Sites!.Map.Count));
+    }
+
+    [Fact]
     public void Every_size_can_be_changed()
     {
         var plan = ExperimentCommand.Read("swarm3k", "--nodes", "10", "--tasks", "20", "--managers", "5", "--no-kill", "--peer", "dockerd", "--time-limit", "30", "--seed", "7", "--start-latency", "1-2", "--idle", "4.5");

@@ -51,7 +51,8 @@ internal sealed class ManagerConnection : IDisposable
     /// <param name="address">host:port of a manager.</param>
     /// <param name="tls">Which certificates to trust, and which one to show.</param>
     /// <exception cref="RpcException">The manager cannot be reached or is not trusted (Unavailable), or the attempt was cancelled (Cancelled).</exception>
-    public static async Task<ManagerConnection> OpenAsync(string address, SslClientAuthenticationOptions tls, CancellationToken cancellation)
+    public static async Task<ManagerConnection> OpenAsync(
+        string address, SslClientAuthenticationOptions tls, CancellationToken cancellation, IPAddress? from = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(ClusterChannel.ConnectTimeout);
@@ -62,7 +63,7 @@ internal sealed class ManagerConnection : IDisposable
             var uri = new Uri("tcp://" + address);
             tls.TargetHost ??= uri.IdnHost;
             var addresses = await Dns.GetHostAddressesAsync(uri.IdnHost, limit.Token).ConfigureAwait(false);
-            var bytes = await ConnectAsync(addresses, uri.Port, limit.Token).ConfigureAwait(false);
+            var bytes = await ConnectAsync(addresses, uri.Port, limit.Token, from).ConfigureAwait(false);
             socket = bytes.Socket;
             stream = new SslStream(bytes, leaveInnerStreamOpen: false);
             await stream.AuthenticateAsClientAsync(tls, limit.Token).ConfigureAwait(false);
@@ -85,13 +86,16 @@ internal sealed class ManagerConnection : IDisposable
     }
 
     /// <summary>Connects to the first of the addresses that answers. The stream does not dispose its socket.</summary>
-    internal static async Task<PolledStream> ConnectAsync(IReadOnlyList<IPAddress> addresses, int port, CancellationToken cancellation)
+    internal static async Task<PolledStream> ConnectAsync(
+        IReadOnlyList<IPAddress> addresses, int port, CancellationToken cancellation, IPAddress? from = null)
     {
         for (var i = 0; ; i++)
         {
             var socket = new Socket(addresses[i].AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
+                if (from is not null)
+                    socket.Bind(new IPEndPoint(from, 0));
                 return await PolledStream.ConnectAsync(socket, new IPEndPoint(addresses[i], port), ownsSocket: false, cancellation, Pollers.Door)
                     .ConfigureAwait(false);
             }

@@ -1,3 +1,5 @@
+using Skep.Lab.Sites;
+
 namespace Skep.Lab.Experiments;
 
 /// <summary>A process that runs <c>skep lab agents</c>, and its report.</summary>
@@ -23,9 +25,12 @@ internal sealed class AgentsProcess : IDisposable
     {
         var report = Path.Combine(folder, "agents.json");
         var program = Environment.ProcessPath ?? throw new CommandException("the path of skep itself is not known");
-        return new AgentsProcess(LabProcess.Start("skep lab agents", network, Path.Combine(folder, "agents.log"), "env", FewCollections, program,
+        string[] sites = plan.Sites is { Map.Names: var names }
+            ? ["--site-addresses", string.Join(',', names.Select((name, site) => $"{name}={SiteLayout.EnginesAddress(site)}"))]
+            : [];
+        return new AgentsProcess(LabProcess.Start("skep lab agents", network, Path.Combine(folder, "agents.log"), ["env", FewCollections, program,
             "lab", "agents", "--manager", string.Join(',', managers), "--token", token, "--count", Text(plan.Nodes), "--seed", Text(plan.Seed),
-            "--start-latency", plan.StartLatency, "--status-interval", "1", "--report", report), report);
+            "--start-latency", plan.StartLatency, "--status-interval", "1", "--report", report, .. sites]), report);
     }
 
     public void Sample()

@@ -20,7 +20,10 @@ internal sealed class Burst(ExperimentPlan plan, LabManagers managers, Timeline 
 
     private const int PublishedPort = 8080;
 
-    private readonly ServiceProbe _service = new();
+    private readonly ServiceProbe _service = new("probe");
+
+    /// <summary>The other probe may be waiting for a task whose node lost its session with the kill.</summary>
+    private readonly ServiceProbe _afterKill = new("after-kill");
 
     public ListProbe Lists { get; } = new(Service, timeline, clock);
 
@@ -37,6 +40,8 @@ internal sealed class Burst(ExperimentPlan plan, LabManagers managers, Timeline 
     public long? KilledAtRunning { get; private set; }
 
     public double? ProbeLongest => _service.Longest;
+
+    public double? ProbeAfterKillLongest => _afterKill.Longest;
 
     public int Probes => _service.Count;
 
@@ -68,6 +73,7 @@ internal sealed class Burst(ExperimentPlan plan, LabManagers managers, Timeline 
         {
             watchers.Add(Writes.RunAsync(() => managers.Api, watching.Token));
             await KillAsync(cancellation);
+            probe = Task.WhenAll(probe, _afterKill.RunAsync(() => managers.Api, () => Lists.ReachedAt is null, cancellation));
         }
         while (Lists.ReachedAt is null)
             await Task.Delay(Poll, cancellation);

@@ -1,7 +1,7 @@
 namespace Skep.Lab.Experiments;
 
 /// <summary>A stock manager: a dockerd with a containerd of its own, apart from everything else on this machine.</summary>
-internal sealed class DockerdManager(LabNetwork network, string folder, int number, string program) : LabManager(network, folder, number)
+internal sealed class DockerdManager(LabAddress address, string folder, int number, string program) : LabManager(address, folder, number)
 {
     private static readonly TimeSpan ContainerdLimit = TimeSpan.FromSeconds(20);
     private LabProcess? _containerd;

@@ -32,7 +32,7 @@ internal sealed class Experiment : IDisposable
         _plan = plan;
         _host = host;
         _narrator = new Narrator(narration, Now);
-        _managers = LabManagers.Create(plan, host.Network, host.Folder);
+        _managers = LabManagers.Create(plan, host);
         _burst = new Burst(plan, _managers, Timeline, Now, _narrator);
         _networks = new ManyNetworks(plan.Networks, _managers, _narrator);
     }
@@ -93,7 +93,8 @@ internal sealed class Experiment : IDisposable
         _phase = "the managers start";
         await _managers.FormAsync(cancellation);
         _narrator.Say("managers up", string.Join(", ", _managers.Addresses));
-        _watchingNodes = _down.WatchAsync(() => _managers.Api, await _managers.Api.NodeIdsAsync(cancellation), cancellation);
+        var ownNodes = (await _managers.Api.NodesAsync(cancellation)).Select(node => node.ID).ToHashSet();
+        _watchingNodes = _down.WatchAsync(() => _managers.Api, ownNodes, cancellation);
 
         _phase = "agents join";
         _agents = AgentsProcess.Start(_host.Network, _host.Folder, _plan, _managers.Addresses, await _managers.WorkerTokenAsync(cancellation));
@@ -204,6 +205,7 @@ internal sealed class Experiment : IDisposable
             Nodes = _plan.Nodes,
             Tasks = _plan.Tasks,
             Managers = _plan.Managers,
+            Sites = _plan.Sites?.Map.Count ?? 1,
             Seed = _plan.Seed,
             Reached = _phase is null,
             EndedWhile = _phase,
@@ -214,6 +216,7 @@ internal sealed class Experiment : IDisposable
             NetworksRunningS = Round(_networks.RunningSeconds),
             ScaleMs = Round(_burst.ScaleMilliseconds),
             RunningS = Round(_burst.Lists.ReachedAt - _burst.ScaledAt),
+            TwoThirdsRunningS = Round(Timeline.Running.Where(point => 3 * point.Value >= 2.0 * _plan.Tasks).Min(point => (double?)point.At) - _burst.ScaledAt),
             TasksRunning = _burst.Lists.Running - _burst.MissingTasks,
             TasksLost = report.TasksRemovedWhileWanted + _burst.MissingTasks,
             TasksDisplaced = report.TasksStopped + report.TasksRemovedWhileWanted,
@@ -224,6 +227,7 @@ internal sealed class Experiment : IDisposable
             WritesAcknowledged = _burst.Writes.Acknowledged,
             WritesLost = _burst.MissingWrites.Count,
             ProbeRunningS = Round(_burst.ProbeLongest),
+            ProbeAfterKillS = Round(_burst.ProbeAfterKillLongest),
             Probes = _burst.Probes,
             ServiceLsMsP50 = Round(services.P50),
             ServiceLsMsP99 = Round(services.P99),

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using Skep.Lab.Plan;
+using Skep.Lab.Sites;
 
 namespace Skep.Lab.Experiments;
 
-/// <summary><c>skep lab swarm2k</c>, <c>swarm3k</c>, <c>c1m</c> and <c>networks</c>: whole experiments on this machine.</summary>
+/// <summary><c>skep lab swarm2k</c>, <c>swarm3k</c>, <c>c1m</c>, <c>c2m</c> and <c>networks</c>: whole experiments on this machine.</summary>
 internal sealed class ExperimentCommand
 {
     private const string NoFile = "none";
@@ -14,12 +16,10 @@ internal sealed class ExperimentCommand
     private readonly Option<int> _tasks;
     private readonly Option<int> _networks;
     private readonly Option<bool> _noKill = new("--no-kill") { Description = "Do not kill the leader" };
-    private readonly Option<string> _peer = new("--peer")
-    {
-        Description = "Managers to test: skep, or dockerd for stock managers",
-        DefaultValueFactory = _ => "skep",
-    };
-    private readonly Option<double> _timeLimit = LabOptions.Seconds("--time-limit", "Stop after this time, and report the results so far", 600);
+    private readonly Option<string> _peer = PeerOption();
+    private readonly Option<double> _timeLimit;
+    private readonly Option<string?> _sites;
+    private readonly Option<double> _loss = SiteOptions.Loss();
     private readonly Option<int> _seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private readonly Option<string> _startLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
     private readonly Option<double> _idle = LabOptions.Seconds("--idle", "Idle time before the burst, to measure the cost of the nodes alone", 0);
@@ -34,6 +34,8 @@ internal sealed class ExperimentCommand
     private ExperimentCommand(ExperimentPlan plan)
     {
         _default = plan;
+        _timeLimit = LabOptions.Seconds("--time-limit", "Stop after this time, and report the results so far", plan.TimeLimit.TotalSeconds);
+        _sites = SiteOptions.Sites(plan.Sites is null ? "no delay" : "ten sites, 12 to 150 ms from the managers");
         _managers = new Option<int>("--managers") { Description = "Number of managers, 1 to 7", DefaultValueFactory = _ => plan.Managers };
         _nodes = new Option<int>("--nodes") { Description = "Number of simulated engines", DefaultValueFactory = _ => plan.Nodes };
         _tasks = new Option<int>("--tasks") { Description = "Replicas of the test service", DefaultValueFactory = _ => plan.Tasks };
@@ -42,10 +44,23 @@ internal sealed class ExperimentCommand
 
     public static IEnumerable<Command> CreateAll() => ExperimentPlan.All.Select(plan => new ExperimentCommand(plan).Create());
 
+    public static Option<string> PeerOption() => new("--peer")
+    {
+        Description = "Managers to test: skep, or dockerd for stock managers",
+        DefaultValueFactory = _ => "skep",
+    };
+
+    public static Peer ParsePeer(string? name) => name switch
+    {
+        "skep" => Peer.Skep,
+        "dockerd" => Peer.Dockerd,
+        _ => throw new CommandException($"--peer '{name}' is neither skep nor dockerd"),
+    };
+
     private Command Create()
     {
         var command = new Command(_default.Name, string.Create(CultureInfo.InvariantCulture, $"""
-            {_default.Nodes:#,##0} simulated engines, {_default.Tasks:#,##0} tasks, {_default.Managers} manager{(_default.Managers > 1 ? "s" : "")}{(_default.KillsLeader ? "; the leader is killed in the middle and started again" : "")}{(_default.Networks > 0 ? $"; first {_default.Networks:#,##0} networks with services of their own, then all tasks behind one published port" : "")}.
+            {_default.Nodes:#,##0} simulated engines{(_default.Sites is null ? "" : " in ten sites")}, {_default.Tasks:#,##0} tasks, {_default.Managers} manager{(_default.Managers > 1 ? "s" : "")}{(_default.KillsLeader ? "; the leader is killed in the middle and started again" : "")}{(_default.Networks > 0 ? $"; first {_default.Networks:#,##0} networks with services of their own, then all tasks behind one published port" : "")}.
             It starts managers and agents in a network namespace (as root), scales one service, reports, and cleans up.
             The exit code is 0 if all tasks ran, nothing was lost, and no node or task was evicted.
 
@@ -53,7 +68,7 @@ internal sealed class ExperimentCommand
               skep lab {_default.Name} --nodes 500 --tasks 5000 --html {_default.Name}.html
             """))
         {
-            _managers, _managerCpus, _nodes, _tasks, _peer, _timeLimit, _seed, _startLatency, _idle, _json, _html, _keep,
+            _managers, _managerCpus, _nodes, _tasks, _sites, _loss, _peer, _timeLimit, _seed, _startLatency, _idle, _json, _html, _keep,
         };
         if (_default.KillsLeader)
             command.Add(_noKill);
@@ -75,7 +90,7 @@ internal sealed class ExperimentCommand
             signal.Cancel = true;
             end.Cancel();
         });
-        await using var host = await ExperimentHost.CreateAsync(arguments.GetValue(_keep));
+        await using var host = await ExperimentHost.CreateAsync(plan, arguments.GetValue(_keep));
         using var experiment = new Experiment(plan, host, json ? Console.Error : Console.Out);
         var figures = await experiment.RunAsync(end.Token);
         if (HtmlFile(arguments) is { } file)
@@ -112,17 +127,23 @@ internal sealed class ExperimentCommand
         Tasks = Within(_tasks, arguments.GetValue(_tasks), 1, 10_000_000),
         Networks = _default.Networks > 0 ? Within(_networks, arguments.GetValue(_networks), 1, 50_000) : 0,
         KillsLeader = _default.KillsLeader && !arguments.GetValue(_noKill),
-        Peer = arguments.GetValue(_peer) switch
-        {
-            "skep" => Peer.Skep,
-            "dockerd" => Peer.Dockerd,
-            var other => throw new CommandException($"--peer '{other}' is neither skep nor dockerd"),
-        },
+        Peer = ParsePeer(arguments.GetValue(_peer)),
+        Sites = ReadSites(arguments),
         TimeLimit = TimeSpan.FromSeconds(Within(_timeLimit, arguments.GetValue(_timeLimit), 1, 86_400)),
         Idle = TimeSpan.FromSeconds(Within(_idle, arguments.GetValue(_idle), 0, 3600)),
         Seed = arguments.GetValue(_seed),
         StartLatency = StartLatency(arguments.GetValue(_startLatency)!),
     };
+
+    private SiteLayout? ReadSites(ParseResult arguments)
+    {
+        var (managers, loss) = (arguments.GetValue(_managers), SiteOptions.ReadLoss(arguments, _loss));
+        if (arguments.GetValue(_sites) is { } sites)
+            return SiteLayout.Spread(SitesSpec.Parse(sites), managers, loss);
+        if (_default.Sites is not null)
+            return SiteLayout.TenSites(managers, loss);
+        return loss == 0 ? null : throw new CommandException("--loss requires --sites");
+    }
 
     private string? HtmlFile(ParseResult arguments) => arguments.GetValue(_html) switch
     {

@@ -1,9 +1,11 @@
+using Skep.Lab.Sites;
+
 namespace Skep.Lab.Experiments;
 
 /// <summary>What an experiment does.</summary>
 internal sealed record ExperimentPlan
 {
-    /// <summary>The experiment's name: swarm2k, swarm3k, c1m or networks.</summary>
+    /// <summary>The experiment's name, such as swarm3k.</summary>
     public required string Name { get; init; }
 
     /// <summary>The number of simulated engines.</summary>
@@ -16,6 +18,9 @@ internal sealed record ExperimentPlan
 
     /// <summary>The CPU limit of each manager; null for none.</summary>
     public double? ManagerCpus { get; init; }
+
+    /// <summary>Null if everything is on one loopback interface.</summary>
+    public SiteLayout? Sites { get; init; }
 
     /// <summary>Whether the leader is killed in the middle of the burst, and started again.</summary>
     public bool KillsLeader { get; init; }
@@ -42,12 +47,17 @@ internal sealed record ExperimentPlan
     /// <summary>The files for logs, other managers and clients, and for engines that connect again before their old connection is gone.</summary>
     private const int OtherFiles = 4096;
 
-    /// <summary>The first three have the sizes of the seed experiments, and of Nomad's.</summary>
+    /// <summary>The first four have the sizes of the seed experiments, and of Nomad's.</summary>
     public static IReadOnlyList<ExperimentPlan> All { get; } =
     [
         new() { Name = "swarm2k", Nodes = 2300, Tasks = 100_000, Managers = 1 },
         new() { Name = "swarm3k", Nodes = 4700, Tasks = 70_000, Managers = 3, KillsLeader = true },
         new() { Name = "c1m", Nodes = 5000, Tasks = 1_000_000, Managers = 1 },
+        new()
+        {
+            Name = "c2m", Nodes = 6100, Tasks = 2_000_000, Managers = 3, KillsLeader = true, Sites = SiteLayout.TenSites(3, 0),
+            TimeLimit = TimeSpan.FromMinutes(30),
+        },
         new() { Name = "networks", Nodes = 500, Tasks = 4000, Managers = 1, Networks = 2000 },
     ];
 }

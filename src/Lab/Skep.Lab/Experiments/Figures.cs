@@ -17,6 +17,8 @@ internal sealed record Figures
 
     public required int Managers { get; init; }
 
+    public int Sites { get; init; } = 1;
+
     public required int Seed { get; init; }
 
     /// <summary>Whether all tasks were RUNNING before the time limit.</summary>
@@ -43,6 +45,9 @@ internal sealed record Figures
 
     /// <summary>The time from the scale command until all tasks were RUNNING, as <c>docker service ls</c> counts; null when that was not reached.</summary>
     public double? RunningS { get; init; }
+
+    /// <summary>The same for two thirds of the tasks: those whose nodes keep their sessions when one of three managers is killed.</summary>
+    public double? TwoThirdsRunningS { get; init; }
 
     /// <summary>How many tasks were RUNNING at the end.</summary>
     public long TasksRunning { get; init; }
@@ -73,6 +78,9 @@ internal sealed record Figures
 
     /// <summary>The longest time, during the burst, from the command that created a service of one replica until it ran.</summary>
     public double? ProbeRunningS { get; init; }
+
+    /// <summary>The same for services that were created after writes had resumed.</summary>
+    public double? ProbeAfterKillS { get; init; }
 
     /// <summary>How many such services were created.</summary>
     public int Probes { get; init; }

@@ -5,7 +5,7 @@ namespace Skep.Lab.Experiments;
 /// <summary>One manager of the experiment. Its process may be killed and started again, and the costs of all its runs are added up.</summary>
 /// <param name="folder">The folder with all files of this manager.</param>
 /// <param name="number">The manager's number, from 1.</param>
-internal abstract class LabManager(LabNetwork network, string folder, int number) : IDisposable
+internal abstract class LabManager(LabAddress address, string folder, int number) : IDisposable
 {
     private const int Port = 2377;
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
@@ -15,6 +15,8 @@ internal abstract class LabManager(LabNetwork network, string folder, int number
     private DockerApi? _connection;
     private ManagerCosts _before;
     private ManagerCosts _present;
+
+    public int Number => number;
 
     public string Name { get; } = $"manager {number}";
 
@@ -29,11 +31,11 @@ internal abstract class LabManager(LabNetwork network, string folder, int number
     /// <summary>The words before its command, see <see cref="CpuLimits"/>.</summary>
     public string[] Limit { get; init; } = [];
 
-    protected LabNetwork Network { get; } = network;
+    protected LabNetwork Network { get; } = address.Network;
 
     protected string Folder { get; } = folder;
 
-    protected string Ip { get; } = $"127.0.1.{number}";
+    protected string Ip { get; } = address.Ip;
 
     protected string Socket => Path.Combine(Folder, "api.sock");
 

@@ -11,6 +11,8 @@ internal sealed class LabManagers : IDisposable
 
     private LabManagers(List<LabManager> all) => _all = all;
 
+    public IReadOnlyList<LabManager> All => _all;
+
     public IEnumerable<string> Addresses => _all.Select(m => m.Address);
 
     /// <summary>The sum of all managers' costs. For the memory it is the maximum.</summary>
@@ -20,15 +22,15 @@ internal sealed class LabManagers : IDisposable
     public SwarmApi Api => (_all.Find(m => m != _leader) ?? _all[0]).Api;
 
     /// <exception cref="CommandException">The managers' program was not found.</exception>
-    public static LabManagers Create(ExperimentPlan plan, LabNetwork network, string folder)
+    public static LabManagers Create(ExperimentPlan plan, ExperimentHost host)
     {
-        var (program, limits) = (Program(plan.Peer), new CpuLimits(network.Name, plan.ManagerCpus));
+        var (program, limits) = (Program(plan.Peer), new CpuLimits(host.Network.Name, plan.ManagerCpus));
         LabManager Manager(int number)
         {
-            var own = Path.Combine(folder, SwarmApi.Numbered("manager", number));
+            var own = Path.Combine(host.Folder, SwarmApi.Numbered("manager", number));
             return plan.Peer == Peer.Skep
-                ? new SkepdManager(network, own, number, program) { Limit = limits.PrefixOf(number) }
-                : new DockerdManager(network, own, number, program) { Limit = limits.PrefixOf(number) };
+                ? new SkepdManager(host.AddressOf(number), own, number, program) { Limit = limits.PrefixOf(number) }
+                : new DockerdManager(host.AddressOf(number), own, number, program) { Limit = limits.PrefixOf(number) };
         }
         return new LabManagers([.. Enumerable.Range(1, plan.Managers).Select(Manager)]);
     }

@@ -18,15 +18,17 @@ internal sealed partial class LabNetwork : IAsyncDisposable
 
     private LabNetwork(string name) => Name = name;
 
-    /// <summary>"skep-lab-" and the process id of its owner.</summary>
+    /// <summary>The name of this process's first namespace. Those of sites have a suffix.</summary>
+    public static string OwnName => Prefix + Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
+
     public string Name { get; }
 
     /// <exception cref="CommandException">The namespace cannot be made here. The message says why.</exception>
-    public static async Task<LabNetwork> CreateAsync()
+    public static async Task<LabNetwork> CreateAsync(string suffix = "")
     {
         if (!Environment.IsPrivilegedProcess)
             throw new CommandException("experiments need a network namespace of their own: run as root");
-        var network = new LabNetwork(Prefix + Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+        var network = new LabNetwork(OwnName + suffix);
         await SystemCommand.RunAsync("ip", "netns", "add", network.Name);
         try
         {
@@ -47,24 +49,28 @@ internal sealed partial class LabNetwork : IAsyncDisposable
 
     /// <summary>Connects from inside the namespace.</summary>
     /// <exception cref="SocketException">Nothing listens there.</exception>
-    public Task<Socket> ConnectAsync(IPEndPoint to)
+    public Task<Socket> ConnectAsync(IPEndPoint to) => RunInsideAsync(() => Connect(to));
+
+    /// <summary>Creates a socket or a device inside the namespace.</summary>
+    public Task<T> RunInsideAsync<T>(Func<T> create)
     {
-        var connected = new TaskCompletionSource<Socket>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var created = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         // A socket always belongs to the namespace of the thread that made it. This thread ends, so no other work is ever done inside.
         var thread = new Thread(() =>
         {
             try
             {
-                connected.SetResult(ConnectInside(to));
+                Enter();
+                created.SetResult(create());
             }
             catch (Exception e) when (e is IOException or SocketException)
             {
-                connected.SetException(e);
+                created.SetException(e);
             }
         });
         thread.IsBackground = true;
         thread.Start();
-        return connected.Task;
+        return created.Task;
     }
 
     /// <summary>Kills all processes that still run inside, and removes the namespace.</summary>
@@ -78,7 +84,7 @@ internal sealed partial class LabNetwork : IAsyncDisposable
             return removed;
         foreach (var name in Directory.EnumerateFiles(Namespaces, Prefix + "*").Select(path => Path.GetFileName(path)!).ToList())
         {
-            if (!int.TryParse(name.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var owner) || Directory.Exists($"/proc/{owner}"))
+            if (!int.TryParse(name[Prefix.Length..].Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var owner) || Directory.Exists($"/proc/{owner}"))
                 continue;
             await RemoveAsync(name);
             removed.Add(name);
@@ -94,11 +100,15 @@ internal sealed partial class LabNetwork : IAsyncDisposable
         await SystemCommand.RunAsync("ip", "netns", "del", name);
     }
 
-    private Socket ConnectInside(IPEndPoint to)
+    private void Enter()
     {
         using var handle = File.OpenHandle($"{Namespaces}/{Name}");
         if (setns(handle, NetworkNamespace) != 0)
             throw new IOException($"cannot enter the network namespace {Name}");
+    }
+
+    private static Socket Connect(IPEndPoint to)
+    {
         var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
@@ -118,3 +128,6 @@ internal sealed partial class LabNetwork : IAsyncDisposable
     [LibraryImport("libc")]
     private static partial int kill(int process, int signal);
 }
+
+/// <summary>A manager's IP address, and the namespace that has it.</summary>
+internal sealed record LabAddress(LabNetwork Network, string Ip);

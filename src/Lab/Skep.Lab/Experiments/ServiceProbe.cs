@@ -3,10 +3,8 @@ using System.Diagnostics;
 namespace Skep.Lab.Experiments;
 
 /// <summary>A client that creates services of one replica during the burst, and measures how long each takes until it runs.</summary>
-internal sealed class ServiceProbe
+internal sealed class ServiceProbe(string prefix)
 {
-    private const string Prefix = "probe";
-
     /// <summary>Each service stays in <c>docker service ls</c>, which is measured too, so there must be few.</summary>
     private const int Most = 20;
 
@@ -26,7 +24,7 @@ internal sealed class ServiceProbe
         {
             if (!isFirst)
                 await Task.Delay(Pause, cancellation);
-            var service = SwarmApi.Numbered(Prefix, Count + 1);
+            var service = SwarmApi.Numbered(prefix, Count + 1);
             var clock = Stopwatch.StartNew();
             await UntilAsync(() => CreateAsync(manager(), service, cancellation), cancellation);
             await UntilAsync(() => manager().RunsAsync(service, cancellation), cancellation);

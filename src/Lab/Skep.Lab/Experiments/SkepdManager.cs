@@ -13,11 +13,11 @@ internal sealed class SkepdManager : LabManager
     private readonly HttpClient _metrics;
     private double _snapshots, _snapshotBytes;
 
-    public SkepdManager(LabNetwork network, string folder, int number, string program) : base(network, folder, number)
+    public SkepdManager(LabAddress own, string folder, int number, string program) : base(own, folder, number)
     {
         _program = program;
         var address = new IPEndPoint(IPAddress.Parse(Ip), MetricsPort);
-        _metrics = new HttpClient(new SocketsHttpHandler { ConnectCallback = async (_, _) => new NetworkStream(await network.ConnectAsync(address), ownsSocket: true) })
+        _metrics = new HttpClient(new SocketsHttpHandler { ConnectCallback = async (_, _) => new NetworkStream(await Network.ConnectAsync(address), ownsSocket: true) })
         {
             BaseAddress = new Uri($"http://{address}"),
             Timeout = MetricsLimit,

@@ -36,8 +36,12 @@ internal sealed class SwarmApi(DockerApi api)
             : null;
     }
 
-    public async Task<IReadOnlySet<string>> NodeIdsAsync(CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Node>(NodeList, cancellation)).Select(node => node.ID).ToHashSet();
+    /// <returns>The leader's address; null if this manager knows none.</returns>
+    public async Task<string?> LeaderAsync(CancellationToken cancellation) =>
+        (await api.ListAsync<Types.Node>(NodeList, cancellation, ("role", "manager")))
+            .FirstOrDefault(node => node.ManagerStatus is { Leader: true })?.ManagerStatus!.Addr;
+
+    public async Task<IReadOnlyList<Types.Node>> NodesAsync(CancellationToken cancellation) => await api.ListAsync<Types.Node>(NodeList, cancellation);
 
     /// <summary>Does <c>docker events</c> for nodes.</summary>
     public async IAsyncEnumerable<Types.EventMessage> NodeEventsAsync(
@@ -85,8 +89,14 @@ internal sealed class SwarmApi(DockerApi api)
         (await api.ListAsync<Types.Service>(ServiceList, cancellation)).ToDictionary(service => service.Spec.Name, service => (long)(service.ServiceStatus?.RunningTasks ?? 0));
 
     /// <summary>Does <c>docker service ps</c>. Returns whether a service of one replica runs.</summary>
-    public async Task<bool> RunsAsync(string service, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service), ("desired-state", "running"))).Any(task => task.Status.State == "running");
+    public async Task<bool> RunsAsync(string service, CancellationToken cancellation) => (await RunningTasksAsync(service, cancellation)).Count > 0;
+
+    /// <summary>The tasks of a service that run and are meant to.</summary>
+    public async Task<IReadOnlyList<Types.Task>> RunningTasksAsync(string service, CancellationToken cancellation) =>
+    [
+        .. (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service), ("desired-state", "running")))
+            .Where(task => task.Status.State == "running"),
+    ];
 
     /// <summary>Reads the whole answer without parsing it, to measure only the manager's time.</summary>
     public Task ReadAsync(string path, CancellationToken cancellation) => api.DownloadAsync(path, static _ => { }, cancellation);

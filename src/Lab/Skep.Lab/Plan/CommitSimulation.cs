@@ -8,6 +8,8 @@ namespace Skep.Lab.Plan;
 /// </summary>
 internal sealed class CommitSimulation
 {
+    private const int Failovers = 25;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
     // This is longer than an election takes over the slowest links that a plan may have.
@@ -28,6 +30,7 @@ internal sealed class CommitSimulation
     private long _scheduled;
     private int _proposed;
     private bool _leads;
+    private bool _hasSuccessor;
 
     private CommitSimulation(CommitConditions conditions)
     {
@@ -47,18 +50,44 @@ internal sealed class CommitSimulation
     /// <summary>Null when no leader is elected, because there is no majority.</summary>
     public static CommitLatency? Run(CommitConditions conditions) => new CommitSimulation(conditions).Run();
 
+    /// <summary>The median time from the loss of the leader's site until a new leader has committed; null without a majority.</summary>
+    public static TimeSpan? Failover(CommitConditions conditions) => Enumerable.Range(0, Failovers)
+        .Select(run => new CommitSimulation(conditions with { Seed = conditions.Seed + (100 * run) }).LoseLeader())
+        .Order().ElementAt(Failovers / 2);
+
     private CommitLatency? Run()
+    {
+        Elect();
+        RunWhile(() => _latencies.Count < _conditions.Proposals && (_leader.IsLeader || (!_leads && _now < ElectionPatience)));
+        return _latencies.Count < _conditions.Proposals ? null : CommitLatency.Of(_latencies);
+    }
+
+    private TimeSpan? LoseLeader()
+    {
+        Elect();
+        RunWhile(() => _latencies.Count == 0 && _now < ElectionPatience);
+        var lostAt = _now;
+        foreach (var lost in _managers.Values.Where(manager => manager.Site == _leader.Site).ToList())
+            _managers.Remove(lost.Id);
+        RunWhile(() => !_hasSuccessor && _now < lostAt + ElectionPatience);
+        return _hasSuccessor ? _now - lostAt : null;
+    }
+
+    private void Elect()
     {
         foreach (var manager in _managers.Values)
             At(TickInterval * _random.NextDouble(), () => Tick(manager));
         _leader.Node.Campaign();
         _leader.Work();
-        while (_latencies.Count < _conditions.Proposals && (_leader.IsLeader || (!_leads && _now < ElectionPatience)) && _events.TryDequeue(out var happens, out var due))
+    }
+
+    private void RunWhile(Func<bool> goesOn)
+    {
+        while (goesOn() && _events.TryDequeue(out var happens, out var due))
         {
             _now = due.Time;
             happens();
         }
-        return _latencies.Count < _conditions.Proposals ? null : CommitLatency.Of(_latencies);
     }
 
     /// <summary>Puts messages on their links. A link is a connection, so messages arrive in the order in which they were sent.</summary>
@@ -66,7 +95,7 @@ internal sealed class CommitSimulation
     {
         foreach (var message in messages)
         {
-            if (!_managers.TryGetValue(message.To, out var to))
+            if (!_managers.ContainsKey(from.Id) || !_managers.TryGetValue(message.To, out var to))
                 continue;
             var delay = _conditions.Sites.RoundTrip(from.Site, to.Site) / 2;
             var arrival = _now + delay + (delay * (_conditions.LinkJitter * Exponential()));
@@ -86,6 +115,7 @@ internal sealed class CommitSimulation
     /// <summary>The first entry that the leader applies in its term shows that it leads. From then on it gets proposals.</summary>
     public void Applied(SimulatedManager manager, Entry entry)
     {
+        _hasSuccessor |= manager.Site != _leader.Site && manager.IsLeader;
         if (manager != _leader || !_leader.IsLeader)
             return;
         if (_proposedAt.Remove(entry.Index, out var proposedAt))
