@@ -30,8 +30,8 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long a connection waits in the queue. After that, its engine would give up before it has a session, and the
-    /// handshake would be wasted. Closing the connection costs nothing, and the engine tries again.
+    /// How long a connection waits in the queue. After that, a busy manager could not open its session before the engine
+    /// gives up. So it waits as long again behind all others, and is then closed, which costs nothing.
     /// </summary>
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(2);
 
@@ -112,18 +112,20 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
 
     private async Task<IDisposable> QueueAsync(IPAddress address, object origin, CancellationToken cancellation)
     {
+        var queue = IsManagerAddress(address) ? _handshakesOfManagers : _handshakes;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(QueueTimeout);
+        using var inTime = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(2 * QueueTimeout);
+        inTime.CancelAfter(QueueTimeout);
         try
         {
-            var queue = IsManagerAddress(address) ? _handshakesOfManagers : _handshakes;
-            return await queue.EnterAsync(origin, limit.Token).ConfigureAwait(false);
+            return await queue.EnterAsync(origin, inTime.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
             Volatile.Write(ref _turnedAwayAt, Stopwatch.GetTimestamp());
-            throw;
         }
+        return await queue.EnterLastAsync(limit.Token).ConfigureAwait(false);
     }
 
     private async Task<bool> HasSaidHelloAsync(PolledStream bytes, IPEndPoint address, CancellationToken cancellation)

@@ -9,6 +9,7 @@ public sealed class HandshakeQueue(int places)
     private readonly Lock _lock = new();
     private readonly Dictionary<object, LinkedList<TaskCompletionSource>> _waiting = [];
     private readonly Queue<object> _turns = [];
+    private readonly LinkedList<TaskCompletionSource> _late = [];
     private int _free = places;
 
     /// <summary>
@@ -17,7 +18,12 @@ public sealed class HandshakeQueue(int places)
     /// </summary>
     /// <returns>Dispose it to give the place back. The next waiter continues on the thread that disposes it, and must leave that thread at once.</returns>
     /// <exception cref="OperationCanceledException">The caller no longer waits.</exception>
-    public async Task<IDisposable> EnterAsync(object origin, CancellationToken gone)
+    public Task<IDisposable> EnterAsync(object origin, CancellationToken gone) => WaitAsync(() => Add(origin), gone);
+
+    /// <summary>The same for a connection that has waited long already. It gets a place only when no other one waits.</summary>
+    public Task<IDisposable> EnterLastAsync(CancellationToken gone) => WaitAsync(() => _late.AddFirst(new TaskCompletionSource()), gone);
+
+    private async Task<IDisposable> WaitAsync(Func<LinkedListNode<TaskCompletionSource>> enqueue, CancellationToken gone)
     {
         gone.ThrowIfCancellationRequested();
         LinkedListNode<TaskCompletionSource>? waiter = null;
@@ -26,7 +32,7 @@ public sealed class HandshakeQueue(int places)
             if (_free > 0)
                 _free--;
             else
-                waiter = Add(origin);
+                waiter = enqueue();
         }
         if (waiter is not null)
         {
@@ -84,7 +90,10 @@ public sealed class HandshakeQueue(int places)
             if (next is not null)
                 return next.Value;
         }
-        return null;
+        if (_late.First is not { } late)
+            return null;
+        _late.RemoveFirst();
+        return late.Value;
     }
 
     private sealed class Place(HandshakeQueue queue) : IDisposable

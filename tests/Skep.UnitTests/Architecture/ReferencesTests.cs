@@ -18,7 +18,7 @@ public sealed class ReferencesTests
         ["Skep.History"] = ["Skep.Docker", "Skep.State", "Skep.View", "Skep.Wire", "Skep.Work"],
         ["Skep.Leader"] = ["Skep.Cron", "Skep.Docker", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Errands"] = ["Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.State", "Skep.Wire", "Skep.Work"],
-        ["Skep.Dispatch"] = ["Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],
+        ["Skep.Dispatch"] = ["Skep.Docker", "Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Security"] = ["Skep.Leader", "Skep.Rpc", "Skep.State", "Skep.Wire", "Skep.Work"],
         ["Skep.Docker"] = [],
         ["Skep.Cron"] = ["Skep.Docker"],

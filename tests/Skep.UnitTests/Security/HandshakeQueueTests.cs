@@ -24,6 +24,19 @@ public sealed class HandshakeQueueTests
     }
 
     [Fact]
+    public async Task A_connection_that_has_waited_long_comes_after_all_others()
+    {
+        var first = await EnterAsync(Here);
+        await EnterAsync(Here);
+        var late = _queue.EnterLastAsync(TestContext.Current.CancellationToken);
+        var fresh = EnterAsync(There);
+        first.Dispose();
+        Assert.Equal((false, true), (late.IsCompleted, fresh.IsCompleted));
+        (await fresh).Dispose();
+        Assert.True(late.IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public async Task Each_address_has_its_turn_however_many_wait_of_another()
     {
         var first = await EnterAsync(Here);
