@@ -98,9 +98,6 @@ public sealed record NodeArrived(string NodeId, Wire.NodeDescription? Descriptio
 {
     /// <summary>Whether the engine has had a session since it started, so that its containers have kept running.</summary>
     public bool IsResumed { get; init; }
-
-    /// <summary>An engine waits 5 s for its session. After that, the TLS handshake must be paid for again.</summary>
-    public override bool GoesFirst => true;
 }
 
 /// <summary>

@@ -12,19 +12,10 @@ public sealed class InboxTests
     public void A_call_does_not_wait_behind_what_engines_say()
     {
         for (var i = 0; i < 1_000; i++)
-            Add(Report(i));
+            Add(Arrival(i));
         Add(Call("a"));
         Add(Call("b"));
         Assert.Equal(["a", "b", "n0", "n1"], Take(4));
-    }
-
-    [Fact]
-    public void A_new_session_does_not_wait_behind_status_reports()
-    {
-        Add(Report(0));
-        Add(new NodeArrived("n1", null, ""));
-        Assert.True(_inbox.TryTake(out var first));
-        Assert.IsType<NodeArrived>(first.Input);
     }
 
     [Fact]
@@ -33,7 +24,7 @@ public sealed class InboxTests
         for (var i = 0; i < 100; i++)
         {
             Add(Call($"c{i}"));
-            Add(Report(i));
+            Add(Arrival(i));
         }
         var taken = Take(200);
         Assert.Equal(200, taken.Distinct().Count());
@@ -47,7 +38,7 @@ public sealed class InboxTests
     public void It_takes_no_more_than_its_bound_and_nothing_once_closed()
     {
         for (var i = 0; i < Inbox.MaxWaiting; i++)
-            Assert.True(_inbox.TryAdd(new WaitingInput(i % 2 == 0 ? Call("c") : Report(i))));
+            Assert.True(_inbox.TryAdd(new WaitingInput(i % 2 == 0 ? Call("c") : Arrival(i))));
         Assert.False(_inbox.TryAdd(new WaitingInput(Call("c"))));
         Assert.True(_inbox.TryTake(out _));
         Assert.True(_inbox.TryAdd(new WaitingInput(Call("c"))));
@@ -63,7 +54,7 @@ public sealed class InboxTests
         using var soon = new CancellationTokenSource();
         var waiting = _inbox.WaitAsync(soon.Token);
         Assert.False(waiting.IsCompleted);
-        Add(Report(0));
+        Add(Arrival(0));
         await waiting.WaitAsync(TimeSpan.FromSeconds(5));
         await _inbox.WaitAsync(soon.Token); // it still waits to be taken
         Take(1);
@@ -75,7 +66,7 @@ public sealed class InboxTests
 
     private static ControlCall Call(string name) => new(new Wire.GetServiceRequest { ServiceId = name });
 
-    private static TaskStatusReport Report(int i) => new($"n{i}", []);
+    private static NodeArrived Arrival(int i) => new($"n{i}", null, "");
 
     private void Add(Input input) => Assert.True(_inbox.TryAdd(new WaitingInput(input)));
 
@@ -83,7 +74,7 @@ public sealed class InboxTests
     {
         var names = new List<string>();
         while (names.Count < count && _inbox.TryTake(out var waiting))
-            names.Add(waiting.Input is ControlCall { Request: Wire.GetServiceRequest get } ? get.ServiceId : ((TaskStatusReport)waiting.Input).NodeId);
+            names.Add(waiting.Input is ControlCall { Request: Wire.GetServiceRequest get } ? get.ServiceId : ((NodeArrived)waiting.Input).NodeId);
         return names;
     }
 }
