@@ -31,6 +31,13 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
 
     public int Ready => Nodes.Count(node => node.Status.State == "ready");
 
+    /// <summary>The nodes that fell silent together; empty unless Skep's managers pause evictions for them.</summary>
+    public IReadOnlyList<Types.Node> Silent =>
+        !HasStockManagers && Nodes.Where(node => Docker.SilentNodes.Includes(node.Status.State, node.Status.Message)).ToList() is var silent
+            && Docker.SilentNodes.AreMany(silent.Count, NotDown) ? silent : [];
+
+    public int NotDown => Nodes.Count(node => node.Status.State != "down");
+
     public string? Leader => Nodes.FirstOrDefault(node => node.ManagerStatus?.Leader == true)?.Description.Hostname;
 
     /// <summary>Whether some node takes tasks. Otherwise global services want none, and seem to be whole.</summary>
@@ -49,6 +56,7 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
         ["whole"] = IsWhole,
         ["paused"] = IsPaused,
         ["repositories"] = new JsonArray([.. Followed.Select(ToJson)]),
+        ["evictions_paused"] = Silent.Count > 0,
         ["errands"] = new JsonArray([.. errands.Select(errand => (JsonNode)new JsonObject { ["name"] = errand.Name, ["progress"] = errand.Progress, ["failures"] = errand.Failures, ["reason"] = errand.Reason })]),
     };
 

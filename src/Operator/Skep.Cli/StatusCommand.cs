@@ -92,6 +92,12 @@ internal static class StatusCommand
             AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "unreachable manager" : $"{node.Status.State}, {node.Spec.Availability}")}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
+        if (status.Silent is [var first, ..] silent)
+        {
+            AnsiConsole.MarkupLineInterpolated(
+                $"  [yellow]{silent.Count} of {status.NotDown} nodes lost contact with the managers at once.[/] Evictions are paused.");
+            Console.WriteLine($"    To reschedule a node's tasks now: docker node update --availability drain {first.Description.Hostname}");
+        }
         if (status.IsPaused)
         {
             var paused = status.HasStockManagers ? PauseCommands.PausedOnStockUntil : PauseCommands.PausedUntil;

@@ -6,6 +6,8 @@ public static class SilentNodes
     /// <summary>The start of the status message of a node that is not down yet, though it has lost its session.</summary>
     public const string MessagePrefix = "Node moved to \"unknown\" state";
 
+    public static bool Includes(string state, string message) => state == "unknown" && message.StartsWith(MessagePrefix, StringComparison.Ordinal);
+
     /// <summary>At least two, and at least a quarter.</summary>
     public static bool AreMany(int silent, int total) => silent >= 2 && 4 * silent >= total;
 

@@ -60,7 +60,7 @@ internal static class ClusterTroubles
     /// <summary>Skep's managers wait longer for nodes that fall silent together.</summary>
     public static IEnumerable<Trouble> PausedEvictions(IReadOnlyList<NodeRow> nodes)
     {
-        var silent = nodes.Where(node => node.State == "unknown" && node.Message.StartsWith(SilentNodes.MessagePrefix, StringComparison.Ordinal)).ToList();
+        var silent = nodes.Where(node => SilentNodes.Includes(node.State, node.Message)).ToList();
         var total = nodes.Count(node => node.State != "down");
         if (!SilentNodes.AreMany(silent.Count, total))
             yield break;

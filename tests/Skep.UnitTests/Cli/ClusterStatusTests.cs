@@ -12,11 +12,25 @@ public sealed class ClusterStatusTests
          {"Description":{"Hostname":"h1"},"Status":{"State":"ready"},"Spec":{"Availability":"drain"},"ManagerStatus":{"Leader":true,"Reachability":"reachable"}}]
         """);
 
+    [Theory]
+    [InlineData("ready unknown unknown", false, 2)]
+    [InlineData("ready unknown unknown", true, 0)]
+    [InlineData("ready unknown down", false, 0)]
+    public void Evictions_are_paused_for_nodes_that_fell_silent_together(string states, bool isStock, int silent)
+    {
+        var nodes = states.Split(' ').Select(state => new Node
+        {
+            Description = new() { Hostname = "h" },
+            Status = new() { State = state, Message = Skep.Docker.SilentNodes.MessagePrefix },
+        });
+        Assert.Equal(silent, new ClusterStatus(nodes, [], [], Addresses.None) { HasStockManagers = isStock }.Silent.Count);
+    }
+
     [Fact]
     public void Nodes_and_services_are_counted()
     {
         var status = new ClusterStatus(Nodes, DockerObject.List<Service>("""[{"Spec":{"Name":"web"},"ServiceStatus":{"RunningTasks":5,"DesiredTasks":6}}]"""), [new("reporting faults", "", 2, "chat does not answer", null)], Addresses.None);
-        Assert.Equal("""{"nodes":2,"nodes_ready":1,"managers":1,"leader":"h1","services":[{"name":"web","running":5,"desired":6,"addresses":[]}],"whole":false,"paused":false,"repositories":[],"errands":[{"name":"reporting faults","progress":"","failures":2,"reason":"chat does not answer"}]}""", status.ToJson().ToJsonString());
+        Assert.Equal("""{"nodes":2,"nodes_ready":1,"managers":1,"leader":"h1","services":[{"name":"web","running":5,"desired":6,"addresses":[]}],"whole":false,"paused":false,"repositories":[],"evictions_paused":false,"errands":[{"name":"reporting faults","progress":"","failures":2,"reason":"chat does not answer"}]}""", status.ToJson().ToJsonString());
     }
 
     [Fact]
