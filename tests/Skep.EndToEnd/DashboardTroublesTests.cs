@@ -145,6 +145,8 @@ public sealed partial class DashboardTests
             var socket = remedy.StartsWith("on h1", StringComparison.Ordinal) ? Cluster.Hosts.EngineSocket("h1") : Cluster.Peer.Socket(Cluster.Hosts);
             var result = await Cluster.Hosts.Exec("h1", "env", $"DOCKER_HOST={socket}", "sh", "-c", command);
             Assert.True(result.ExitCode == 0, $"{command}: {result.Err}");
+            if (remedy.Contains("on each node", StringComparison.Ordinal))
+                (await Cluster.Hosts.Exec("h2", "sh", "-c", command)).OrFail();
             // Who has the port is known now.
             if (command.StartsWith("docker ps", StringComparison.Ordinal))
                 await Cluster.Engine("h1", $"rm -f {result.Lines[^1].Split(' ')[^1]}");

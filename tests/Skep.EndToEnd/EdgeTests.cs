@@ -83,7 +83,9 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
         {
             for (var i = 0; i < 20; i++)
                 answers.Add(await AskAsync(client, "/v/name"));
-            return renaming.IsCompleted && (await Cluster.Docker("ps -q --filter name=routed_old")).Out.Length == 0;
+            const string Old = "ps -q --filter name=routed_old";
+            return renaming.IsCompleted
+                && (await Task.WhenAll(Cluster.Engine("h1", Old), Cluster.Engine("h2", Old))).All(found => found.Out.Length == 0);
         }, hasEnded => hasEnded);
         (await renaming).OrFail();
         Assert.All(answers, answer => Assert.Equal(HttpStatusCode.OK, answer));
