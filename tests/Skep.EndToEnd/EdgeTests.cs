@@ -83,9 +83,8 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
         {
             for (var i = 0; i < 20; i++)
                 answers.Add(await AskAsync(client, "/v/name"));
-            const string Old = "ps -q --filter name=routed_old";
             return renaming.IsCompleted
-                && (await Task.WhenAll(Cluster.Engine("h1", Old), Cluster.Engine("h2", Old))).All(found => found.Out.Length == 0);
+                && await Cluster.Containers("h1", "routed_old") is [] && await Cluster.Containers("h2", "routed_old") is [];
         }, hasEnded => hasEnded);
         (await renaming).OrFail();
         Assert.All(answers, answer => Assert.Equal(HttpStatusCode.OK, answer));
