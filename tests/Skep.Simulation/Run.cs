@@ -49,6 +49,8 @@ internal sealed class Run(RunOptions options)
         }
         if (options.MovingAgents > 0)
             _world.Loop.Start(new NamespaceClient(_world).RunAsync);
+        if (options.HasAffinity)
+            _world.Loop.Start(new AffinityClient(_world).RunAsync);
         if (options.HasVolumeRecords)
             _world.Loop.Start(new VolumeClient(_world).RunAsync);
         if (options.IsAutomated)

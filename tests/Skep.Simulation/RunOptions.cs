@@ -18,6 +18,12 @@ internal sealed record RunOptions
     /// <summary>Two seeds in three have a service whose volume has a record.</summary>
     public bool HasVolumeRecords => Seams == Seams.None && Seed % 3 != 0;
 
+    /// <summary>One seed in three has two services that must not share a node.</summary>
+    public bool HasAffinity => Seams == Seams.None && Seed % 3 == 0;
+
+    /// <summary>In one seed of five the state counts as large, so that leaders may be silent for longer.</summary>
+    public long BytesPerLeaderTimeout => Seams == Seams.None && Seed % 5 == 0 ? 8 << 10 : long.MaxValue;
+
     /// <summary>API clients, and the service names that they share.</summary>
     public int Clients { get; init; } = 3;
 

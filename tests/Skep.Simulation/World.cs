@@ -19,6 +19,7 @@ internal sealed class World
         Witness = new Witness(this);
         Witness.Invariants.AddRange([new OneTaskPerSlot(), new AddressesGivenOnce(), new PortsPublishedOnce(), new ResourcesFit(), new SubnetsRest(), new NoForeignNode(Faults)]);
         Witness.Invariants.Add(new TasksFollowRecords(Faults));
+        Witness.Invariants.Add(new RivalsStayApart(Faults));
         Witness.Invariants.AddRange([new MovesCostNothing(Faults), new RunsHappenOnce()]);
         Leaders = new OneLeaderPerTerm(this);
         Statuses = new AnsweredStatuses(this);

@@ -144,7 +144,10 @@ public sealed class DispatcherService(IManager manager, NodeSessions sessions, N
         else
             session = await sessions.RegisterAsync(nodeId, request.Description, address, context.CancellationToken, isResumed: request.SessionId.Length > 0);
         if (context is ServerCall { Connection: var connection })
+        {
             session.HasUnread = () => connection.HasUnread;
+            session.Reporter.RoundTrip = connection.RoundTrip;
+        }
         if (reached is not null)
             session.ManagerBeside = (manager.Self.Id, reached.ToString());
         return session;

@@ -9,9 +9,10 @@ public interface ILeaderLink
     Task<LeaderAnswer> SubmitAsync(Input input, CancellationToken cancellation);
 
     /// <summary>Completes when a leader is known or this manager leads.</summary>
+    /// <param name="lane">The lane of the input that was refused.</param>
     /// <param name="patience">The longest time to wait.</param>
     /// <exception cref="ControlException">Unavailable: there was no leader in that time.</exception>
-    Task WaitForLeaderAsync(TimeSpan patience, CancellationToken cancellation);
+    Task WaitForLeaderAsync(InputLane lane, TimeSpan patience, CancellationToken cancellation);
 }
 
 /// <summary>The leader's answer to an input.</summary>

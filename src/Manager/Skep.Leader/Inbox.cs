@@ -2,21 +2,21 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Skep.Leader;
 
-/// <summary>The inputs that wait for the leader's loop, in two queues: API calls and the like go first, reports from nodes and managers follow.</summary>
+/// <summary>The inputs that wait for the leader's loop, in one queue for each <see cref="InputLane"/>.</summary>
 /// <remarks>Thousands of node reports may wait for a new leader. An API call behind them would wait for seconds.</remarks>
 internal sealed class Inbox
 {
     /// <summary>Further inputs are refused, so that a flood cannot use up the memory.</summary>
     public const int MaxWaiting = 100_000;
 
-    /// <summary>After this many inputs of the first queue, the other queue gets a turn: a flood of API calls must not block the nodes.</summary>
-    private const int FirstForOneOther = 16;
+    /// <summary>After this many inputs of one lane, the later lanes get a turn: a flood of API calls must not block the nodes.</summary>
+    private const int MaxInARow = 16;
 
     private readonly Lock _lock = new();
     private readonly Signal _news = new();
-    private readonly Queue<WaitingInput> _first = new();
-    private readonly Queue<WaitingInput> _others = new();
-    private int _inARow;
+    private readonly Queue<WaitingInput>[] _lanes = [.. Enum.GetValues<InputLane>().Select(_ => new Queue<WaitingInput>())];
+    private readonly int[] _inARow = new int[Enum.GetValues<InputLane>().Length];
+    private int _count;
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
@@ -26,7 +26,7 @@ internal sealed class Inbox
         get
         {
             lock (_lock)
-                return _first.Count + _others.Count;
+                return _count;
         }
     }
 
@@ -35,9 +35,10 @@ internal sealed class Inbox
     {
         lock (_lock)
         {
-            if (_isClosed || _first.Count + _others.Count >= MaxWaiting)
+            if (_isClosed || _count >= MaxWaiting)
                 return false;
-            (input.Input.GoesFirst ? _first : _others).Enqueue(input);
+            _lanes[(int)input.Input.Lane].Enqueue(input);
+            _count++;
         }
         _news.Set();
         return true;
@@ -47,13 +48,20 @@ internal sealed class Inbox
     {
         lock (_lock)
         {
-            if ((_inARow < FirstForOneOther || _others.Count == 0) && _first.TryDequeue(out input))
+            var later = _count;
+            for (var lane = 0; lane < _lanes.Length; lane++)
             {
-                _inARow++;
-                return true;
+                later -= _lanes[lane].Count;
+                if ((_inARow[lane] < MaxInARow || later == 0) && _lanes[lane].TryDequeue(out input))
+                {
+                    _inARow[lane] = Math.Min(_inARow[lane] + 1, MaxInARow);
+                    _count--;
+                    return true;
+                }
+                _inARow[lane] = 0;
             }
-            _inARow = 0;
-            return _others.TryDequeue(out input);
+            input = null;
+            return false;
         }
     }
 

@@ -6,10 +6,10 @@ namespace Skep.Leader;
 public abstract record Input
 {
     /// <summary>
-    /// True if the input overtakes the reports of thousands of engines. Few such inputs come at a time, and a caller waits for each. Its sender has already seen the
-    /// effect of everything that the input depends on, so it cannot overtake that.
+    /// An input overtakes those of later lanes. Its sender has already seen the effect of everything that the input
+    /// depends on, so it cannot overtake that.
     /// </summary>
-    public virtual bool GoesFirst => false;
+    public virtual InputLane Lane => InputLane.Reports;
 
     /// <summary>True if the input is about the manager that submits it, which leads or is about to lead. Such an input is never forwarded to another manager.</summary>
     public virtual bool StaysHere => false;
@@ -21,7 +21,7 @@ public abstract record Input<TReply> : Input;
 /// <summary>A write of SwarmKit's control API: the request message decides what is done (CreateServiceRequest, UpdateNodeRequest, …).</summary>
 public sealed record ControlCall(IMessage Request) : Input<IMessage>
 {
-    public override bool GoesFirst => true;
+    public override InputLane Lane => InputLane.Calls;
 }
 
 /// <summary>Creates the cluster: the first input of the first manager. Refused if there is a cluster already.</summary>
@@ -40,7 +40,7 @@ public sealed record InitCluster(Wire.Cluster Cluster, State.Manager Manager) : 
 public sealed record LeadershipBegan(string ManagerId, string Run) : Input<None>
 {
     /// <summary>No other input may come before this one.</summary>
-    public override bool GoesFirst => true;
+    public override InputLane Lane => InputLane.Calls;
 
     public override bool StaysHere => true;
 }
@@ -98,19 +98,24 @@ public sealed record NodeArrived(string NodeId, Wire.NodeDescription? Descriptio
 {
     /// <summary>Whether the engine has had a session since it started, so that its containers have kept running.</summary>
     public bool IsResumed { get; init; }
+
+    public override InputLane Lane => InputLane.Sessions;
 }
 
 /// <summary>
 /// A node that the state shows as UNKNOWN or DOWN still holds its session: its manager was out of reach for a while. Ignored unless that session is the recorded
 /// one. Refused as Unavailable while the leader itself does not reach that manager.
 /// </summary>
-public sealed record NodeHeld(string NodeId, string SessionId) : Input<None>;
+public sealed record NodeHeld(string NodeId, string SessionId) : Input<None>
+{
+    public override InputLane Lane => InputLane.Sessions;
+}
 
 /// <summary>A node's heartbeats stopped, so the node is DOWN. Ignored unless that session is the recorded one and READY.</summary>
 /// <param name="Message">The reason, as docker node inspect shows it.</param>
 public sealed record NodeLost(string NodeId, string SessionId, string Message) : Input<None>
 {
-    /// <summary>Whether many nodes of that manager are silent. The node is then UNKNOWN, and has time to return.</summary>
+    /// <summary>Whether many nodes of that manager are silent or wait for a handshake. The node is then UNKNOWN, and has time to return.</summary>
     public bool IsOneOfMany { get; init; }
 }
 
@@ -123,13 +128,13 @@ public sealed record TaskStatusReports(IReadOnlyList<TaskStatusReport> Reports) 
 /// <summary>An engine starts a container with docker run --network and an overlay network.</summary>
 public sealed record AttachNetwork(string NodeId, Wire.NetworkAttachmentConfig Config, string ContainerId) : Input<string>
 {
-    public override bool GoesFirst => true;
+    public override InputLane Lane => InputLane.Calls;
 }
 
 /// <summary>The container of an attachment is gone.</summary>
 public sealed record DetachNetwork(string NodeId, string AttachmentId) : Input<None>
 {
-    public override bool GoesFirst => true;
+    public override InputLane Lane => InputLane.Calls;
 }
 
 /// <summary>An errand leaves a record for its next run, on whichever manager that is.</summary>

@@ -94,7 +94,7 @@ public sealed class ManagerService(
             catch (LeadershipLostException e) when (!e.OutcomeUnknown && others is not null && time.GetElapsedTime(began) < LeaderPatience)
             {
                 // The input was certainly not done, so the next leader may take it.
-                await others.WaitForLeaderAsync(LeaderPatience - time.GetElapsedTime(began), cancellation);
+                await others.WaitForLeaderAsync(input.Lane, LeaderPatience - time.GetElapsedTime(began), cancellation);
             }
             catch (LeadershipLostException)
             {

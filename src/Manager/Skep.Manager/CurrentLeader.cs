@@ -13,9 +13,13 @@ public sealed class CurrentLeader(ulong self, Func<ulong, ChannelBase?> channelT
     private readonly Lock _lock = new();
     private CancellationTokenSource _leads = NewToken(time);
     private ulong _raftId;
+    private ulong _lastOther;
 
     /// <summary>The Raft id of the leader; 0 when none is known.</summary>
     public ulong RaftId => Volatile.Read(ref _raftId);
+
+    /// <summary>The Raft id of the last leader other than this manager; 0 if there was none.</summary>
+    public ulong LastOther => Volatile.Read(ref _lastOther);
 
     public bool HasLeader => RaftId != 0;
 
@@ -37,6 +41,8 @@ public sealed class CurrentLeader(ulong self, Func<ulong, ChannelBase?> channelT
             former = _leads;
             _leads = NewToken(time);
             Volatile.Write(ref _raftId, raftId);
+            if (raftId != 0 && raftId != self)
+                Volatile.Write(ref _lastOther, raftId);
         }
         former.CancelAfter(AnswerPatience);
     }

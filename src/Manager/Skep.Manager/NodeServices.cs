@@ -34,6 +34,9 @@ public sealed class NodeServices : IAsyncDisposable
 
     public DispatcherService Dispatcher { get; }
 
+    /// <inheritdoc cref="NodeSessions.IsLeaderBehind"/>
+    public bool IsLeaderBehind => _sessions.IsLeaderBehind;
+
     /// <summary>Sends the nodes away, so that the server can close without waiting for their streams.</summary>
     internal void EndStreams()
     {

@@ -15,6 +15,7 @@ internal sealed class RaftCore
     // Set when the connection to the leader breaks, until this member hears from a leader. Other members may not have noticed yet and ignore the pre-vote, so it is
     // repeated soon: it promises nothing, and any answer counts. A real vote has the full time-out, because its answers may be slow.
     private bool _lostLeader;
+    private long _ticks;
 
     public RaftCore(RaftConfig config, RaftLog log, HardState hardState, Membership membership)
     {
@@ -53,13 +54,17 @@ internal sealed class RaftCore
 
     public Outbox Outbox { get; } = new();
 
+    /// <inheritdoc cref="RawNode.LeaderTimeoutFactor"/>
+    public int LeaderTimeoutFactor { get; set; } = 1;
+
     public HardState HardState => new(Term, Vote, Log.Committed);
 
     public SoftState SoftState => new(LeaderId, Role);
 
     public void Tick()
     {
-        _timer.Tick();
+        if (++_ticks % LeaderTimeoutFactor == 0 || LeaderId == NodeId.None)
+            _timer.Tick();
         if (Leader is not null)
         {
             TickLeader(Leader);

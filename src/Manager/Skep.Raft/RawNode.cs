@@ -25,6 +25,16 @@ public sealed class RawNode
         _lastSoftState = _core.SoftState;
     }
 
+    /// <summary>
+    /// Multiplies the time for which a leader and its followers may be silent. Elections are not slowed, nor is the
+    /// reaction to a broken connection. Members may have different factors.
+    /// </summary>
+    public int LeaderTimeoutFactor
+    {
+        get => _core.LeaderTimeoutFactor;
+        set => _core.LeaderTimeoutFactor = Math.Max(1, value);
+    }
+
     /// <summary>Reports that one tick of the caller's clock has passed.</summary>
     public void Tick() => _core.Tick();
 

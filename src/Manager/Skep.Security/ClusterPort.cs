@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -7,6 +6,7 @@ using System.Security.Authentication;
 using Skep.Rpc.Polling;
 using Skep.Rpc.Server;
 using Skep.Wire;
+using Task = System.Threading.Tasks.Task;
 
 namespace Skep.Security;
 
@@ -35,8 +35,7 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     /// </summary>
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Longer than an engine's pause between two attempts.</summary>
-    private static readonly TimeSpan BehindTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How long a handshake may take once it has begun.</summary>
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
@@ -45,13 +44,7 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     private readonly Crowd _shaking = new(MostHandshakes);
     private readonly HandshakeQueue _handshakes = new(HandshakesAtATime);
     private readonly HandshakeQueue _handshakesOfManagers = new(HandshakesAtATime);
-    private long _turnedAwayAt;
-
-    // Linux: getsockopt(IPPROTO_TCP, TCP_INFO) begins with the state of the connection.
-    private const int TcpLevel = 6;
-    private const int TcpInformation = 11;
-    private const int TcpInformationBytes = 8;
-    private const byte TcpEstablished = 1;
+    private readonly LateHandshakes _late = new(TimeProvider.System);
 
     // A TLS record (RFC 8446, section 5.1): its type, a version, and the length of what follows.
     private const byte TlsHandshakeRecord = 0x16;
@@ -62,8 +55,11 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
     /// <summary>Connections from these addresses have a queue of their own, so that Raft does not wait for engines.</summary>
     public Func<IPAddress, bool> IsManagerAddress { get; init; } = _ => false;
 
-    /// <summary>Whether a connection has lately waited in vain for its handshake.</summary>
-    public bool IsBehind => Volatile.Read(ref _turnedAwayAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < BehindTime;
+    /// <summary>While this is true, only handshakes of managers begin. An engine would get no session, and would need another one.</summary>
+    public Func<bool> IsLeaderBehind { get; init; } = () => false;
+
+    /// <inheritdoc cref="LateHandshakes.AreRecent"/>
+    public bool IsBehind => _late.AreRecent;
 
     /// <summary>Does the TLS handshake with a caller. Returns null when the caller is refused, and logs the reason.</summary>
     public async Task<RpcPeer?> AdmitAsync(PolledStream bytes, CancellationToken stopping)
@@ -85,7 +81,10 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
         waiting.Dispose();
         limit.CancelAfter(HandshakeTimeout);
         using var shaking = _shaking.Enter(origin, () => Cancel(limit));
-        return await HandshakeAsync(bytes, address, place, limit.Token).ConfigureAwait(false);
+        var peer = await HandshakeAsync(bytes, address, place, limit.Token).ConfigureAwait(false);
+        if (peer is ClusterPeer { IsStranger: false })
+            _late.NoteAuthenticated(origin);
+        return peer;
     }
 
     /// <summary>Waits until the handshake may begin. A connection joins the queue only when its first TLS record has arrived in full.</summary>
@@ -99,7 +98,8 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
             var place = await QueueAsync(address.Address, origin, cancellation).ConfigureAwait(false);
             // The queue continues on the thread that freed the place. This moves on to the connection's own thread.
             await bytes.TurnAsync();
-            if (!HasGone(bytes.Socket))
+            // A handshake with a client that has given up would be wasted.
+            if (!TcpInfo.IsClosed(bytes.Socket))
                 return place;
             place.Dispose();
         }
@@ -112,20 +112,39 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
 
     private async Task<IDisposable> QueueAsync(IPAddress address, object origin, CancellationToken cancellation)
     {
-        var queue = IsManagerAddress(address) ? _handshakesOfManagers : _handshakes;
+        var isManager = IsManagerAddress(address);
+        var queue = isManager ? _handshakesOfManagers : _handshakes;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var inTime = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(2 * QueueTimeout);
         inTime.CancelAfter(QueueTimeout);
         try
         {
-            return await queue.EnterAsync(origin, inTime.Token).ConfigureAwait(false);
+            var place = await queue.EnterAsync(origin, inTime.Token).ConfigureAwait(false);
+            return isManager ? place : await AwaitLeaderAsync(place, inTime.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            Volatile.Write(ref _turnedAwayAt, Stopwatch.GetTimestamp());
+            _late.NoteLate(origin);
         }
-        return await queue.EnterLastAsync(limit.Token).ConfigureAwait(false);
+        var last = await queue.EnterLastAsync(limit.Token).ConfigureAwait(false);
+        return isManager ? last : await AwaitLeaderAsync(last, limit.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Keeps the place meanwhile, so that the other connections stay in the queue.</summary>
+    private async Task<IDisposable> AwaitLeaderAsync(IDisposable place, CancellationToken cancellation)
+    {
+        try
+        {
+            while (IsLeaderBehind())
+                await Task.Delay(LeaderPoll, cancellation).ConfigureAwait(false);
+            return place;
+        }
+        catch
+        {
+            place.Dispose();
+            throw;
+        }
     }
 
     private async Task<bool> HasSaidHelloAsync(PolledStream bytes, IPEndPoint address, CancellationToken cancellation)
@@ -161,11 +180,18 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
             logger.HandshakeFailed(e, address, e.Message);
             refusals.Connection(address, verdict?.Flaw is { } flaw
                 ? $"its certificate ({verdict.Subject}) is not trusted: {flaw}"
-                : "the TLS handshake failed (TLS 1.2 or newer and HTTP/2 are needed)");
+                : $"the TLS handshake failed ({CauseOf(e)})");
             await tls.DisposeAsync().ConfigureAwait(false);
             return null;
         }
     }
+
+    private static string CauseOf(Exception failure) => failure switch
+    {
+        OperationCanceledException => "it timed out",
+        IOException => "the client closed the connection",
+        _ => "TLS 1.2 or newer and HTTP/2 are needed",
+    };
 
     private CallerLimits LimitsOf(VerifiedPeer? peer) =>
         peer is not { Flaw: null, Identity: { } node } || isLockedOut(node) ? CallerLimits.Stranger
@@ -223,20 +249,6 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
         catch (ObjectDisposedException)
         {
             // The connection was accepted meanwhile, or it is closed.
-        }
-    }
-
-    /// <summary>Whether the client has closed the connection. A handshake with it would be wasted work.</summary>
-    private static bool HasGone(Socket socket)
-    {
-        Span<byte> information = stackalloc byte[TcpInformationBytes];
-        try
-        {
-            return socket.GetRawSocketOption(TcpLevel, TcpInformation, information) > 0 && information[0] != TcpEstablished;
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            return true;
         }
     }
 }

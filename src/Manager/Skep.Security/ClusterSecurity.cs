@@ -22,6 +22,9 @@ public sealed class ClusterSecurity(IManager manager, ManagerCertificate certifi
     /// <inheritdoc cref="ClusterPort.IsBehind"/>
     public bool IsBehind => _port?.IsBehind == true;
 
+    /// <inheritdoc cref="ClusterPort.IsLeaderBehind"/>
+    public Func<bool> IsLeaderBehind { get; init; } = () => false;
+
     /// <summary>The log of refused connections, calls and certificate requests on this port.</summary>
     public RefusalLog Refusals { get; } = new(time, loggers.CreateLogger<RefusalLog>());
 
@@ -44,6 +47,7 @@ public sealed class ClusterSecurity(IManager manager, ManagerCertificate certifi
         var port = _port = new ClusterPort(certificate, _trust, IsLockedOut, Refusals, loggers.CreateLogger<ClusterPort>())
         {
             IsManagerAddress = IsManagerAddress,
+            IsLeaderBehind = IsLeaderBehind,
         };
         var authorization = new CallAuthorization(_trust, manager, isRaftMember, Refusals, loggers.CreateLogger<CallAuthorization>());
         // The server uses real time to find out whether a caller is still connected, because the network knows no other time.

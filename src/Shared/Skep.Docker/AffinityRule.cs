@@ -60,6 +60,10 @@ public sealed partial record AffinityRule(string Kind, string Service, string To
                     throw new FormatException($"the label {name} is invalid: specify true or false");
                 continue;
             }
+            if (name == Label)
+                throw new FormatException($"{Label} needs the kind of rule, as in x-affinity: {{ require: [db] }} or {Label}.require=db");
+            if (value.Count(letter => letter == '[') != value.Count(letter => letter == ']'))
+                throw new FormatException($"the label {name} is invalid: a bracket is not closed");
             var kind = Array.Find(s_kinds, known => name == $"{Label}.{known}") ?? throw new FormatException(
                 $"unknown label {name}: \"{Label}.\" must be followed by one of {string.Join(", ", s_kinds)}, data");
             // Compose writes a list as JSON.
@@ -70,6 +74,11 @@ public sealed partial record AffinityRule(string Kind, string Service, string To
             throw new FormatException($"a service can have {MaxRules} affinity rules, not {rules.Count}");
         if (rules.Count > 0 && isGlobal)
             throw new FormatException($"a global service cannot have {Label}.{rules[0].Kind}. Put the rule on the other service");
+        foreach (var rule in rules)
+        {
+            if (rules.Find(rule.Contradicts) is { } other)
+                throw new FormatException($"{rule} contradicts {other}. Remove one of them");
+        }
         return [.. rules.Distinct()];
     }
 
@@ -87,6 +96,10 @@ public sealed partial record AffinityRule(string Kind, string Service, string To
 
     /// <summary>As it is written, such as skep.affinity.require=db:site.</summary>
     public override string ToString() => $"{Label}.{Kind}={Service}{(Topology.Length > 0 ? $":{Topology}" : "")}";
+
+    /// <summary>Tasks on one node also share every label.</summary>
+    private bool Contradicts(AffinityRule other) =>
+        Kind == Require && other.Kind == Forbid && Service == other.Service && (Topology.Length == 0 || Topology == other.Topology);
 
     private static AffinityRule ParseEntry(string kind, string entry)
     {

@@ -51,6 +51,7 @@ public abstract partial class ClusterPicture
             task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceTroubles.Standing(service, newest) : standing,
             .. paused,
             .. ServiceTroubles.Of(about),
+            .. ServiceTroubles.OnSilentNodes(about),
             .. task.Length > 0 ? [] : PlacementOf(serviceId),
             .. task.Length > 0 ? [] : _addresses.Value.Troubles.Where(trouble => trouble.Id == serviceId),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf).Where(trouble => about.Groups.Any(group => group.Error.StartsWith(FullNetworks.ReasonOf(trouble.Name), StringComparison.Ordinal))),

@@ -67,7 +67,7 @@ internal static class ClusterTroubles
         yield return new(SilentNodes.AreMost(silent.Count, total) ? "critical" : "warning", "node", "", "",
             string.Create(CultureInfo.InvariantCulture, $"{silent.Count} of {total} nodes lost contact with the managers at once: "
                 + $"{ServiceTroubles.Names([.. silent.Select(node => node.Name)])}. Evictions are paused while they reconnect."),
-            "check the network to the managers. To reschedule a node's tasks now: "
+            "check the network to the managers. If a node is gone for good, drain it, such as: "
             + $"`docker node update --availability drain {CommandName(nodes, silent[0])}`", Since: silent.Min(node => node.Since));
     }
 

@@ -30,6 +30,23 @@ public static class ServiceTroubles
         return troubles;
     }
 
+    /// <summary>Tasks count as running until their node is down.</summary>
+    public static IEnumerable<Trouble> OnSilentNodes(ServiceCase about)
+    {
+        ArgumentNullException.ThrowIfNull(about);
+        var silent = about.Nodes.Where(node => Docker.SilentNodes.Includes(node.State, node.Message)).Select(node => node.Id).ToHashSet();
+        if (silent.Count == 0)
+            yield break;
+        var nodes = about.Tasks().Where(task => task is { State: "running", DesiredState: "running" } && silent.Contains(task.NodeId))
+            .Select(task => task.Node).ToHashSet();
+        if (nodes.Count > 0)
+        {
+            yield return about.Trouble(
+                $"Its tasks on {Names(nodes)} may have stopped: the managers have lost contact, and wait before they reschedule them.",
+                "`skep status` shows the nodes");
+        }
+    }
+
     /// <summary>How the service stands, in one sentence: the beginning of every answer.</summary>
     public static Trouble Standing(ServiceRow service)
     {

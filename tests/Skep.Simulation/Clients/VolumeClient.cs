@@ -1,7 +1,5 @@
 using Google.Protobuf;
 using Skep.Docker;
-using Skep.Leader;
-using Skep.Simulation.Engine;
 using Skep.State;
 
 namespace Skep.Simulation.Clients;
@@ -26,25 +24,7 @@ internal sealed class VolumeClient(World world)
         service.Spec.Annotations.Name == Service && NodeIn(state.Configs.ByName(s_config)) is { } node
         && state.Nodes.GetValueOrDefault(node)?.Spec.Availability != Wire.NodeSpec.Types.Availability.Active;
 
-    public async Task RunAsync()
-    {
-        while (true)
-        {
-            await world.Loop.Delay(TimeSpan.FromSeconds(12) * _random.NextDouble());
-            if (world.ClientsRest || world.Managers[_random.Next(world.Managers.Count)] is not { Process: { } process } host)
-                continue;
-            var (request, connection) = (process.Store.Read(Next), world.Connect(Number, host, process));
-            try
-            {
-                await connection.CallAsync(_ => process.Service.SubmitAsync(new ControlCall(request), CancellationToken.None), TimeSpan.FromSeconds(15));
-            }
-            catch (Exception e) when (e is ConnectionLostException or ControlException { Error: not ControlError.Internal })
-            {
-                world.Trace.Note($"volumes: {e.Message}");
-            }
-            connection.Break();
-        }
-    }
+    public Task RunAsync() => RandomRequests.RunAsync(world, Number, "volumes", _random, Next);
 
     private IMessage Next(ClusterState state)
     {

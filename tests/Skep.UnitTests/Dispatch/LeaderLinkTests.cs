@@ -13,9 +13,10 @@ public sealed class LeaderLinkTests : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly FarLeader _leader = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly LeaderLink _link;
 
-    public LeaderLinkTests() => _link = new LeaderLink(new Locator(_leader), new FakeTimeProvider(), NullLogger<LeaderLink>.Instance);
+    public LeaderLinkTests() => _link = new LeaderLink(new Locator(_leader), _time, NullLogger<LeaderLink>.Instance);
 
     [Fact]
     public async Task An_api_call_is_answered_while_thousands_of_nodes_words_are_not()
@@ -28,6 +29,30 @@ public sealed class LeaderLinkTests : IAsyncDisposable
         Assert.DoesNotContain(arrivals, arrival => arrival.IsCompleted);
         _leader.AnswerAll();
         await Task.WhenAll(arrivals).WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task A_registration_does_not_wait_for_reports()
+    {
+        _leader.Holds = input => input is NodeLost;
+        var reports = Enumerable.Range(0, 20_000).Select(i => _link.SubmitAsync(new NodeLost($"n{i}", "", ""), CancellationToken.None)).ToList();
+        await Eventually.EqualAsync(16, () => _leader.Held);
+        await _link.SubmitAsync(new NodeArrived("n", null, ""), CancellationToken.None).WaitAsync(Patience);
+        Assert.DoesNotContain(reports, report => report.IsCompleted);
+        _leader.AnswerAll();
+        await Task.WhenAll(reports).WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task Refused_reports_are_repeated_later_than_calls()
+    {
+        var call = _link.WaitForLeaderAsync(InputLane.Calls, Patience, CancellationToken.None);
+        var report = _link.WaitForLeaderAsync(InputLane.Reports, Patience, CancellationToken.None);
+        _time.Advance(TimeSpan.FromMilliseconds(400));
+        await call.WaitAsync(Patience);
+        Assert.False(report.IsCompleted);
+        _time.Advance(TimeSpan.FromMilliseconds(100));
+        await report.WaitAsync(Patience);
     }
 
     public async ValueTask DisposeAsync() => await _link.DisposeAsync();
@@ -45,6 +70,8 @@ public sealed class LeaderLinkTests : IAsyncDisposable
         private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _held;
 
+        public Predicate<Input> Holds { get; set; } = input => input is NodeArrived;
+
         public int Held => Volatile.Read(ref _held);
 
         public void AnswerAll() => _answered.SetResult();
@@ -54,7 +81,7 @@ public sealed class LeaderLinkTests : IAsyncDisposable
         private async Task<SubmitReply> AnswerAsync(SubmitRequest request)
         {
             var inputs = request.Inputs.Select(InputCodec.Decode).ToList();
-            if (inputs.Exists(input => input is NodeArrived) && !_answered.Task.IsCompleted)
+            if (inputs.Exists(Holds) && !_answered.Task.IsCompleted)
             {
                 Interlocked.Increment(ref _held);
                 await _answered.Task;

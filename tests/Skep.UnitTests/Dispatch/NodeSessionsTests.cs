@@ -71,6 +71,23 @@ public sealed class NodeSessionsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_leader_is_behind_while_many_registrations_wait_for_it()
+    {
+        var nodes = Enumerable.Range(0, new DispatchOptions().MaxWaitingRegistrations).Select(number => $"n{number}").ToList();
+        foreach (var node in nodes)
+            await JoinAsync(node);
+        var answer = new TaskCompletionSource();
+        _manager.WayBack = _ => answer.Task;
+        var waiting = nodes.Skip(1).Select(RegisterAsync).ToList();
+        Assert.False(_sessions.IsLeaderBehind);
+        waiting.Add(RegisterAsync(nodes[0]));
+        Assert.True(_sessions.IsLeaderBehind);
+        answer.SetResult();
+        await Task.WhenAll(waiting);
+        Assert.False(_sessions.IsLeaderBehind);
+    }
+
+    [Fact]
     public async Task A_second_registration_ends_the_first_session()
     {
         await JoinAsync("n1");

@@ -25,6 +25,21 @@ public sealed class ReportThrottleTests : IDisposable
         Assert.False(_throttle.WaitAsync(new ReportThrottle.Reporter(), isUrgent: false).IsCompleted);
     }
 
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(4, 4)]
+    [InlineData(60, 32)]
+    [InlineData(5000, 128)]
+    public void The_more_distant_engines_are_the_more_report_at_a_time(int milliseconds, int admitted)
+    {
+        var calls = Enumerable.Range(0, 1000)
+            .Select(_ => _throttle.WaitAsync(new() { RoundTrip = TimeSpan.FromMilliseconds(milliseconds) }, isUrgent: false)).ToList();
+        Assert.Equal(admitted, calls.Count(call => call.IsCompleted));
+        _time.Advance(Patience / 2);
+        _time.Advance(Patience / 2);
+        Assert.Equal(2 * admitted, calls.Count(call => call.IsCompleted));
+    }
+
     [Fact]
     public void After_its_calls_an_engine_leaves_its_place_to_the_one_that_waits_longest()
     {

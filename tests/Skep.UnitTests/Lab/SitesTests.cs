@@ -44,8 +44,8 @@ public sealed class SitesTests
     public void The_planner_predicts_an_election_only_when_the_leader_is_lost()
     {
         var prediction = new SitePrediction(SiteLayout.Spread(s_map, 3, 0), DiskSync.Exactly(TimeSpan.FromMilliseconds(1)), 1);
-        Assert.InRange(prediction.Write(0, null)!.Value.TotalMilliseconds, 9, 10);
-        Assert.InRange(prediction.Recovery(0, 1)!.Value.TotalMilliseconds, 85, 90);
+        Assert.InRange(prediction.Write(0, null)!.Value.TotalMilliseconds, 2 * 9, 2 * 10);
+        Assert.InRange(prediction.Recovery(0, 1)!.Value.TotalMilliseconds, 2 * 85, 2 * 90);
         // An election timeout of 1 to 2 s, and three round trips.
         Assert.InRange(prediction.Recovery(0, 0)!.Value.TotalSeconds, 1.1, 2.3);
     }

@@ -140,7 +140,7 @@ public sealed class ForwardingTests : IAsyncDisposable
                 : new LeaderAnswer(value, Leader.Store.Read(state => state.Version));
         }
 
-        public async Task WaitForLeaderAsync(TimeSpan patience, CancellationToken cancellation)
+        public async Task WaitForLeaderAsync(InputLane lane, TimeSpan patience, CancellationToken cancellation)
         {
             if (Impatient)
                 throw ManagerService.NoLeader();

@@ -35,6 +35,19 @@ public sealed class InboxTests
     }
 
     [Fact]
+    public void Registrations_come_between_calls_and_reports_and_starve_neither()
+    {
+        for (var i = 0; i < 100; i++)
+        {
+            Add(new TaskStatusReport($"r{i}", []));
+            Add(Arrival(i));
+        }
+        Add(Call("a"));
+        Assert.Equal(["a", .. Enumerable.Range(0, 16).Select(i => $"n{i}"), "r0", "n16"], Take(19));
+        Assert.Equal(201 - 19, Take(201).Count);
+    }
+
+    [Fact]
     public void It_takes_no_more_than_its_bound_and_nothing_once_closed()
     {
         for (var i = 0; i < Inbox.MaxWaiting; i++)
@@ -74,7 +87,14 @@ public sealed class InboxTests
     {
         var names = new List<string>();
         while (names.Count < count && _inbox.TryTake(out var waiting))
-            names.Add(waiting.Input is ControlCall { Request: Wire.GetServiceRequest get } ? get.ServiceId : ((NodeArrived)waiting.Input).NodeId);
+        {
+            names.Add(waiting.Input switch
+            {
+                ControlCall { Request: Wire.GetServiceRequest get } => get.ServiceId,
+                TaskStatusReport report => report.NodeId,
+                _ => ((NodeArrived)waiting.Input).NodeId,
+            });
+        }
         return names;
     }
 }

@@ -8,6 +8,14 @@ public class ElectionTests
 {
     private static RaftConfig WithoutPreVote(RaftConfig config) => config with { PreVote = false, CheckQuorum = false };
 
+    private static Cluster LedWithFactor(int factor)
+    {
+        var cluster = Cluster.Led(3);
+        foreach (var member in cluster.Members)
+            member.Node.LeaderTimeoutFactor = factor;
+        return cluster;
+    }
+
     [Fact]
     public void A_candidate_with_a_majority_leads_and_begins_its_term_with_an_empty_entry()
     {
@@ -42,6 +50,29 @@ public class ElectionTests
         Assert.Null(cluster.Leader);
         cluster.Pass(30);
         Assert.NotNull(cluster.Leader);
+    }
+
+    [Fact]
+    public void A_larger_timeout_factor_keeps_a_silent_leader_for_longer()
+    {
+        var cluster = LedWithFactor(4);
+        cluster.Isolate(1);
+        cluster.Pass(35);
+        Assert.All(cluster.Members, member => Assert.Equal(1UL, member.LeaderId));
+        cluster.Pass(90);
+        Assert.InRange(cluster[2].LeaderId, 2UL, 3UL);
+        Assert.NotEqual(Role.Leader, cluster[1].Role);
+    }
+
+    [Fact]
+    public void The_timeout_factor_does_not_delay_an_election_after_a_broken_connection()
+    {
+        var cluster = LedWithFactor(100);
+        cluster.Isolate(1);
+        cluster[2].Node.ReportUnreachable(1);
+        cluster[3].Node.ReportUnreachable(1);
+        cluster.Pass(30);
+        Assert.InRange(cluster[2].LeaderId, 2UL, 3UL);
     }
 
     [Fact]

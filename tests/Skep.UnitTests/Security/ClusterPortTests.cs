@@ -32,6 +32,25 @@ public class ClusterPortTests
     }
 
     [Fact]
+    public async Task No_handshake_begins_while_the_leader_is_behind()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        async Task ShakeAsync()
+        {
+            using var socket = new TcpClient(new System.Net.IPEndPoint(System.Net.IPAddress.Parse("127.0.0.9"), 0));
+            await socket.ConnectAsync(cluster.EndPoint);
+            await using var tls = new SslStream(socket.GetStream(), false, static (_, certificate, _, _) => certificate is not null);
+            await tls.AuthenticateAsClientAsync("swarm-manager");
+        }
+
+        cluster.IsLeaderBehind = true;
+        // More than there are places: each must be given back.
+        await Task.WhenAll(Enumerable.Range(0, 3 * Environment.ProcessorCount).Select(_ => Assert.ThrowsAsync<IOException>(ShakeAsync)));
+        cluster.IsLeaderBehind = false;
+        await ShakeAsync();
+    }
+
+    [Fact]
     public async Task TLS_1_1_is_refused()
     {
         await using var cluster = await TestCluster.StartAsync();

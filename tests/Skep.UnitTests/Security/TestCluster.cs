@@ -41,7 +41,10 @@ internal sealed class TestCluster : IAsyncDisposable
         _rootChange = new RootChange(Certificate, Time, Logger<RootChange>());
 
         _loggers = LoggerFactory.Create(logging => logging.AddProvider(Log).SetMinimumLevel(LogLevel.Information));
-        _security = new ClusterSecurity(Manager, Certificate, id => RaftMembers.Contains(id), Time, _loggers);
+        _security = new ClusterSecurity(Manager, Certificate, id => RaftMembers.Contains(id), Time, _loggers)
+        {
+            IsLeaderBehind = () => IsLeaderBehind,
+        };
         _server = _security.Serve(new IPEndPoint(IPAddress.Loopback, 0), _security.AddTo(new MethodTable())
             .Add(binder => Wire.Dispatcher.BindService(binder, new EchoDispatcher()), MaxMessageBytes)
             .Add(binder => Wire.Control.BindService(binder, new EmptyControl()), MaxMessageBytes)
@@ -60,6 +63,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>The Raft group as applied here.</summary>
     public HashSet<ulong> RaftMembers { get; } = [1];
+
+    public bool IsLeaderBehind { get; set; }
 
     /// <summary>What a read barrier waits for.</summary>
     public Func<Task> CatchUp { get; set; } = () => Task.CompletedTask;

@@ -55,18 +55,21 @@ internal sealed class ManagerConnection : IDisposable
         string address, SslClientAuthenticationOptions tls, CancellationToken cancellation, IPAddress? from = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ClusterChannel.ConnectTimeout);
         Socket? socket = null;
         SslStream? stream = null;
         try
         {
+            using var turn = await HelloTurn.WaitAsync(cancellation).ConfigureAwait(false);
+            limit.CancelAfter(ClusterChannel.ConnectTimeout);
             var uri = new Uri("tcp://" + address);
             tls.TargetHost ??= uri.IdnHost;
             var addresses = await Dns.GetHostAddressesAsync(uri.IdnHost, limit.Token).ConfigureAwait(false);
             var bytes = await ConnectAsync(addresses, uri.Port, limit.Token, from).ConfigureAwait(false);
             socket = bytes.Socket;
             stream = new SslStream(bytes, leaveInnerStreamOpen: false);
-            await stream.AuthenticateAsClientAsync(tls, limit.Token).ConfigureAwait(false);
+            var handshake = stream.AuthenticateAsClientAsync(tls, limit.Token);
+            turn.Dispose();
+            await handshake.ConfigureAwait(false);
             // Real engines have a machine each, so the handshakes of some do not delay the reports of others.
             bytes.MoveTo(Pollers.Common);
             var connection = new ManagerConnection(bytes, stream, address);

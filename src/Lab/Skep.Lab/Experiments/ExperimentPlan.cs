@@ -56,7 +56,7 @@ internal sealed record ExperimentPlan
         new()
         {
             Name = "c2m", Nodes = 6100, Tasks = 2_000_000, Managers = 3, KillsLeader = true, Sites = SiteLayout.TenSites(3, 0),
-            TimeLimit = TimeSpan.FromMinutes(30),
+            TimeLimit = TimeSpan.FromMinutes(45),
         },
         new() { Name = "networks", Nodes = 500, Tasks = 4000, Managers = 1, Networks = 2000 },
     ];

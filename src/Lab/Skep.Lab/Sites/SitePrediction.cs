@@ -13,7 +13,8 @@ internal sealed class SitePrediction(SiteLayout layout, DiskSync disk, int seed)
     public bool HasQuorum(int? lost) =>
         layout.Managers.Managers - (lost is { } site ? layout.Managers.ManagersPerSite[site] : 0) >= layout.Managers.Majority;
 
-    public TimeSpan? Write(int leader, int? lost) => CommitSimulation.Run(Conditions(leader, lost))?.P50;
+    /// <summary>Two round trips to a majority: a read barrier, and the commit.</summary>
+    public TimeSpan? Write(int leader, int? lost) => 2 * CommitSimulation.Run(Conditions(leader, lost))?.P50;
 
     /// <param name="leader">The leader's site before the loss.</param>
     public TimeSpan? Recovery(int leader, int lost) => leader == lost ? CommitSimulation.Failover(Conditions(leader, null)) : Write(leader, lost);

@@ -32,7 +32,10 @@ internal sealed class ClusterServer : IAsyncDisposable
         var manager = member.Service;
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
         _logs = new LogBroker(manager.Store, options, time, new Random(random.Next()), peers, loggers.CreateLogger<LogBroker>());
-        _security = new ClusterSecurity(manager, certificate, id => replica.Membership.Contains(id), time, loggers);
+        _security = new ClusterSecurity(manager, certificate, id => replica.Membership.Contains(id), time, loggers)
+        {
+            IsLeaderBehind = () => member.Nodes.IsLeaderBehind,
+        };
         var methods = _security.AddTo(new MethodTable())
             .Add(binder => DispatcherBase.BindService(binder, member.Nodes.Dispatcher), MaxMessageBytes)
             .Add(binder => Wire.ResourceAllocator.BindService(binder, new ResourceAllocatorService(manager, time, loggers.CreateLogger<ResourceAllocatorService>())), MaxMessageBytes)

@@ -1,21 +1,20 @@
 namespace Skep.Dispatch.Leader;
 
-/// <summary>Sends inputs to the leader in two lanes. A call is answered as a whole, so an urgent input must not share one with a thousand others.</summary>
+/// <summary>Sends inputs to the leader in separate lanes. A call is answered as a whole, so an urgent input must not share one with a thousand others.</summary>
 public sealed class LeaderLink(ILeaderLocator locator, TimeProvider time, ILogger<LeaderLink> logger) : ILeaderLink, IAsyncDisposable
 {
     private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(20);
 
-    private readonly LeaderLane _first = new(locator, time, logger);
-    private readonly LeaderLane _others = new(locator, time, logger);
+    private readonly LeaderLane[] _lanes = [.. Enum.GetValues<InputLane>().Select(_ => new LeaderLane(locator, time, logger))];
     private volatile bool _closing;
 
     public Task<LeaderAnswer> SubmitAsync(Input input, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(input);
-        return (input.GoesFirst ? _first : _others).SubmitAsync(input, cancellation);
+        return _lanes[(int)input.Lane].SubmitAsync(input, cancellation);
     }
 
-    public async Task WaitForLeaderAsync(TimeSpan patience, CancellationToken cancellation)
+    public async Task WaitForLeaderAsync(InputLane lane, TimeSpan patience, CancellationToken cancellation)
     {
         var began = time.GetTimestamp();
         while (!locator.HasLeader)
@@ -25,13 +24,21 @@ public sealed class LeaderLink(ILeaderLocator locator, TimeProvider time, ILogge
             await Task.Delay(LeaderPoll, time, cancellation);
         }
         // The leader is known, but may not work yet. Without this pause, a caller whose input is refused at once would try again in a tight loop.
-        await Task.Delay(LeaderPoll, time, cancellation);
+        await Task.Delay(RetryPause(lane), time, cancellation);
     }
 
     public async ValueTask DisposeAsync()
     {
         _closing = true;
-        await _first.DisposeAsync();
-        await _others.DisposeAsync();
+        foreach (var lane in _lanes)
+            await lane.DisposeAsync();
     }
+
+    /// <summary>A new leader with millions of tasks needs its CPU to start its term, not to refuse megabytes of reports.</summary>
+    private static TimeSpan RetryPause(InputLane lane) => lane switch
+    {
+        InputLane.Calls => LeaderPoll,
+        InputLane.Sessions => TimeSpan.FromMilliseconds(100),
+        _ => TimeSpan.FromMilliseconds(500),
+    };
 }

@@ -23,6 +23,7 @@ public sealed class NodeSessions : IDisposable
     private readonly ILogger<NodeSessions> _logger;
     private readonly IDisposable _subscription;
     private readonly SilenceCount _silent;
+    private int _arriving;
 
     /// <param name="random">Makes jitter and session ids. It is used under a lock.</param>
     public NodeSessions(IManager manager, DispatchOptions options, TimeProvider time, Random random, ILogger<NodeSessions> logger)
@@ -39,6 +40,9 @@ public sealed class NodeSessions : IDisposable
 
     /// <summary>Whether connections wait for this manager, so that a silent node may be trying to reconnect.</summary>
     public Func<bool> IsBehind { get; init; } = () => false;
+
+    /// <summary>Whether so many registrations wait for the leader that one more would probably time out.</summary>
+    public bool IsLeaderBehind => Volatile.Read(ref _arriving) >= _options.MaxWaitingRegistrations;
 
     public int Count => _sessions.Count;
 
@@ -84,11 +88,19 @@ public sealed class NodeSessions : IDisposable
     }
 
     /// <summary>Tells the leader that a node has opened a session, or its stream again. The node's description (labels, plugins) may have changed.</summary>
-    public Task ArriveAsync(
+    public async Task ArriveAsync(
         string nodeId, string sessionId, Wire.NodeDescription? description, string address, bool isResumed, CancellationToken cancellation)
     {
         var arrived = new NodeArrived(nodeId, description, address, _manager.Self.Run, sessionId) { IsResumed = isResumed };
-        return _manager.SubmitAsync(arrived, cancellation).OrRefusalAsync();
+        Interlocked.Increment(ref _arriving);
+        try
+        {
+            await _manager.SubmitAsync(arrived, cancellation).OrRefusalAsync();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _arriving);
+        }
     }
 
     /// <summary>The node's present session.</summary>
@@ -227,7 +239,10 @@ public sealed class NodeSessions : IDisposable
     {
         bool Needed(ClusterState state) => IsRecorded(state, nodeId, sessionId) && IsReady(state, nodeId);
         if (_manager.Store.Read(Needed))
-            await RepeatAsync(new NodeLost(nodeId, sessionId, "heartbeat failure") { IsOneOfMany = _silent.AreMany() }, Needed);
+        {
+            var isOneOfMany = IsBehind() || _silent.AreMany();
+            await RepeatAsync(new NodeLost(nodeId, sessionId, "heartbeat failure") { IsOneOfMany = isOneOfMany }, Needed);
+        }
     }
 
     /// <summary>Tells the leader, which doubts a node, that the node's session lives here. The leader may have lost sight of this manager for a while.</summary>

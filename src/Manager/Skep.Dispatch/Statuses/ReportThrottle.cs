@@ -20,6 +20,12 @@ internal sealed class ReportThrottle : IDisposable
     /// <summary>The usual gap grows or shrinks by this factor with each gap that is longer or shorter, so it stays near the median.</summary>
     private const double Step = 1.05;
 
+    /// <summary>Places are counted in shares, because a distant engine needs only a part of one.</summary>
+    private const int SharesPerPlace = 64;
+
+    /// <summary>An engine with this round-trip time takes half a place. Its calls are on the network most of the time.</summary>
+    private static readonly TimeSpan HalfPlaceRoundTrip = TimeSpan.FromMilliseconds(4);
+
     private static readonly TimeSpan ShortestGap = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan LongestGap = TimeSpan.FromMilliseconds(250);
 
@@ -31,7 +37,7 @@ internal sealed class ReportThrottle : IDisposable
     private readonly Func<bool> _hasTimeToSpare;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private int _free;
+    private int _free; // in shares; the last admission may take more than are free
     private TimeSpan _gap = TimeSpan.FromMilliseconds(5); // usual time from an answer to the engine's next call
     private long _spareAsked;
     private int _spare;
@@ -43,7 +49,7 @@ internal sealed class ReportThrottle : IDisposable
     /// <param name="hasTimeToSpare">Whether, since the last call, the machine was idle for a part of the time, or busy only with other programs.</param>
     public ReportThrottle(int places, int callsInARow, Func<bool> hasTimeToSpare, TimeProvider time)
     {
-        (_places, _free, _callsInARow, _hasTimeToSpare, _time) = (places, places, callsInARow, hasTimeToSpare, time);
+        (_places, _free, _callsInARow, _hasTimeToSpare, _time) = (places, places * SharesPerPlace, callsInARow, hasTimeToSpare, time);
         _timer = time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -100,8 +106,7 @@ internal sealed class ReportThrottle : IDisposable
             NoteCall(reporter);
             return true;
         }
-        reporter.CalledAt = null;
-        _free++;
+        Dismiss(reporter);
         return false;
     }
 
@@ -127,7 +132,10 @@ internal sealed class ReportThrottle : IDisposable
     {
         // An engine may have two calls under way, perhaps on an old and a new connection, and may be admitted already. It has only one place.
         if (reporter.CalledAt is null)
-            _free--;
+        {
+            reporter.Shares = (int)Math.Ceiling(SharesPerPlace / (1 + (reporter.RoundTrip / HalfPlaceRoundTrip)));
+            _free -= reporter.Shares;
+        }
         reporter.CallsLeft = _callsInARow;
         NoteCall(reporter);
     }
@@ -163,8 +171,23 @@ internal sealed class ReportThrottle : IDisposable
     {
         if (MostSilent() is not { } reporter)
             return false;
+        Dismiss(reporter);
+        return true;
+    }
+
+    private void Dismiss(Reporter reporter)
+    {
         reporter.CalledAt = null;
-        _free++;
+        _free += reporter.Shares;
+    }
+
+    private bool MakeRoom()
+    {
+        while (_free <= 0)
+        {
+            if (!DismissMostSilent())
+                return false;
+        }
         return true;
     }
 
@@ -200,14 +223,14 @@ internal sealed class ReportThrottle : IDisposable
             if (!_isLooking || _isOver)
                 return;
             DismissSilent();
-            var wanted = _free;
+            var wanted = 0;
             if (_time.GetElapsedTime(_spareAsked) >= SpareInterval)
             {
                 _spare = _hasTimeToSpare() ? Math.Max(_places, Math.Min(2 * _spare, _waiting.Count)) : 0;
                 _spareAsked = _time.GetTimestamp();
-                wanted = Math.Max(wanted, _spare);
+                wanted = _spare;
             }
-            while (answers.Count < wanted && (_free > 0 || DismissMostSilent()) && AdmitNext() is { } next)
+            while ((_free > 0 || (answers.Count < wanted && MakeRoom())) && AdmitNext() is { } next)
                 answers.Add(next);
             _isLooking = _waiting.Count > 0;
             if (_isLooking)
@@ -220,6 +243,12 @@ internal sealed class ReportThrottle : IDisposable
     /// <summary>What the throttle knows of an engine's session.</summary>
     public sealed class Reporter
     {
+        /// <summary>The network's round-trip time to the engine.</summary>
+        public TimeSpan RoundTrip { get; set; }
+
+        /// <summary>How much of a place the engine takes while it is admitted.</summary>
+        internal int Shares { get; set; }
+
         /// <summary>The timestamp of the last call while the engine is admitted; else null.</summary>
         internal long? CalledAt { get; set; }
 

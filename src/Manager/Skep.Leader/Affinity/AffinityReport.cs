@@ -16,6 +16,7 @@ public sealed record AffinityReport(string Text, string Remedy)
         var name = service.Spec.Annotations.Name;
         var tasks = state.Tasks.OfService(service.Id).Where(task => TaskDomains.IsPlaced(task) && state.Nodes.ContainsKey(task.NodeId)).ToList();
         var written = AffinityRule.Of(service.Spec.Annotations.Labels);
+        var moves = new Lazy<IReadOnlyList<PlannedMove>>(() => RebalancePlan.Of(state, [service], new Dictionary<string, Amount>()));
         var reports = affinity.Links.Where(link => affinity.IsOwn(link) && written.Contains(link.Rule)).Select(OfRule).ToList();
         if (affinity.Data is { } data)
         {
@@ -30,6 +31,8 @@ public sealed record AffinityReport(string Text, string Remedy)
             var rule = link.Rule;
             if (link.Target is not { } target)
                 return new($"{name} has the rule {rule}, but there is no such service.", $"create {rule.Service}, or change the rule");
+            if (!state.Nodes.Values.Any(node => TaskDomains.DomainOf(rule, node) is not null))
+                return new($"{name} has the rule {rule}, but no node has the label {rule.Topology}.", "label the nodes, or change the rule");
             var verb = rule.Kind switch
             {
                 AffinityRule.Require => "must",
@@ -43,13 +46,17 @@ public sealed record AffinityReport(string Text, string Remedy)
 
         AffinityReport Count(string wish, Func<Node, bool> isMet, string otherRemedy = "")
         {
-            var met = tasks.Count(task => affinity.Without([task], () => isMet(state.Nodes[task.NodeId])));
+            bool IsMetOn(TaskRecord task, string nodeId) => affinity.Without([task], () => isMet(state.Nodes[nodeId]));
+            var met = tasks.Count(task => IsMetOn(task, task.NodeId));
             var text = tasks.Count == 0 ? $"{wish}." : FormattableString.Invariant($"{wish}: met by {met} of {tasks.Count} tasks.");
             if (met == tasks.Count)
                 return new(text, "");
-            return new(text, (Movability.Obstacle(state, service) is { } obstacle
-                ? $"its tasks are not moved, because {obstacle}"
-                : $"`skep cluster rebalance {name}` moves the others, if a node has room") + otherRemedy);
+            if (Movability.Obstacle(state, service) is { } obstacle)
+                return new(text, $"its tasks are not moved, because {obstacle}{otherRemedy}");
+            var canMove = moves.Value.Any(move => !IsMetOn(move.Task, move.Task.NodeId) && IsMetOn(move.Task, move.NodeId));
+            return new(text, (canMove
+                ? $"`skep cluster rebalance {name}` moves the others"
+                : "no better node can take the others: check its constraints, its other rules, and the room on the nodes") + otherRemedy);
         }
     }
 

@@ -105,11 +105,16 @@ internal static class NodeInputs
         if (!turn.State.Nodes.TryGetValue(lost.NodeId, out var node) || node.Status?.State != Wire.NodeStatus.Types.State.Ready
             || (turn.State.Sessions.GetValueOrDefault(lost.NodeId)?.SessionId ?? "") != lost.SessionId)
             return;
-        var (state, message) = lost.IsOneOfMany
-            ? (Wire.NodeStatus.Types.State.Unknown, $"{SilentNodes.MessagePrefix}: many nodes stopped sending heartbeats at once")
+        var (state, message) = lost.IsOneOfMany || AreOthersAwaited(turn.State)
+            ? (Wire.NodeStatus.Types.State.Unknown, $"{SilentNodes.MessagePrefix}: several nodes are silent or reconnecting")
             : (Wire.NodeStatus.Types.State.Down, lost.Message);
         turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = lost.NodeId, State = state, Message = message } });
     }
+
+    /// <summary>While nodes reconnect, some register and then give up waiting. Their manager reports each of them alone.</summary>
+    private static bool AreOthersAwaited(ClusterState state) => state.Nodes.Values
+        .Where(node => node.Status?.State == Wire.NodeStatus.Types.State.Unknown && state.Sessions.ContainsKey(node.Id))
+        .Skip(1).Any();
 
     private static Wire.Node Find(Turn turn, string nodeId) =>
         turn.State.Nodes.GetValueOrDefault(nodeId) ?? throw new ControlException(ControlError.NotFound, $"node {nodeId} not found");

@@ -149,11 +149,16 @@ public sealed class RestartSupervisor : IRule
         foreach (var task in state.Tasks.InSlot(serviceId, slot))
         {
             if (!task.IsWanted && task.State >= Wire.TaskState.Assigned && !task.IsTerminal
-                && state.Nodes.TryGetValue(task.NodeId, out var node) && !NodeStates.IsDown(node))
+                && state.Nodes.TryGetValue(task.NodeId, out var node) && !NodeStates.IsDown(node)
+                && (node.Status?.State == Wire.NodeStatus.Types.State.Ready || !WasGivenUp(state, task)))
                 stopping.Add(task.Id);
         }
         return stopping;
     }
+
+    /// <summary>Whether a later task of its slot has run. Waiting for a silent node again would stall each update.</summary>
+    private static bool WasGivenUp(ClusterState state, TaskRecord task) => state.Tasks.InSlot(task.ServiceId, task.SlotKey).Any(later =>
+        later.CreatedAt > task.CreatedAt && later.State is Wire.TaskState.Running or Wire.TaskState.Complete or Wire.TaskState.Failed);
 
     private void StartLater(string taskId, List<string> stopping, DateTimeOffset since, TimeSpan delay)
     {

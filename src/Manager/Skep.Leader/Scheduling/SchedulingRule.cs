@@ -22,6 +22,9 @@ public sealed class SchedulingRule : IRule
     /// </summary>
     private static readonly TimeSpan ExplanationInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>By then, the leader knows whether the other managers are reachable.</summary>
+    private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(5);
+
     private readonly NodeLoads _nodes = new();
     private readonly Dictionary<GroupKey, PendingGroup> _groups = [];
     private readonly Queue<PendingGroup> _queue = [];
@@ -43,6 +46,13 @@ public sealed class SchedulingRule : IRule
     private bool _retry;
     private bool _isPlanned; // the present changes were already counted when they were planned
     private ulong _loads;
+    private DateTimeOffset? _doubtEnds;
+
+    /// <summary>
+    /// The Raft id of the manager that led before. It may be dead, and a task on one of its nodes would wait until that
+    /// node has reconnected. So small services prefer other nodes at first.
+    /// </summary>
+    public ulong FormerLeader { get; init; }
 
     public bool HasWork =>
         _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
@@ -80,6 +90,7 @@ public sealed class SchedulingRule : IRule
         _affinities = AffinityIndex.Of(state);
         _plan.Clear();
         _retry = _recordsChanged = _placesChanged = false;
+        _doubtEnds = FormerLeader == 0 ? null : now + DoubtTime;
         _nodes.Rebuild(state, now);
         foreach (var task in OldestFirst(state.Tasks.All))
         {
@@ -121,6 +132,11 @@ public sealed class SchedulingRule : IRule
     {
         while (!turn.Exhausted && _stopped.TryTake(out var id))
             Stop(turn, id);
+        if (_doubtEnds <= turn.Now)
+        {
+            _doubtEnds = null;
+            _leastLoaded.Clear();
+        }
         QueueWhatMayFitNow(turn.Now);
         var filters = new Dictionary<GroupKey, NodeFilters>();
         while (!turn.Exhausted && _preassigned.TryTake(out var id))
@@ -415,9 +431,15 @@ public sealed class SchedulingRule : IRule
             return nodes;
         if (_leastLoaded.Count >= MaxOrders)
             _leastLoaded.Clear();
-        looked += _nodes.Of(filters.OfNode.Owner).Count;
-        return _leastLoaded[filters.OfNode] = new LeastLoadedNodes(filters, _nodes.Of(filters.OfNode.Owner));
+        var candidates = _nodes.Of(filters.OfNode.Owner);
+        looked += candidates.Count;
+        if (_doubtEnds is not null)
+            candidates = [.. candidates.Where(node => !IsWithFormerLeader(node))];
+        return _leastLoaded[filters.OfNode] = new LeastLoadedNodes(filters, candidates);
     }
+
+    private bool IsWithFormerLeader(NodeLoad node) => _state.Sessions.TryGetValue(node.Node.Id, out var session)
+        && Nodes.SessionHolder.Of(_state, session)?.RaftId == FormerLeader;
 
     private void EmitPlan(Turn turn)
     {

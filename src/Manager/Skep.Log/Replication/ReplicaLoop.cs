@@ -8,6 +8,8 @@ namespace Skep.Log.Replication;
 /// </summary>
 internal sealed class ReplicaLoop
 {
+    private const int MaxLeaderTimeoutFactor = 6;
+
     private ReplicaOptions _options;
     private readonly IStateMachine _machine;
     private readonly ITransport? _transport;
@@ -203,8 +205,11 @@ internal sealed class ReplicaLoop
         if (_failure is not null)
             return;
         _tick++;
+        var steps = (_snapshotBytes + _bytesSinceSnapshot) / _options.BytesPerLeaderTimeout;
+        _node.LeaderTimeoutFactor = (int)Math.Min(1 + steps, MaxLeaderTimeoutFactor);
         _node.Tick();
-        _reads.Expire(_tick - (2 * _options.ElectionTicks), () => new LogUnavailableException("the raft leader did not answer a read in time"));
+        var readTimeout = 2 * _options.ElectionTicks * _node.LeaderTimeoutFactor;
+        _reads.Expire(_tick - readTimeout, () => new LogUnavailableException("the raft leader did not answer a read in time"));
     }
 
     /// <summary>Changes the settings that may change at run time: when snapshots are taken, and what is kept beside them.</summary>

@@ -22,6 +22,9 @@ public class RpcPeer(IPEndPoint address, PolledStream bytes, Stream transport, C
     /// <summary>See <see cref="PolledStream.HasUnread"/>.</summary>
     public bool HasUnread => bytes.HasUnread;
 
+    /// <inheritdoc cref="TcpInfo.MinRoundTrip"/>
+    public TimeSpan RoundTrip => TcpInfo.MinRoundTrip(bytes.Socket);
+
     internal PolledStream Bytes => bytes;
 
     internal Stream Transport { get; } = transport;

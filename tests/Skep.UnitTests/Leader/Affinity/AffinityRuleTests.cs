@@ -18,6 +18,7 @@ public sealed class AffinityRuleTests : AffinityFixture
     [InlineData("require=db:site;avoid=db", "b2 b2 b2 b2")]
     [InlineData("require=db:site;prefer=nothing", "b1 b1 b2 b2")]
     [InlineData("forbid=[\"db:site\", \"web\"]", "a1 a2")]
+    [InlineData("require=db:site;forbid=db", "b2 b2 b2 b2")]
     [InlineData("require=db:rack", "")]
     public void Rules_choose_the_nodes(string labels, string nodes)
     {
@@ -32,6 +33,17 @@ public sealed class AffinityRuleTests : AffinityFixture
     {
         Start("db", 1, "", On("b1"));
         Assert.Equal(nodes, Cluster.NodesOf(Start("web", (ulong)nodes.Split(' ').Length, labels, On("a1"))));
+    }
+
+    [Theory]
+    [InlineData("prefer=db", false, "`skep cluster rebalance web` moves the others")]
+    [InlineData("prefer=db", true, "no better node can take the others")]
+    [InlineData("forbid=db:rack", false, "label the nodes, or change the rule")]
+    public void Why_advises_only_what_helps(string labels, bool isConstrained, string remedy)
+    {
+        var web = Start("web", 1, labels, isConstrained ? [On("a1")] : []);
+        Start("db", 1, "", On("b1"));
+        Assert.Contains(Why(web), trouble => trouble.Remedy.StartsWith(remedy, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -127,7 +139,10 @@ public sealed class AffinityRuleTests : AffinityFixture
 
     [Theory]
     [InlineData("skep.affinity.requires=db", "unknown label skep.affinity.requires")]
-    [InlineData("skep.affinity=db", "unknown label skep.affinity")]
+    [InlineData("skep.affinity=db", "needs the kind of rule")]
+    [InlineData("require=[db", "a bracket is not closed")]
+    [InlineData("require=db;forbid=db:site", "skep.affinity.require=db contradicts skep.affinity.forbid=db:site")]
+    [InlineData("require=db:site;forbid=db:site", "contradicts")]
     [InlineData("skep.affinity.require=db:", "specify SERVICE or SERVICE:NODE-LABEL")]
     [InlineData("skep.affinity.require=db@other", "specify SERVICE or SERVICE:NODE-LABEL")]
     [InlineData("skep.affinity.data=no", "specify true or false")]

@@ -66,6 +66,19 @@ public sealed class EvictionPauseTests
         Assert.Equal(10, Count(NodeState.Unknown));
     }
 
+    [Theory]
+    [InlineData(0, NodeState.Down)]
+    [InlineData(1, NodeState.Down)]
+    [InlineData(2, NodeState.Unknown)]
+    public void A_node_that_is_reported_alone_is_awaited_with_others(int others, NodeState state)
+    {
+        Silence(others);
+        _cluster.LoseNode(Name(100));
+        Assert.Equal(state, _cluster.State.Nodes[Name(100)].Status.State);
+        _cluster.Advance(TimeSpan.FromSeconds(31));
+        Assert.Equal(others + 1, Count(NodeState.Down));
+    }
+
     [Fact]
     public void A_second_report_does_not_end_the_pause_and_a_new_leader_continues_it()
     {
