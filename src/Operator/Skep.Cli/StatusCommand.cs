@@ -92,11 +92,11 @@ internal static class StatusCommand
             AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "unreachable manager" : $"{node.Status.State}, {node.Spec.Availability}")}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
-        if (status.Silent is [var first, ..] silent)
+        if (status.Silent is [_, ..] silent)
         {
             AnsiConsole.MarkupLineInterpolated(
                 $"  [yellow]{silent.Count} of {status.NotDown} nodes lost contact with the managers at once.[/] Evictions are paused.");
-            Console.WriteLine($"    To reschedule a node's tasks now: docker node update --availability drain {first.Description.Hostname}");
+            Console.WriteLine("    They may be reconnecting. If one is gone for good: docker node update --availability drain NODE");
         }
         if (status.IsPaused)
         {
@@ -127,10 +127,18 @@ internal static class StatusCommand
         }
         if (status.Services.Count > 0)
             AnsiConsole.Write(table);
-        AnsiConsole.MarkupLine(!status.HasRoom
-            ? "[red]no node can run tasks[/]: all ready nodes are drained or paused. To activate one: docker node "
-            + "update --availability active NODE"
-            : status.IsWhole ? "[green]every service has all its tasks[/]"
-                : "[red]some services are missing tasks[/]. To find the cause: skep why NAME");
+        AnsiConsole.MarkupLine(Verdict(status));
     }
+
+    internal static string Verdict(ClusterStatus status) => status switch
+    {
+        { HasRoom: false } when status.Nodes.Any(node => node.Spec.Availability == "active") =>
+            "[red]no node can run new tasks[/]: none of the active nodes is ready",
+        { HasRoom: false } => "[red]no node can run tasks[/]: all ready nodes are drained or paused. To activate one: "
+            + "docker node update --availability active NODE",
+        { IsWhole: false } => "[red]some services are missing tasks[/]. To find the cause: skep why NAME",
+        _ when status.Nodes.Any(node => Docker.SilentNodes.Includes(node.Status.State, node.Status.Message)) =>
+            "[yellow]tasks on unknown nodes are counted as last reported[/], and may have stopped",
+        _ => "[green]every service has all its tasks[/]",
+    };
 }

@@ -12,7 +12,7 @@ public static partial class ClusterFile
     /// <summary>The newest form of the file that this program understands. It rises when older programs would misread a file.</summary>
     private const int Version = 1;
 
-    private const string SiteLabel = "site";
+    private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost", "managers", "workers", "machines", "namespaces", "hosts"];
     private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels"];
 

@@ -26,6 +26,22 @@ public sealed class ClusterStatusTests
         Assert.Equal(silent, new ClusterStatus(nodes, [], [], Addresses.None) { HasStockManagers = isStock }.Silent.Count);
     }
 
+    [Theory]
+    [InlineData("ready/active", "every service has all its tasks")]
+    [InlineData("ready/active unknown/active", "counted as last reported")]
+    [InlineData("ready/drain unknown/active", "none of the active nodes is ready")]
+    [InlineData("ready/drain", "all ready nodes are drained")]
+    public void The_last_line_does_not_hide_silent_nodes(string states, string verdict)
+    {
+        var nodes = states.Split(' ').Select(state => state.Split('/')).Select(state => new Node
+        {
+            Description = new() { Hostname = "h" },
+            Spec = new() { Availability = state[1] },
+            Status = new() { State = state[0], Message = Skep.Docker.SilentNodes.MessagePrefix },
+        });
+        Assert.Contains(verdict, StatusCommand.Verdict(new(nodes, [], [], Addresses.None)), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Nodes_and_services_are_counted()
     {

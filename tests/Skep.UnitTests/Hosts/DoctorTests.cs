@@ -69,6 +69,9 @@ public sealed class DoctorTests
                 Services = [.. cluster.Services.Select(service => service with { UnnamedVolumes = ["/cache"] })],
             }), "web", "at /cache is in no backup", "named volume"),
         ["a service stopped for its data"] = (seen => Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { StoppedSince = Now.AddHours(-1) }] }), "web", "did not finish", "repeat that command"),
+        ["data in another site, with Skep's managers"] = (
+            seen => Tasks(Node(Node(seen with { Cluster = seen.Cluster! with { IsSkep = true } }, "w1", Site("ams")), "w2", Site("fra")), Task("db", "w1"), Task("web", "w2")),
+            "web", "1 of its 2 tasks run in fra", "skep cluster rebalance web"),
         ["data in another site"] = (seen => Tasks(Node(Node(seen, "w1", Site("ams")), "w2", Site("fra")), Task("db", "w1"), Task("web", "w2")), "web", "1 of its 2 tasks run in fra", "node.labels.site==ams web"),
     };
 

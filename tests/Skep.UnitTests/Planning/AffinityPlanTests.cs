@@ -33,6 +33,7 @@ public sealed class AffinityPlanTests : PlanFixture
 
     [Theory]
     [InlineData("require", "nothing", "there is no service nothing in the project or the cluster")]
+    [InlineData("require", "db:zone", "no node has the label zone")]
     [InlineData("requires", "db", "unknown label skep.affinity.requires")]
     [InlineData("require", "db:site", "app must share its site with db, but their data is on a1 and b1")]
     public void A_rule_that_cannot_hold_is_refused(string key, string value, string refusal) => Assert.Contains(
@@ -42,6 +43,20 @@ public sealed class AffinityPlanTests : PlanFixture
     public void Stock_managers_would_ignore_a_rule() => Assert.Contains("x-affinity", Assert.Single(
         Planner.Plan(Project(Database, Labelled(Wanted("app"), "prefer", "db")), Cluster with { HasSkepManagers = false }, new()).Refusals).ToString(),
         StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("require", "shop_db", 1)]
+    [InlineData("prefer", "shop_db", 0)]
+    [InlineData("require", "db", 0)]
+    public void A_removal_names_the_services_that_require_its_own(string kind, string target, int dependents)
+    {
+        var cluster = new ClusterFacts
+        {
+            Services = [new() { Spec = new() { Name = "shop_db" } }],
+            Others = [new() { Spec = new() { Name = "report", Labels = new() { [$"skep.affinity.{kind}"] = target } } }],
+        };
+        Assert.Equal(Enumerable.Repeat(("report", "shop_db"), dependents), new Skep.Stacks.Projects.RemovalPlan(cluster, [], []).Dependents);
+    }
 
     private static WantedService Labelled(WantedService service, string key, string value) =>
         With(service, spec => spec.Labels![$"skep.affinity.{key}"] = value);

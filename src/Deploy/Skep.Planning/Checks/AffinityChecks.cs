@@ -33,6 +33,13 @@ internal static class AffinityChecks
                 problems.Add(($"there is no service {rule.Service} in the project or the cluster", rule.Kind == AffinityRule.Require));
                 continue;
             }
+            // All nodes are known only if something changes.
+            if (step.Action != ServiceAction.None && rule.Topology.Length > 0
+                && !cluster.Nodes.Any(node => rule.DomainOf(NodeTraits.Of(node)) is not null))
+            {
+                problems.Add(($"no node has the label {rule.Topology}. Correct the rule, or label the nodes", rule.Kind == AffinityRule.Require));
+                continue;
+            }
             var other = plan.Services.FirstOrDefault(service => service.Name == target && service != step);
             if (rule.IsRequired && step.Node is { } own && other?.Node is { } theirs
                 && (rule.DomainOf(own) is { } domain && domain == rule.DomainOf(theirs)) == rule.IsAnti)

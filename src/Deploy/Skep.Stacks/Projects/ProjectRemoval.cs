@@ -19,6 +19,17 @@ public sealed record RemovalPlan(
         .Select(tasks => tasks.Key)
         .Except(Cluster.Services.Concat(Cluster.Others).Select(service => service.ID));
 
+    /// <summary>The services of other projects whose affinity rules require one that is removed.</summary>
+    public IEnumerable<(string Service, string Required)> Dependents =>
+        from other in Cluster.Others
+        from rule in Docker.AffinityRule.Of(other.Spec.Labels)
+        where rule.Kind == Docker.AffinityRule.Require
+        let names = rule.NamesIn(other.Spec.Labels?.GetValueOrDefault(Docker.DockerLabels.Stack) ?? "")
+        where !Cluster.Others.Any(service => names.Contains(service.Spec.Name))
+        from removed in Cluster.Services
+        where names.Contains(removed.Spec.Name)
+        select (other.Spec.Name, removed.Spec.Name);
+
     public bool IsEmpty => Cluster.Services.Count + Objects.Count == 0 && !Stopping.Any()
         && !RemovedVolumes.Any(volume => volume.Copies.Count > 0 || Cluster.VolumeRecords.ContainsKey(volume.Name));
 }

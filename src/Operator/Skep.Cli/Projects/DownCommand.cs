@@ -122,6 +122,8 @@ internal sealed class DownCommand(Option<string?> host)
                 + $"skep deploy --resume {followed.Name})";
         foreach (var service in plan.Cluster.Services.Where(service => !service.Spec.IsFileService()))
             yield return $"remove  {service.Spec.Name}";
+        foreach (var (service, required) in plan.Dependents)
+            yield return $"note: {service} requires {required}. Its new tasks will wait until that is deployed again";
         var counts = plan.Objects.CountBy(one => one.Kind).Select(kind => ((long)kind.Value, kind.Key));
         if (plan.Objects.Count > 0)
             yield return $"remove  {Amounts.Say(counts)}";

@@ -50,6 +50,11 @@ internal static class DataChecks
                 $"its data is on {node.Hostname}, which has rejoined the cluster under a new node ID",
                 "deploy its project again with 'skep deploy', which checks that the host still has the data");
         }
+        if (node.Message.StartsWith(Docker.SilentNodes.MessagePrefix, StringComparison.Ordinal))
+        {
+            return new Finding(Severity.Trouble, service.Name, $"its data is on {node.Hostname}, which is not responding",
+                $"check {node.Hostname} and its network to the managers. It may be reconnecting");
+        }
         var isSaved = service.Volumes.All(volume => seen.Cluster!.Backups?.GetValueOrDefault(volume)?.Saved is not null);
         return new Finding(Severity.Trouble, service.Name, $"its data is on {node.Hostname}, which is down", $"start {node.Hostname} again{(isSaved ? $". If it is permanently lost: skep node recover {node.Hostname}" : "; not all of the service's data has a backup")}");
     });

@@ -8,7 +8,7 @@ internal static class ServiceChecks
     /// <summary>A task that was replaced this often within <see cref="Lately"/> counts as failing again and again.</summary>
     private const int ManyFailures = 3;
 
-    private const string SiteLabel = "site";
+    private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly TimeSpan Lately = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -50,7 +50,9 @@ internal static class ServiceChecks
                 if (away.Count > 0)
                     yield return new Finding(Severity.Advice, user.Name,
                         $"{away.Count} of its {placed[user.Id].Count()} tasks run in {Checks.Some(away)}, but the data "
-                        + $"of {data.Name} is in {Checks.Some(home)}. Their requests cross sites", $"docker service update --constraint-add node.labels.{SiteLabel}=={home.Order(StringComparer.Ordinal).First()} {user.Name}");
+                        + $"of {data.Name} is in {Checks.Some(home)}. Their requests cross sites", cluster.IsSkep
+                            ? $"skep cluster rebalance {user.Name}. If that moves nothing: skep why {user.Name}"
+                            : $"docker service update --constraint-add node.labels.{SiteLabel}=={home.Order(StringComparer.Ordinal).First()} {user.Name}");
             }
         }
     }
