@@ -89,7 +89,7 @@ internal static class StatusCommand
         var leader = status.Leader is null && status.Nodes.All(node => node.ManagerStatus?.Reachability != "unreachable") ? "" : $", leader [bold]{Markup.Escape(status.Leader ?? "none")}[/]";
         AnsiConsole.MarkupLine($"[bold]{status.Ready}[/] of {status.Nodes.Count} nodes ready{leader}");
         foreach (var node in status.Nodes.Where(IsRemarkable).Take(MostNodes))
-            AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? "unreachable manager" : $"{node.Status.State}, {node.Spec.Availability}")}");
+            AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? $"{node.Status.State}, unreachable manager" : $"{node.Status.State}, {node.Spec.Availability}")}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         if (status.Silent is [_, ..] silent)

@@ -98,8 +98,8 @@ public sealed partial record AffinityRule(string Kind, string Service, string To
     public override string ToString() => $"{Label}.{Kind}={Service}{(Topology.Length > 0 ? $":{Topology}" : "")}";
 
     /// <summary>Tasks on one node also share every label.</summary>
-    private bool Contradicts(AffinityRule other) =>
-        Kind == Require && other.Kind == Forbid && Service == other.Service && (Topology.Length == 0 || Topology == other.Topology);
+    public bool Contradicts(AffinityRule? other) =>
+        Kind == Require && other?.Kind == Forbid && Service == other.Service && (Topology.Length == 0 || Topology == other.Topology);
 
     private static AffinityRule ParseEntry(string kind, string entry)
     {

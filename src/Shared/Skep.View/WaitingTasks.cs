@@ -100,7 +100,7 @@ internal static class WaitingTasks
                 "only one task per node can publish a host port: `docker service scale "
                 + $"{about.Service.Name}={about.Service.Running}`, or publish it without mode=host",
             { Key: "limit" } fits => string.Create(CultureInfo.InvariantCulture, $"`docker service update --replicas-max-per-node {(about.Service.Wanted + fits.Count() - 1) / fits.Count()} {about.Service.Name}`"),
-            { Key: "affinity" } => "change the affinity rule, or add a node that meets it",
+            { Key: "affinity" } => "start or move the other service, change the affinity rule, or add a node that meets it",
             { Key: "room" } fits => LessFor(about, [.. fits.Select(node => node.Node)]),
             _ => "",
         };

@@ -124,6 +124,23 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public void No_rebalance_is_advised_against_a_rule_or_towards_a_lost_site()
+    {
+        var seen = Troubles["data in another site, with Skep's managers"].Item1(Healthy());
+        var ruled = Cluster(seen, cluster => cluster with { Services = [.. cluster.Services.Select(service => service with { HasAffinity = true })] });
+        Assert.Empty(Checks.Run(ruled));
+        Assert.DoesNotContain(Checks.Run(Node(seen, "w1", node => node with { IsReady = false })), finding => finding.Where == "web");
+    }
+
+    [Fact]
+    public void A_lost_manager_is_demoted_before_its_removal()
+    {
+        var seen = Node(Healthy() with { Hosts = [] }, "m2", node => node with { IsReady = false, Reachability = "unreachable" });
+        var remedies = Checks.Run(seen).Where(finding => finding.Where == "m2").Select(finding => finding.Remedy).ToList();
+        Assert.Equal(2, remedies.Count(remedy => remedy.Contains("docker node demote m2 && docker node rm", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void Nodes_of_the_same_name_are_named_by_their_ids()
     {
         var seen = Node(Node(Healthy(), "m2", node => node with { Reachability = "unreachable" }), "w2", node => node with { Hostname = "m2" });

@@ -34,10 +34,25 @@ public sealed class AffinityPlanTests : PlanFixture
     [Theory]
     [InlineData("require", "nothing", "there is no service nothing in the project or the cluster")]
     [InlineData("require", "db:zone", "no node has the label zone")]
+    [InlineData("forbid", "db:zone", "no node has the label zone")]
     [InlineData("requires", "db", "unknown label skep.affinity.requires")]
     [InlineData("require", "db:site", "app must share its site with db, but their data is on a1 and b1")]
     public void A_rule_that_cannot_hold_is_refused(string key, string value, string refusal) => Assert.Contains(
         refusal, Refusal(PlanWith(Database, Labelled(Placed(Wanted("app", "files"), "node.hostname==a1"), key, value))), StringComparison.Ordinal);
+
+    [Fact]
+    public void Rules_of_two_services_must_not_contradict_each_other() => Assert.Contains(
+        "skep.affinity.require=cache contradicts skep.affinity.forbid=app",
+        Refusal(PlanWith(Labelled(Wanted("app"), "require", "cache"), Labelled(Wanted("cache"), "forbid", "app"))), StringComparison.Ordinal);
+
+    [Fact]
+    public void Data_with_a_rule_needs_a_node_with_the_label()
+    {
+        Nodes.Insert(0, Worker("n0", "a0"));
+        var app = Labelled(Wanted("app", "files"), "forbid", "db:site");
+        Assert.Equal("a1", PlanWith(Database, app).Services.Single(step => step.Name == "app").Node?.Hostname);
+        Assert.Contains("a0, which has no label site", Refusal(PlanWith(Database, Placed(app, "node.hostname==a0"))), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Stock_managers_would_ignore_a_rule() => Assert.Contains("x-affinity", Assert.Single(

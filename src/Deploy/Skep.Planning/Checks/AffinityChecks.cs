@@ -37,10 +37,19 @@ internal static class AffinityChecks
             if (step.Action != ServiceAction.None && rule.Topology.Length > 0
                 && !cluster.Nodes.Any(node => rule.DomainOf(NodeTraits.Of(node)) is not null))
             {
-                problems.Add(($"no node has the label {rule.Topology}. Correct the rule, or label the nodes", rule.Kind == AffinityRule.Require));
+                problems.Add(($"no node has the label {rule.Topology}. Correct the rule, or label the nodes", rule.IsRequired));
+                continue;
+            }
+            if (step is { Action: not ServiceAction.None, Node: { } home } && rule.IsRequired && rule.DomainOf(home) is null)
+            {
+                problems.Add(($"its data is on {home.Hostname}, which has no label {rule.Topology}. Label that node", true));
                 continue;
             }
             var other = plan.Services.FirstOrDefault(service => service.Name == target && service != step);
+            // A rule holds in both directions, and may name its service in two ways.
+            var between = RulesFor(step, target).Concat(other is null ? [] : RulesFor(other, step.Name));
+            if (between.FirstOrDefault(found => rule.Contradicts(found with { Service = rule.Service })) is { } opposite)
+                problems.Add(($"{rule} contradicts {opposite}. Remove one of them", true));
             if (rule.IsRequired && step.Node is { } own && other?.Node is { } theirs
                 && (rule.DomainOf(own) is { } domain && domain == rule.DomainOf(theirs)) == rule.IsAnti)
             {
@@ -49,5 +58,8 @@ internal static class AffinityChecks
             }
         }
         return problems;
+
+        IEnumerable<AffinityRule> RulesFor(ServiceStep owner, string target) =>
+            AffinityRule.Of(owner.Wanted.Spec.Labels).Where(rule => TargetOf(rule, plan.Release, cluster) == target);
     }
 }

@@ -34,12 +34,15 @@ internal sealed class VolumeAffinity(Deployment deployment, ClusterFacts cluster
             let nodes = home is { } node ? [node] : TaskNodesOf(other)
             where nodes.Count > 0
             // Tasks without data can move out of the way, or follow.
-            select (link.Rule, IsFixed: link.Rule.IsRequired && home is not null, Domains: nodes.Select(link.Rule.DomainOf).ToHashSet())).ToList();
+            select (link.Rule, IsOwn: names.Contains(link.Owner), IsFixed: link.Rule.IsRequired && home is not null,
+                Domains: nodes.Select(link.Rule.DomainOf).ToHashSet())).ToList();
         var sites = DataSitesOf(group);
         return candidate =>
         {
             var node = NodeTraits.Of(candidate);
-            var broken = rules.FindAll(one => (one.Rule.DomainOf(node) is { } domain && one.Domains.Contains(domain)) == one.Rule.IsAnti);
+            var broken = rules.FindAll(one => one.Rule.DomainOf(node) is { } domain
+                ? one.Domains.Contains(domain) == one.Rule.IsAnti
+                : one.IsOwn || !one.Rule.IsAnti);
             var violated = broken.Count(one => one.IsFixed);
             return (violated, broken.Count - violated, sites.Count > 0 && !sites.Contains(SiteOf(node) ?? ""));
         };

@@ -51,6 +51,9 @@ public sealed record AffinityReport(string Text, string Remedy)
             var text = tasks.Count == 0 ? $"{wish}." : FormattableString.Invariant($"{wish}: met by {met} of {tasks.Count} tasks.");
             if (met == tasks.Count)
                 return new(text, "");
+            var suitable = state.Nodes.Values.Where(isMet).ToList();
+            if (suitable.Count > 0 && suitable.TrueForAll(node => node.Status?.State != NodeStatus.Types.State.Ready))
+                return new(text, "the nodes that would meet it are down or not responding: `docker node ls`");
             if (Movability.Obstacle(state, service) is { } obstacle)
                 return new(text, $"its tasks are not moved, because {obstacle}{otherRemedy}");
             var canMove = moves.Value.Any(move => !IsMetOn(move.Task, move.Task.NodeId) && IsMetOn(move.Task, move.NodeId));

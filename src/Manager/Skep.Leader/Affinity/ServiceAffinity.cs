@@ -76,8 +76,11 @@ internal sealed class ServiceAffinity
     public bool IsMet(AffinityLink link, Node node)
     {
         var (rule, other) = (link.Rule, IsOwn(link) ? link.Target : link.Owner);
-        if (other is null || TaskDomains.DomainOf(rule, node) is not { } domain)
+        if (other is null)
             return rule.IsAnti;
+        // A node without the label may be in any site.
+        if (TaskDomains.DomainOf(rule, node) is not { } domain)
+            return rule.IsAnti && !IsOwn(link);
         var isThere = _domains.IsIn(other, rule, domain);
         if (rule.IsAnti)
             return !isThere;

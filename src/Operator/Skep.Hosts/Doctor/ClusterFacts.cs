@@ -67,6 +67,9 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
     /// <summary>Constraints that no node can ever meet.</summary>
     public IReadOnlyList<string> Impossible { get; init; } = [];
 
+    /// <summary>Whether its labels say where it should run.</summary>
+    public bool HasAffinity { get; init; }
+
     /// <summary>Whether it uses volumes of storage plugins.</summary>
     public bool HasClusterVolume { get; init; }
 
@@ -119,6 +122,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
         return new ServiceFacts(service.ID, service.Spec.Name, mounts.Exists(mount => mount.Type == "volume"), [.. (template.Networks ?? []).Select(network => network.Target)], [.. (service.Endpoint.VirtualIPs ?? []).Select(address => address.NetworkID)])
         {
             Impossible = PlacementKeys.Impossible(template.Placement?.Constraints),
+            HasAffinity = service.Spec.Labels?.Keys.Any(key => key.StartsWith(AffinityRule.Label, StringComparison.Ordinal)) == true,
             Image = template.ContainerSpec?.Image ?? "",
             MeshPorts = [.. (service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host")],
             Attachments = template.Networks ?? [],

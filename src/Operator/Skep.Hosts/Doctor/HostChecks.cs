@@ -46,6 +46,7 @@ internal static class HostChecks
                     $"check its log: ssh {host.Target} journalctl -u docker -n 50")
                 : new Finding(Severity.Trouble, node.Hostname, problem,
                     "check the engine on that host: systemctl status docker. If the machine is permanently lost: "
+                    + (node.Role == HostRole.Manager ? $"docker node demote {seen.Cluster!.NameOf(node)} && " : "")
                     + $"docker node rm --force {seen.Cluster!.NameOf(node)}");
         }
     }

@@ -22,7 +22,9 @@ internal static class ServiceChecks
         .Select(service => new Finding(Severity.Trouble, service.Name,
             $"{(service.Tasks.Count == 1 ? "1 task has" : $"{service.Tasks.Count} tasks have")} no suitable "
             + $"node{Reason(service.Tasks)}",
-                $"add nodes, or relax its constraints and reservations: docker service inspect --pretty {service.Name}"));
+            Reason(service.Tasks).Contains("affinity", StringComparison.Ordinal)
+                ? $"skep why {service.Name} names the rule"
+                : $"add nodes, or relax its constraints and reservations: docker service inspect --pretty {service.Name}"));
 
     public static IEnumerable<Finding> Constraints(Examination seen) => (seen.Cluster?.Services ?? []).SelectMany(service => service.Impossible.Select(constraint =>
         new Finding(Severity.Trouble, service.Name, $"no node can satisfy its constraint {constraint}: the key is unknown", $"docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}")));
@@ -37,14 +39,16 @@ internal static class ServiceChecks
     {
         if (seen.Cluster is not { } cluster)
             yield break;
-        var sites = cluster.Nodes.Where(node => node.Labels.ContainsKey(SiteLabel)).ToDictionary(node => node.Id, node => node.Labels[SiteLabel]);
+        var sites = cluster.Nodes.Where(node => node.IsReady && node.Labels.ContainsKey(SiteLabel))
+            .ToDictionary(node => node.Id, node => node.Labels[SiteLabel]);
         if (sites.Values.Distinct().Count() < 2)
             yield break;
         var placed = cluster.Tasks.Where(task => task.IsAlive && sites.ContainsKey(task.NodeId)).ToLookup(task => task.ServiceId, task => sites[task.NodeId]);
         foreach (var data in cluster.Services.Where(service => service.HasData && placed[service.Id].Any()))
         {
             var home = placed[data.Id].ToHashSet();
-            foreach (var user in cluster.Services.Where(service => !service.HasData && service.Networks.Intersect(data.Networks).Any()))
+            var users = cluster.Services.Where(service => !service.HasData && !(cluster.IsSkep && service.HasAffinity));
+            foreach (var user in users.Where(service => service.Networks.Intersect(data.Networks).Any()))
             {
                 var away = placed[user.Id].Where(site => !home.Contains(site)).ToList();
                 if (away.Count > 0)

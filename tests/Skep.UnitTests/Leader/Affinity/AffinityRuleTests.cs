@@ -26,6 +26,25 @@ public sealed class AffinityRuleTests : AffinityFixture
         Assert.Equal(nodes, Cluster.NodesOf(Start("web", 4, labels)));
     }
 
+    [Fact]
+    public void A_node_without_the_label_takes_no_task_that_must_know_its_site()
+    {
+        Cluster.AddNode("new");
+        Assert.Equal("a1 b1", Cluster.NodesOf(Start("web", 4, "forbid=web:site")));
+        Start("app", 1, "forbid=db:site");
+        Assert.Equal("new", Cluster.NodesOf(Start("db", 1, "", On("new"))));
+    }
+
+    [Fact]
+    public void Why_says_that_the_preferred_nodes_are_down()
+    {
+        Start("db", 1, "", On("b1"));
+        var web = Start("web", 1, "prefer=db", On("a1"));
+        Cluster.Engines.Dead.Add("b1");
+        Cluster.Call(new NodeLost("b1", Cluster.State.Sessions["b1"].SessionId, "heartbeat failure") { IsOneOfMany = true });
+        Assert.Contains(Why(web), trouble => trouble.Remedy.Contains("are down or not responding", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("prefer=db", "a1")]
     [InlineData("avoid=web", "a1 a1")]
