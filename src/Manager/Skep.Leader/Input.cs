@@ -53,7 +53,11 @@ public sealed record AddManager(State.Manager Manager) : Input<None>;
 /// <param name="Address">host:port; empty: unchanged.</param>
 /// <param name="Run">See <see cref="State.Manager.Run"/>; empty: unchanged.</param>
 /// <param name="Format">See <see cref="State.Manager.Format"/>. Ignored without a run, because the format belongs to the running program.</param>
-public sealed record ManagerReport(string Id, string NodeId, string Address, string Run, uint Format) : Input<None>;
+public sealed record ManagerReport(string Id, string NodeId, string Address, string Run, uint Format) : Input<None>
+{
+    /// <summary>A new run ends the sessions of the last one. Until then, their nodes would get new tasks.</summary>
+    public override InputLane Lane => InputLane.Sessions;
+}
 
 /// <summary>The roots that a skepd trusts, and the issuer of its certificate. The skepd reports them when it starts and after a renewal.</summary>
 /// <param name="TlsInfo">See <see cref="State.Manager.TlsInfo"/>.</param>
@@ -62,6 +66,8 @@ public sealed record ManagerCertified(string Id, Wire.NodeTLSInfo TlsInfo) : Inp
 /// <summary>The leader hears from a manager again, or no longer does.</summary>
 public sealed record ManagerReachability(string Id, bool IsReachable) : Input<None>
 {
+    public override InputLane Lane => InputLane.Sessions;
+
     public override bool StaysHere => true;
 }
 

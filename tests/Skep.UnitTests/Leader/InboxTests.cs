@@ -48,6 +48,15 @@ public sealed class InboxTests
     }
 
     [Fact]
+    public void The_loss_or_restart_of_a_manager_does_not_wait_for_task_reports()
+    {
+        Add(new TaskStatusReport("r", []));
+        Add(new ManagerReachability("lost", IsReachable: false));
+        Add(new ManagerReport("restarted", "", "", "run", 1));
+        Assert.Equal(["lost", "restarted", "r"], Take(3));
+    }
+
+    [Fact]
     public void It_takes_no_more_than_its_bound_and_nothing_once_closed()
     {
         for (var i = 0; i < Inbox.MaxWaiting; i++)
@@ -92,6 +101,8 @@ public sealed class InboxTests
             {
                 ControlCall { Request: Wire.GetServiceRequest get } => get.ServiceId,
                 TaskStatusReport report => report.NodeId,
+                ManagerReachability manager => manager.Id,
+                ManagerReport manager => manager.Id,
                 _ => ((NodeArrived)waiting.Input).NodeId,
             });
         }

@@ -1,3 +1,6 @@
+using System.Net.Sockets;
+using Skep.Rpc.Polling;
+
 namespace Skep.Engines.Rpc;
 
 /// <summary>
@@ -16,7 +19,10 @@ internal sealed class HelloTurn : IDisposable
     private readonly CancellationTokenSource _timeout = new(MaxLength);
     private int _isOver;
 
-    private HelloTurn() => _timeout.Token.Register(End);
+    private HelloTurn() => _timeout.Token.Register(EndUnlessConnected);
+
+    /// <summary>The socket that is connecting.</summary>
+    public Socket? Socket { get; set; }
 
     public static async Task<HelloTurn> WaitAsync(CancellationToken cancellation)
     {
@@ -28,6 +34,13 @@ internal sealed class HelloTurn : IDisposable
     {
         _timeout.Dispose();
         End();
+    }
+
+    /// <summary>A connected socket waits only for this process, which is then too busy for more hellos.</summary>
+    private void EndUnlessConnected()
+    {
+        if (Socket is not { } socket || TcpInfo.IsClosed(socket))
+            End();
     }
 
     private void End()

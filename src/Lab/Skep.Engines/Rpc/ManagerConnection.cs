@@ -64,7 +64,7 @@ internal sealed class ManagerConnection : IDisposable
             var uri = new Uri("tcp://" + address);
             tls.TargetHost ??= uri.IdnHost;
             var addresses = await Dns.GetHostAddressesAsync(uri.IdnHost, limit.Token).ConfigureAwait(false);
-            var bytes = await ConnectAsync(addresses, uri.Port, limit.Token, from).ConfigureAwait(false);
+            var bytes = await ConnectAsync(addresses, uri.Port, limit.Token, from, turn).ConfigureAwait(false);
             socket = bytes.Socket;
             stream = new SslStream(bytes, leaveInnerStreamOpen: false);
             var handshake = stream.AuthenticateAsClientAsync(tls, limit.Token);
@@ -90,13 +90,14 @@ internal sealed class ManagerConnection : IDisposable
 
     /// <summary>Connects to the first of the addresses that answers. The stream does not dispose its socket.</summary>
     internal static async Task<PolledStream> ConnectAsync(
-        IReadOnlyList<IPAddress> addresses, int port, CancellationToken cancellation, IPAddress? from = null)
+        IReadOnlyList<IPAddress> addresses, int port, CancellationToken cancellation, IPAddress? from = null, HelloTurn? turn = null)
     {
         for (var i = 0; ; i++)
         {
             var socket = new Socket(addresses[i].AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
+                turn?.Socket = socket;
                 if (from is not null)
                     socket.Bind(new IPEndPoint(from, 0));
                 return await PolledStream.ConnectAsync(socket, new IPEndPoint(addresses[i], port), ownsSocket: false, cancellation, Pollers.Door)

@@ -22,8 +22,8 @@ public sealed class SchedulingRule : IRule
     /// </summary>
     private static readonly TimeSpan ExplanationInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>By then, the leader knows whether the other managers are reachable.</summary>
-    private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(5);
+    /// <summary>By then, even a busy leader knows whether the other managers are reachable.</summary>
+    private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(15);
 
     private readonly NodeLoads _nodes = new();
     private readonly Dictionary<GroupKey, PendingGroup> _groups = [];

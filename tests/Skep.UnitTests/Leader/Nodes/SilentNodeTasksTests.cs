@@ -41,7 +41,8 @@ public sealed class SilentNodeTasksTests
     [Theory]
     [InlineData(0, 1, "b")]
     [InlineData(0, 2, "a b")]
-    [InlineData(6, 1, "a")]
+    [InlineData(14, 1, "b")]
+    [InlineData(16, 1, "a")]
     public void A_new_leader_prefers_the_nodes_of_other_managers_at_first(int seconds, ulong replicas, string nodes)
     {
         _cluster.Emit(new() { PutManager = new PutManager { Manager = new() { Id = "former", RaftId = FormerLeader, Run = "former" } } });
