@@ -9,6 +9,7 @@ namespace Skep.Manager;
 /// <summary>The services of a manager for the nodes whose sessions it holds.</summary>
 public sealed class NodeServices : IAsyncDisposable
 {
+    private readonly ILeaderLocator _leader;
     private readonly NodeSessions _sessions;
     private readonly CutOff _cutOff;
     private readonly UnheldSessions _unheld;
@@ -19,6 +20,7 @@ public sealed class NodeServices : IAsyncDisposable
     internal NodeServices(ManagerService manager, ILeaderLocator leader, MemberWorld world)
     {
         var (time, options, loggers) = (world.Time, world.Dispatch, world.Loggers);
+        _leader = leader;
         var seenByNodes = world.SeenByNodes(manager);
         _sessions = new NodeSessions(manager, options, time, new Random(BitConverter.ToInt32(world.NewBytes(4))), loggers.CreateLogger<NodeSessions>())
         {
@@ -35,7 +37,8 @@ public sealed class NodeServices : IAsyncDisposable
     public DispatcherService Dispatcher { get; }
 
     /// <inheritdoc cref="NodeSessions.IsLeaderBehind"/>
-    public bool IsLeaderBehind => _sessions.IsLeaderBehind;
+    /// <remarks>An election needs new connections, and a manager behind NAT looks like an engine until its handshake.</remarks>
+    public bool IsLeaderBehind => _leader.HasLeader && _sessions.IsLeaderBehind;
 
     /// <summary>Sends the nodes away, so that the server can close without waiting for their streams.</summary>
     internal void EndStreams()
