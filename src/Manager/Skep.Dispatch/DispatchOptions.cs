@@ -18,7 +18,7 @@ public sealed record DispatchOptions
     /// <summary>How long a silent node counts as alive, at most, while connections wait for their handshakes.</summary>
     public TimeSpan MaxSilenceWhileBehind { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>While this many registrations wait for the leader, no engine's TLS handshake begins.</summary>
+    /// <summary>While this many nodes wait for the leader to register them, no engine's TLS handshake begins.</summary>
     public int MaxWaitingRegistrations { get; init; } = 32;
 
     /// <summary>The time after which a failed report to the leader is repeated. It doubles with each failure, up to <see cref="LastRepeat"/>.</summary>

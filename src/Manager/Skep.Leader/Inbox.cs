@@ -16,7 +16,6 @@ internal sealed class Inbox
     private readonly Signal _news = new();
     private readonly Queue<WaitingInput>[] _lanes = [.. Enum.GetValues<InputLane>().Select(_ => new Queue<WaitingInput>())];
     private readonly int[] _inARow = new int[Enum.GetValues<InputLane>().Length];
-    private int _count;
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
@@ -26,7 +25,7 @@ internal sealed class Inbox
         get
         {
             lock (_lock)
-                return _count;
+                return Waiting();
         }
     }
 
@@ -35,10 +34,9 @@ internal sealed class Inbox
     {
         lock (_lock)
         {
-            if (_isClosed || _count >= MaxWaiting)
+            if (_isClosed || Waiting() >= MaxWaiting)
                 return false;
             _lanes[(int)input.Input.Lane].Enqueue(input);
-            _count++;
         }
         _news.Set();
         return true;
@@ -48,14 +46,13 @@ internal sealed class Inbox
     {
         lock (_lock)
         {
-            var later = _count;
+            var later = Waiting();
             for (var lane = 0; lane < _lanes.Length; lane++)
             {
                 later -= _lanes[lane].Count;
                 if ((_inARow[lane] < MaxInARow || later == 0) && _lanes[lane].TryDequeue(out input))
                 {
                     _inARow[lane] = Math.Min(_inARow[lane] + 1, MaxInARow);
-                    _count--;
                     return true;
                 }
                 _inARow[lane] = 0;
@@ -78,4 +75,6 @@ internal sealed class Inbox
         lock (_lock)
             _isClosed = true;
     }
+
+    private int Waiting() => _lanes.Sum(lane => lane.Count);
 }

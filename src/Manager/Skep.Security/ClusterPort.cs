@@ -172,7 +172,14 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
             // The handshake has used the CPU for its first part and now waits for the network, so the next one may begin.
             place.Dispose();
             await handshake.ConfigureAwait(false);
-            return await KnownAsync(new ClusterPeer(address, bytes, tls, tls.RemoteCertificate as X509Certificate2, verdict, LimitsOf(verdict)), bytes).ConfigureAwait(false);
+            var limits = LimitsOf(verdict);
+            var peer = new ClusterPeer(address, bytes, tls, tls.RemoteCertificate as X509Certificate2, verdict, limits);
+            if (!peer.IsStranger)
+            {
+                bytes.MoveTo(limits == CallerLimits.Manager ? Pollers.Managers : Pollers.Common);
+                await bytes.TurnAsync();
+            }
+            return peer;
         }
         catch (Exception e)
         {
@@ -197,17 +204,6 @@ public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust tru
         peer is not { Flaw: null, Identity: { } node } || isLockedOut(node) ? CallerLimits.Stranger
         : node.Role == NodeRole.Manager ? CallerLimits.Manager
         : CallerLimits.Worker;
-
-    /// <summary>Moves the connection of a known caller from the door's threads to the common ones.</summary>
-    private static async Task<RpcPeer> KnownAsync(ClusterPeer peer, PolledStream bytes)
-    {
-        if (!peer.IsStranger)
-        {
-            bytes.MoveTo(Pollers.Common);
-            await bytes.TurnAsync();
-        }
-        return peer;
-    }
 
     private SslServerAuthenticationOptions Options(Func<X509Certificate2, X509Chain?, SslPolicyErrors, bool> accept) => new()
     {

@@ -32,6 +32,9 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
     /// <summary>What the managers say of a node that is not ready.</summary>
     public string Message { get; init; } = "";
 
+    /// <summary>Whether it has lost its session, but is not down yet.</summary>
+    public bool IsSilent { get; init; }
+
     /// <summary>See <see cref="NodeTraits.NeededManagers"/>.</summary>
     public bool IsNeeded { get; init; }
 
@@ -63,6 +66,7 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
             Address = node.Status.Addr,
             EngineVersion = node.Description.Engine.EngineVersion,
             Message = node.Status.Message,
+            IsSilent = SilentNodes.Includes(node.Status.State, node.Status.Message),
         };
     }
 }

@@ -94,6 +94,9 @@ public sealed partial record AffinityRule(string Kind, string Service, string To
         : Topology.StartsWith(EngineLabels, StringComparison.Ordinal) ? node.EngineLabels?.GetValueOrDefault(Topology[EngineLabels.Length..])
         : node.Labels?.GetValueOrDefault(Topology);
 
+    /// <summary>A node without the label may be in any domain. Only the target of an anti-affinity rule may still use it.</summary>
+    public bool IsMetWithoutDomain(bool isOwner) => IsAnti && !isOwner;
+
     /// <summary>As it is written, such as skep.affinity.require=db:site.</summary>
     public override string ToString() => $"{Label}.{Kind}={Service}{(Topology.Length > 0 ? $":{Topology}" : "")}";
 

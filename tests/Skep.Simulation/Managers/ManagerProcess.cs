@@ -125,8 +125,15 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
         _world.Trace.Note($"{_host.Name} opens its log at {Loop.LastApplied}");
         Member.TakePart(this);
         Thread.Post(Loop.Start);
+        var lastTick = _skepd.Time.GetTimestamp();
         _skepd.Time.CreateTimer(_ => RenewCertificate(), null, RenewalCheck, RenewalCheck);
-        _skepd.Time.CreateTimer(_ => Thread.Post(Loop.Tick), null, _world.Options.TickInterval, _world.Options.TickInterval);
+        _skepd.Time.CreateTimer(_ => Thread.Post(Tick), null, _world.Options.TickInterval, _world.Options.TickInterval);
+
+        void Tick()
+        {
+            Loop.Tick(_skepd.Time.GetElapsedTime(lastTick));
+            lastTick = _skepd.Time.GetTimestamp();
+        }
     }
 
     public Task OpenPortAsync()

@@ -88,6 +88,23 @@ public sealed class NodeSessionsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task One_node_cannot_make_the_leader_look_behind()
+    {
+        await JoinAsync("n1");
+        var session = await RegisterAsync("n1");
+        var answer = new TaskCompletionSource();
+        _manager.WayBack = _ => answer.Task;
+
+        var waiting = Enumerable.Range(0, new DispatchOptions().MaxWaitingRegistrations)
+            .Select(_ => _sessions.ArriveAsync("n1", session.Id, null, "10.0.0.1", isResumed: true, CancellationToken.None)).ToList();
+
+        Assert.DoesNotContain(waiting, arrival => arrival.IsCompleted);
+        Assert.False(_sessions.IsLeaderBehind);
+        answer.SetResult();
+        await Task.WhenAll(waiting);
+    }
+
+    [Fact]
     public async Task A_second_registration_ends_the_first_session()
     {
         await JoinAsync("n1");

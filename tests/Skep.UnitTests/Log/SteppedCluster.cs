@@ -66,7 +66,7 @@ internal sealed class SteppedCluster(int seed) : IDisposable
     public void Turn()
     {
         foreach (var member in Members.Values.Where(m => m.IsUp).ToList())
-            member.Do(() => member.Loop.Tick());
+            member.Do(() => member.Loop.Tick(elapsed: TimeSpan.Zero));
         for (var rounds = 0; rounds < 5 && _wire.Count > 0; rounds++)
         {
             var now = _wire.ToList();

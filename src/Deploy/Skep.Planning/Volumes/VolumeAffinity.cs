@@ -42,7 +42,7 @@ internal sealed class VolumeAffinity(Deployment deployment, ClusterFacts cluster
             var node = NodeTraits.Of(candidate);
             var broken = rules.FindAll(one => one.Rule.DomainOf(node) is { } domain
                 ? one.Domains.Contains(domain) == one.Rule.IsAnti
-                : one.IsOwn || !one.Rule.IsAnti);
+                : !one.Rule.IsMetWithoutDomain(one.IsOwn));
             var violated = broken.Count(one => one.IsFixed);
             return (violated, broken.Count - violated, sites.Count > 0 && !sites.Contains(SiteOf(node) ?? ""));
         };

@@ -88,6 +88,14 @@ internal sealed class ManagerConnection : IDisposable
         }
     }
 
+    /// <summary>Leaves the choice of the port to connect(2), which can use each port once for each manager.</summary>
+    private static void Bind(Socket socket, IPAddress source)
+    {
+        const int IpLevel = 0, BindAddressNoPort = 24;
+        socket.SetRawSocketOption(IpLevel, BindAddressNoPort, BitConverter.GetBytes(1));
+        socket.Bind(new IPEndPoint(source, 0));
+    }
+
     /// <summary>Connects to the first of the addresses that answers. The stream does not dispose its socket.</summary>
     internal static async Task<PolledStream> ConnectAsync(
         IReadOnlyList<IPAddress> addresses, int port, CancellationToken cancellation, IPAddress? from = null, HelloTurn? turn = null)
@@ -98,8 +106,9 @@ internal sealed class ManagerConnection : IDisposable
             try
             {
                 turn?.Socket = socket;
-                if (from is not null)
-                    socket.Bind(new IPEndPoint(from, 0));
+                var isLocal = IPAddress.IsLoopback(addresses[i]) && addresses[i].AddressFamily == AddressFamily.InterNetwork;
+                if ((from ?? (isLocal ? IPAddress.Loopback : null)) is { } source)
+                    Bind(socket, source);
                 return await PolledStream.ConnectAsync(socket, new IPEndPoint(addresses[i], port), ownsSocket: false, cancellation, Pollers.Door)
                     .ConfigureAwait(false);
             }

@@ -38,7 +38,7 @@ internal sealed class ExperimentHost : IAsyncDisposable
         var host = new ExperimentHost(await LabNetwork.CreateAsync(), plan.Sites, keepsFolder);
         try
         {
-            await (host.Sites?.ConnectAsync(host.Network, plan.Seed) ?? Task.CompletedTask);
+            await (host.Sites?.ConnectAsync(host.Network, plan.Seed) ?? RouteManagersAsync(host.Network));
             return host;
         }
         catch
@@ -77,6 +77,13 @@ internal sealed class ExperimentHost : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>
+    /// Managers know each other's connections by the source address. With this route, that is the destination's, and not
+    /// 127.0.0.1, which the engines bind to.
+    /// </summary>
+    private static async Task RouteManagersAsync(LabNetwork network) =>
+        await SystemCommand.RunAsync("ip", "-n", network.Name, "route", "add", "local", "127.0.1.0/24", "dev", "lo");
 
     private static string FolderOf(string network) => Path.Combine(Path.GetTempPath(), network);
 

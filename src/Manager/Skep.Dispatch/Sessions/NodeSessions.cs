@@ -23,7 +23,8 @@ public sealed class NodeSessions : IDisposable
     private readonly ILogger<NodeSessions> _logger;
     private readonly IDisposable _subscription;
     private readonly SilenceCount _silent;
-    private int _arriving;
+    // The number of waiting registrations of each node. It is its own lock.
+    private readonly Dictionary<string, int> _arriving = [];
 
     /// <param name="random">Makes jitter and session ids. It is used under a lock.</param>
     public NodeSessions(IManager manager, DispatchOptions options, TimeProvider time, Random random, ILogger<NodeSessions> logger)
@@ -41,8 +42,16 @@ public sealed class NodeSessions : IDisposable
     /// <summary>Whether connections wait for this manager, so that a silent node may be trying to reconnect.</summary>
     public Func<bool> IsBehind { get; init; } = () => false;
 
-    /// <summary>Whether so many registrations wait for the leader that one more would probably time out.</summary>
-    public bool IsLeaderBehind => Volatile.Read(ref _arriving) >= _options.MaxWaitingRegistrations;
+    /// <summary>Whether so many nodes wait for the leader to register them that one more would probably time out.</summary>
+    /// <remarks>A node counts once, so that it cannot keep the others out.</remarks>
+    public bool IsLeaderBehind
+    {
+        get
+        {
+            lock (_arriving)
+                return _arriving.Count >= _options.MaxWaitingRegistrations;
+        }
+    }
 
     public int Count => _sessions.Count;
 
@@ -92,14 +101,19 @@ public sealed class NodeSessions : IDisposable
         string nodeId, string sessionId, Wire.NodeDescription? description, string address, bool isResumed, CancellationToken cancellation)
     {
         var arrived = new NodeArrived(nodeId, description, address, _manager.Self.Run, sessionId) { IsResumed = isResumed };
-        Interlocked.Increment(ref _arriving);
+        lock (_arriving)
+            _arriving[nodeId] = _arriving.GetValueOrDefault(nodeId) + 1;
         try
         {
             await _manager.SubmitAsync(arrived, cancellation).OrRefusalAsync();
         }
         finally
         {
-            Interlocked.Decrement(ref _arriving);
+            lock (_arriving)
+            {
+                if (--_arriving[nodeId] == 0)
+                    _arriving.Remove(nodeId);
+            }
         }
     }
 

@@ -51,6 +51,8 @@ public sealed record AffinityReport(string Text, string Remedy)
             var text = tasks.Count == 0 ? $"{wish}." : FormattableString.Invariant($"{wish}: met by {met} of {tasks.Count} tasks.");
             if (met == tasks.Count)
                 return new(text, "");
+            if (service.Automation?.Moves.Count > 0)
+                return new(text, "wait for the tasks that are being moved");
             var suitable = state.Nodes.Values.Where(isMet).ToList();
             if (suitable.Count > 0 && suitable.TrueForAll(node => node.Status?.State != NodeStatus.Types.State.Ready))
                 return new(text, "the nodes that would meet it are down or not responding: `docker node ls`");

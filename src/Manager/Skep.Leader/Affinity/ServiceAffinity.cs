@@ -78,9 +78,8 @@ internal sealed class ServiceAffinity
         var (rule, other) = (link.Rule, IsOwn(link) ? link.Target : link.Owner);
         if (other is null)
             return rule.IsAnti;
-        // A node without the label may be in any site.
         if (TaskDomains.DomainOf(rule, node) is not { } domain)
-            return rule.IsAnti && !IsOwn(link);
+            return rule.IsMetWithoutDomain(IsOwn(link));
         var isThere = _domains.IsIn(other, rule, domain);
         if (rule.IsAnti)
             return !isThere;

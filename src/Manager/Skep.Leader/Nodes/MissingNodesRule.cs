@@ -148,7 +148,7 @@ public sealed class MissingNodesRule : IRule
         if (holder is not null && SessionHolder.Lives(holder))
             return null;
         if (holder is { Unreachable: true })
-            return $"{SilentNodes.MessagePrefix}: manager {holder.Id} at {holder.Addr}, which holds its session, cannot be reached";
+            return $"{SilentNodes.MessagePrefix}: the manager at {holder.Addr}, which holds its session, cannot be reached";
         return _termBegins ? LeadershipMessage : $"{SilentNodes.MessagePrefix}: the manager that held its session was restarted or has left";
     }
 

@@ -13,6 +13,7 @@ public sealed class Replica : IReplica, IAsyncDisposable
     internal const string LockName = "lock";
 
     private readonly ReplicaOptions _options;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly LogStore _store;
     private readonly IDisposable _lock;
@@ -30,6 +31,7 @@ public sealed class Replica : IReplica, IAsyncDisposable
     private long _appendsAtIdleTimer;
     private bool _idleTimerRuns;
     private bool _ticking;
+    private long _lastTick;
     private int _tickQueued;
     private readonly IStateMachine _machine;
     private int _disposed;
@@ -38,6 +40,7 @@ public sealed class Replica : IReplica, IAsyncDisposable
     {
         _options = options;
         _machine = machine;
+        _time = time;
         _logger = logger;
         _snapshots = new BackgroundWork(time, logger);
         _store = store;
@@ -316,6 +319,7 @@ public sealed class Replica : IReplica, IAsyncDisposable
         if (_loop.NeedsTicks != _ticking)
         {
             _ticking = _loop.NeedsTicks;
+            _lastTick = _time.GetTimestamp();
             var period = _ticking ? _options.TickInterval : Timeout.InfiniteTimeSpan;
             _ticks.Change(period, period);
         }
@@ -357,7 +361,9 @@ public sealed class Replica : IReplica, IAsyncDisposable
     private void Tick()
     {
         Volatile.Write(ref _tickQueued, 0);
-        _loop.Tick();
+        var now = _time.GetTimestamp();
+        _loop.Tick(_time.GetElapsedTime(_lastTick, now));
+        _lastTick = now;
     }
 
     private async Task<T> Queue<T>(Action<TaskCompletionSource<T>> work, CancellationToken cancellation)

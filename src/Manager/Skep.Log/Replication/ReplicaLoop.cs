@@ -8,14 +8,13 @@ namespace Skep.Log.Replication;
 /// </summary>
 internal sealed class ReplicaLoop
 {
-    private const int MaxLeaderTimeoutFactor = 6;
-
     private ReplicaOptions _options;
     private readonly IStateMachine _machine;
     private readonly ITransport? _transport;
     private readonly ILogger _logger;
     private readonly LogStore _store;
     private readonly RawNode _node;
+    private readonly LeaderTimeout _leaderTimeout;
     private readonly Action<SnapshotMetadata, ISnapshotWriter> _writeInBackground;
     private readonly PendingProposals _proposals = new();
     private readonly PendingReads _reads = new();
@@ -47,6 +46,7 @@ internal sealed class ReplicaLoop
         _store = store;
         _writeInBackground = writeInBackground;
         _logger = logger;
+        _leaderTimeout = new(options.TickInterval, options.BytesPerLeaderTimeout);
         _resealDue = store.IsResealing;
         store.Resealed = OnResealed;
         if (store.Snapshot.Index > 0)
@@ -200,13 +200,13 @@ internal sealed class ReplicaLoop
             _node.ReportSnapshot(id, succeeded);
     }
 
-    public void Tick()
+    /// <param name="elapsed">The time since the previous tick.</param>
+    public void Tick(TimeSpan elapsed)
     {
         if (_failure is not null)
             return;
         _tick++;
-        var steps = (_snapshotBytes + _bytesSinceSnapshot) / _options.BytesPerLeaderTimeout;
-        _node.LeaderTimeoutFactor = (int)Math.Min(1 + steps, MaxLeaderTimeoutFactor);
+        _node.LeaderTimeoutFactor = _leaderTimeout.Tick(elapsed, _snapshotBytes + _bytesSinceSnapshot);
         _node.Tick();
         var readTimeout = 2 * _options.ElectionTicks * _node.LeaderTimeoutFactor;
         _reads.Expire(_tick - readTimeout, () => new LogUnavailableException("the raft leader did not answer a read in time"));

@@ -21,10 +21,7 @@ public sealed record ReplicaOptions
     /// <summary>See <see cref="RaftConfig.ElectionTicks"/>.</summary>
     public int ElectionTicks { get; init; } = 10;
 
-    /// <summary>
-    /// A leader may be silent for one more election timeout for each such part of the state. Garbage collections of a
-    /// large state take over a second, and a new leader would have to copy it first.
-    /// </summary>
+    /// <summary>A leader may be silent for one more election timeout for each such part of the state.</summary>
     public long BytesPerLeaderTimeout { get; init; } = 32 << 20;
 
     /// <summary>See <see cref="RaftConfig.HeartbeatTicks"/>.</summary>

@@ -20,7 +20,7 @@ internal sealed class RaftPeer : IAsyncDisposable
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>If a write takes longer, the member hangs, and the stream is given up.</summary>
-    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>The time limit for sending a part of a snapshot, and at the end for the member's check of the whole.</summary>
     private static readonly TimeSpan SnapshotPartTimeout = TimeSpan.FromSeconds(60);

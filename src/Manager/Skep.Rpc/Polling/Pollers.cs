@@ -11,6 +11,9 @@ public sealed class Pollers
     /// <summary>For connections whose peers are known.</summary>
     public static Pollers Common { get; } = new("poll");
 
+    /// <summary>For other managers. A busy round over thousands of engines takes longer than an election timeout.</summary>
+    public static Pollers Managers { get; } = new("peer");
+
     /// <summary>For handshakes and for callers that are not known yet. Whatever they do, they keep no known peer waiting.</summary>
     public static Pollers Door { get; } = new("door");
 

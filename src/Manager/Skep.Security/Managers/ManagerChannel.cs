@@ -15,10 +15,19 @@ public static class ManagerChannel
     /// <summary>Log entries have at most 16 MB, and snapshots are sent in parts. Answers to reads may be longer.</summary>
     private const int MaxMessageBytes = 64 << 20;
 
-    /// <summary>This is short, because managers are near each other, and a host that is down must not delay an election.</summary>
+    // TCP_USER_TIMEOUT of tcp(7).
+    private const int TcpLevel = 6;
+    private const int UserTimeoutOption = 18;
+
+    /// <summary>For the other host's kernel to acknowledge data, which it does however busy its manager is.</summary>
+    private const int AcknowledgeMilliseconds = 5_000;
+
+    /// <summary>For the other host's kernel to accept the connection.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>A connection whose other side hangs is closed after two intervals.</summary>
+    /// <summary>For the other manager to answer a handshake or a ping. A new connection would only add to its load.</summary>
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(3);
 
     /// <param name="address">host:port.</param>
@@ -35,9 +44,9 @@ public static class ManagerChannel
 
     private static SocketsHttpHandler NewConnections(ManagerCertificate certificate, ClusterTrust trust) => new()
     {
-        ConnectTimeout = ConnectTimeout,
+        ConnectTimeout = AnswerTimeout,
         KeepAlivePingDelay = PingInterval,
-        KeepAlivePingTimeout = PingInterval,
+        KeepAlivePingTimeout = AnswerTimeout,
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         EnableMultipleHttp2Connections = true,
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(10),
@@ -52,7 +61,8 @@ public static class ManagerChannel
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(address, cancellation).ConfigureAwait(false);
+            await ConnectInTimeAsync(socket, address, cancellation).ConfigureAwait(false);
+            socket.SetRawSocketOption(TcpLevel, UserTimeoutOption, BitConverter.GetBytes(AcknowledgeMilliseconds));
             var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
             await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {
@@ -69,6 +79,20 @@ public static class ManagerChannel
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    private static async System.Threading.Tasks.Task ConnectInTimeAsync(Socket socket, System.Net.DnsEndPoint address, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ConnectTimeout);
+        try
+        {
+            await socket.ConnectAsync(address, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new SocketException((int)SocketError.TimedOut);
         }
     }
 

@@ -122,7 +122,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
         return new ServiceFacts(service.ID, service.Spec.Name, mounts.Exists(mount => mount.Type == "volume"), [.. (template.Networks ?? []).Select(network => network.Target)], [.. (service.Endpoint.VirtualIPs ?? []).Select(address => address.NetworkID)])
         {
             Impossible = PlacementKeys.Impossible(template.Placement?.Constraints),
-            HasAffinity = service.Spec.Labels?.Keys.Any(key => key.StartsWith(AffinityRule.Label, StringComparison.Ordinal)) == true,
+            HasAffinity = AffinityRule.Of(service.Spec.Labels).Count > 0 || !AffinityRule.PrefersData(service.Spec.Labels),
             Image = template.ContainerSpec?.Image ?? "",
             MeshPorts = [.. (service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host")],
             Attachments = template.Networks ?? [],

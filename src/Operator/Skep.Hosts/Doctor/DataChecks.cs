@@ -50,7 +50,7 @@ internal static class DataChecks
                 $"its data is on {node.Hostname}, which has rejoined the cluster under a new node ID",
                 "deploy its project again with 'skep deploy', which checks that the host still has the data");
         }
-        if (node.Message.StartsWith(Docker.SilentNodes.MessagePrefix, StringComparison.Ordinal))
+        if (node.IsSilent)
         {
             return new Finding(Severity.Trouble, service.Name, $"its data is on {node.Hostname}, which is not responding",
                 $"check {node.Hostname} and its network to the managers. It may be reconnecting");

@@ -1,4 +1,5 @@
 using Skep.Leader;
+using Skep.Leader.Rebalancing;
 using Skep.UnitTests.Leader.Automation;
 using Skep.UnitTests.Leader.Namespaces;
 using Xunit;
@@ -33,6 +34,17 @@ public sealed class AffinityRuleTests : AffinityFixture
         Assert.Equal("a1 b1", Cluster.NodesOf(Start("web", 4, "forbid=web:site")));
         Start("app", 1, "forbid=db:site");
         Assert.Equal("new", Cluster.NodesOf(Start("db", 1, "", On("new"))));
+    }
+
+    [Fact]
+    public void Why_says_that_a_task_is_being_moved()
+    {
+        var web = Start("web", 1, "prefer=db");
+        Start("db", 1, "", On(Cluster.NodesOf(web) == "b1" ? "a1" : "b1"));
+        var plan = RebalancePlan.Of(Cluster.State, Cluster.State.Services.Values, new Dictionary<string, Amount>());
+        Cluster.Engines.Dead.Add(Assert.Single(plan).NodeId);
+        Cluster.Call(new MoveTasks(Cluster.State.Services[web], [.. plan]));
+        Assert.Contains(Why(web), trouble => trouble.Remedy.Contains("being moved", StringComparison.Ordinal));
     }
 
     [Fact]
