@@ -66,7 +66,7 @@ public sealed class MissingNodesRuleTests
     {
         SetUnreachable("other", true);
         Assert.Equal(NodeState.Unknown, StateOf("there"));
-        Assert.Contains("manager other at 10.0.0.2:2377", _harness.State.Nodes["there"].Status.Message, StringComparison.Ordinal);
+        Assert.Contains("the manager at 10.0.0.2:2377", _harness.State.Nodes["there"].Status.Message, StringComparison.Ordinal);
         _harness.Advance(TimeSpan.FromSeconds(10));
         _harness.Arrive("there");
         _harness.Advance(TimeSpan.FromMinutes(5));
