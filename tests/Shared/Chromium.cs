@@ -25,11 +25,11 @@ public sealed class Chromium : IAsyncDisposable
     /// <summary>Where it is installed; null if it is not.</summary>
     public static string? Path { get; } = new[] { "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome" }.FirstOrDefault(File.Exists);
 
-    public static async Task<Chromium> StartAsync()
+    public static async Task<Chromium> StartAsync(params string[] options)
     {
         var profile = Directory.CreateTempSubdirectory("skep-chromium-");
         // Root may not use its sandbox, and tests only show it pages of their own.
-        string[] arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-first-run", "--disable-extensions", "--disable-background-networking", "--remote-debugging-port=0", $"--user-data-dir={profile.FullName}", "about:blank"];
+        string[] arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-first-run", "--disable-extensions", "--disable-background-networking", "--remote-debugging-port=0", $"--user-data-dir={profile.FullName}", .. options, "about:blank"];
         var process = Process.Start(new ProcessStartInfo(Path ?? throw new FileNotFoundException("there is no Chromium"), arguments) { RedirectStandardError = true, RedirectStandardOutput = true })!;
         var browser = new Chromium(process, profile);
         var address = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);

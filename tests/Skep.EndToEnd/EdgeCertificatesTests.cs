@@ -46,7 +46,7 @@ public sealed class EdgeCertificatesTests : IAsyncDisposable
         await SkepTool.Run("-H", _manager.Socket, "edge", "certificate", "order", "app.example.com");
         await Eventually.SeeAsync("the certificate", 30, () => AskAsync(client, "app.example.com"), answer => answer == HttpStatusCode.ServiceUnavailable);
         // By DNS, for all names below one.
-        (await Command.Run(SkepTool.Program, ["-H", _manager.Socket, "edge", "certificate", "order", "*.example.com", "--dns", authority.DnsCommand, "--dns-wait", "0", "--authority", authority.Acme], TimeSpan.FromSeconds(60), environment: authority.Trust)).OrFail();
+        (await Command.Run(SkepTool.Program, ["-H", _manager.Socket, "edge", "certificate", "order", "*.example.com", "--dns", authority.DnsCommand, "--dns-wait", "0", "--authority", authority.Acme], TimeSpan.FromSeconds(60), environment: OperatorOf(authority))).OrFail();
         await Eventually.SeeAsync("the certificate for many names", 20, () => AskAsync(client, "sub.example.com"), answer => answer == HttpStatusCode.ServiceUnavailable);
 
         Assert.Equal(["own.example.org"], JsonNode.Parse((await SkepTool.Run("-H", _manager.Socket, "routes", "--json")).Out)!.AsArray().Where(address => address!["certificate_until"] is null).Select(address => new Uri(address!["address"]!.GetValue<string>()).Host));
@@ -56,8 +56,56 @@ public sealed class EdgeCertificatesTests : IAsyncDisposable
         await Eventually.SeeAsync("the access log", 10, () => Task.FromResult(edge.Said), said => said.Contains("\"GET /x HTTP/1.1\" 503", StringComparison.Ordinal) && !said.Contains("secret", StringComparison.Ordinal));
     }
 
-    private BackgroundProgram Control(TestAuthority authority) =>
-        new(SkepTool.Program, ["edge", "control", "--authority", authority.Acme, "--docker-socket", _manager.Socket["unix://".Length..], "--port", $"{_ports.Control}", "--key", $"{_folder}/key"], authority.Trust);
+    [Fact]
+    public async Task A_CA_with_account_binding_issues_wildcards_and_international_names()
+    {
+        Assert.Null(await _manager.StartAsync());
+        await _manager.InitAsync();
+        await File.WriteAllBytesAsync($"{_folder}/key", RandomNumberGenerator.GetBytes(32));
+        await PostAsync("networks/create", new() { ["Name"] = "skep-edge_services", ["Driver"] = "overlay" });
+        await PostAsync("services/create", ServiceOf("web", "müller.example.org:8000"));
+        using var authority = new TestAuthority("127.0.0.1", "127.0.0.1", _ports.Http, _ports.Https) { AccountKey = new('k', 40) }.Prepare();
+        await File.WriteAllTextAsync($"{_folder}/eab", $"{authority.AccountKey}\r\n");
+        string[] binding = ["--eab-key-id", "kid", "--eab-key-file", $"{_folder}/eab"];
+        await authority.StartAsync();
+        using var client = await authority.ClientAsync(new IPEndPoint(IPAddress.Loopback, _ports.Https));
+        Task<CommandResult> EdgeAsync(params string[] arguments) =>
+            Command.Run(SkepTool.Program, ["-H", _manager.Socket, "edge", .. arguments], TimeSpan.FromSeconds(90), environment: OperatorOf(authority));
+        Assert.Contains("requires an external account binding", (await EdgeAsync("up", "--authority", authority.Acme)).Err, StringComparison.Ordinal);
+
+        using var edge = new BackgroundProgram(SkepTool.Program,
+        [
+            "edge", "serve", "--control", $"http://127.0.0.1:{_ports.Control}", "--http-port", $"{_ports.Http}", "--https-port", $"{_ports.Https}",
+            "--metrics-port", $"{_ports.Metrics}", "--key", $"{_folder}/key",
+        ]);
+        await PostAsync("services/create", ServiceOf("skep-edge_control", ""));
+        using var control = Control(authority, binding);
+        async Task<string> CertificateAsync(string name) =>
+            JsonNode.Parse(await _manager.Client.GetStringAsync("/v1.41/configs"))!.AsArray()
+                .LastOrDefault(config => $"{config!["Spec"]!["Labels"]?["skep.edge.host"]}".Split(' ').Contains(name))?["ID"]?.ToString() ?? "";
+        var first = await Eventually.SeeAsync("the certificate", 40, () => CertificateAsync("xn--mller-kva.example.org"), id => id.Length > 0);
+        (await EdgeAsync("certificate", "order", "müller.example.org", "--force")).OrFail();
+        await Eventually.SeeAsync("a new one", 40, () => CertificateAsync("xn--mller-kva.example.org"), id => id.Length > 0 && id != first);
+
+        string[] order =
+        [
+            "certificate", "order", "*.example.com", "example.com", "--dns", authority.DnsCommand, "--dns-wait", "0",
+            "--authority", authority.Acme, .. binding,
+        ];
+        Assert.Contains("is using it", (await EdgeAsync(order)).OrFail().Out, StringComparison.Ordinal);
+        Assert.Contains("not due", (await EdgeAsync(order)).OrFail().Out, StringComparison.Ordinal);
+        // Another CA's certificate does not count, so this one is asked.
+        Assert.Contains("Connection refused", (await EdgeAsync([.. order[..8], "--authority", "https://127.0.0.1:1/"])).Err, StringComparison.Ordinal);
+        Assert.Contains("is using it", (await EdgeAsync([.. order, "--force"])).OrFail().Out, StringComparison.Ordinal);
+        (await EdgeAsync("certificate", "rm", "*.example.com", "--yes")).OrFail();
+        Assert.Empty(await CertificateAsync("example.com"));
+    }
+
+    /// <summary>The environment of an operator who trusts the CA, and keeps the account's key in the test's folder.</summary>
+    private Dictionary<string, string> OperatorOf(TestAuthority authority) => new(authority.Trust) { ["XDG_CONFIG_HOME"] = _folder };
+
+    private BackgroundProgram Control(TestAuthority authority, params string[] options) =>
+        new(SkepTool.Program, ["edge", "control", "--authority", authority.Acme, "--docker-socket", _manager.Socket["unix://".Length..], "--port", $"{_ports.Control}", "--key", $"{_folder}/key", .. options], authority.Trust);
 
     private async Task<List<(int Tries, string Failure)>> OrdersAsync() =>
         [.. JsonNode.Parse(await _manager.Client.GetStringAsync("/v1.41/configs"))!.AsArray().Select(config => config!["Spec"]!["Labels"]!).Where(labels => labels["skep.edge.order"] is not null).Select(labels => (int.Parse(labels["skep.edge.tries"]!.GetValue<string>(), System.Globalization.CultureInfo.InvariantCulture), labels["skep.edge.failure"]!.GetValue<string>()))];

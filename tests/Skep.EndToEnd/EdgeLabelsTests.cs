@@ -97,7 +97,7 @@ public sealed class EdgeLabelsTests(SecondCluster second) : SecondClusterTest(se
         (await Cluster.Docker("stack rm skep-edge")).OrFail();
         (await EdgeAsync("up", "--image", image)).OrFail();
         Assert.Equal(root.Out, (await EdgeAsync("certificate", "root")).Out);
-        Assert.Contains("--access-log", (await Cluster.Docker("service inspect skep-edge_edge")).Out, StringComparison.Ordinal);
+        Assert.Contains("--access-log", (await Cluster.Docker("service inspect skep-edge_control")).Out, StringComparison.Ordinal);
     }
 
     private async Task<string> AskAsync(string host, string path, string? login = null)

@@ -52,8 +52,19 @@ public sealed class EdgeUpgradeTests(SecondCluster second) : SecondClusterTest(s
         }
     }
 
-    private async Task<string[]> OptionsAsync() => (await Cluster.Docker("service inspect skep-edge_edge skep-edge_control --format "
-        + "'{{with .Spec.TaskTemplate}}{{.ContainerSpec.Args}} {{json .ContainerSpec.Mounts}} {{.Placement.Constraints}}{{end}}'")).Lines;
+    /// <summary>Release 0.2.0 gave --access-log to the edges, and this one gives it to the controller.</summary>
+    private async Task<string[]> OptionsAsync()
+    {
+        async Task<string> InspectAsync(string service, string format) =>
+            (await Cluster.Docker($"service inspect skep-edge_{service} --format '{{{{with .Spec.TaskTemplate}}}}{format}{{{{end}}}}'")).Out;
+        var arguments = await InspectAsync("edge", "{{.ContainerSpec.Args}}") + await InspectAsync("control", "{{.ContainerSpec.Args}}");
+        return
+        [
+            .. arguments.Split([' ', '[', ']', '\n'], StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal),
+            await InspectAsync("edge", "{{.Placement.Constraints}}"),
+            await InspectAsync("control", "{{json .ContainerSpec.Mounts}} {{.Placement.Constraints}}"),
+        ];
+    }
 
     /// <summary>Waits until the site answers by HTTPS with a certificate of this CA, and returns its fingerprint.</summary>
     private async Task<string> ServedCertificateAsync(string root)

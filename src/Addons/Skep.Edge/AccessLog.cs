@@ -42,7 +42,7 @@ public sealed class AccessLog(TextWriter output)
     {
         var (request, response) = (http.Request, http.Response);
         return string.Create(CultureInfo.InvariantCulture,
-            $"{Clean(request.Host.Value ?? "", LongestAgent)} {ForwardedRequest.ClientOf(http)} - - [{now:dd/MMM/yyyy:HH:mm:ss} +0000] \"{Clean(request.Method, LongestAgent)} {Clean(request.Path.ToUriComponent(), LongestPath)} {request.Protocol}\" {response.StatusCode} {(response.ContentLength is { } length ? length : "-")} \"-\" \"{Clean(request.Headers.UserAgent.ToString(), LongestAgent)}\" {time.TotalSeconds:0.000} {service}");
+            $"{Clean(request.Headers.Host.ToString(), LongestAgent)} {ForwardedHeaders.ClientOf(http)} - - [{now:dd/MMM/yyyy:HH:mm:ss} +0000] \"{Clean(request.Method, LongestAgent)} {Clean(request.Path.ToUriComponent(), LongestPath)} {request.Protocol}\" {response.StatusCode} {(response.ContentLength is { } length ? length : "-")} \"-\" \"{Clean(request.Headers.UserAgent.ToString(), LongestAgent)}\" {time.TotalSeconds:0.000} {service}");
     }
 
     /// <summary>What clients send must not look like another line or field.</summary>

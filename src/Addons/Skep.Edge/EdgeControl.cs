@@ -21,20 +21,24 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
     /// <summary>The path at which an authority looks for its proof.</summary>
     public const string ProofPath = "/.well-known/acme-challenge/";
 
-    private const int LongestAnswer = 1 << 20;
-
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(20);
 
-    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30), MaxResponseContentBufferSize = LongestAnswer };
+    private readonly HttpClient _http = AcmeLink.NewHttpClient();
     private readonly CertificateStore _store = new(api, key);
     private readonly ServiceEvents _events = new(api);
     private readonly StartingEdges _edges = new(api);
+    private readonly TaskDirectory _tasks = new(api, TimeProvider.System);
+    private readonly RouteProber _prober = new(api, TimeProvider.System);
+    private volatile Dictionary<string, string> _serviceIds = [];
+    private RouteTable _routes = RouteTable.Empty;
     private volatile StoredCertificates _stored = new([], [], []);
     private volatile IReadOnlyList<string> _secureHosts = [];
     private EdgeNews _news = new("", [], []);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ProxySettings Settings { get; init; } = new();
 
     public async Task RunAsync(int port, CancellationToken cancellation)
     {
@@ -42,11 +46,15 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
         await using var app = WebServer.CreateBuilder(TimeSpan.FromSeconds(1), kestrel => kestrel.ListenAnyIP(port)).Build();
         app.Run(new RequestDelegate(http => AnswerAsync(http, keeper)));
         await app.StartAsync(cancellation);
-        // Neither ends by itself. If one fails, the service starts the program anew.
-        await await Task.WhenAny(LookAsync(keeper, cancellation), _events.FollowAsync(cancellation));
+        // None ends by itself. If one fails, the service starts the program anew.
+        await await Task.WhenAny(LookAsync(keeper, cancellation), _events.FollowAsync(cancellation), _prober.RunAsync(cancellation));
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _prober.Dispose();
+    }
 
     /// <summary>Looks for changes of routes and certificates, and lets the keeper do what is left to do.</summary>
     private async Task LookAsync(CertificateKeeper keeper, CancellationToken cancellation)
@@ -60,20 +68,23 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                 if (!hasBox)
                     await _store.NeedBoxAsync(cancellation);
                 hasBox = true;
-                var services = (await api.ListAsync<Types.Service>("/services", cancellation))
-                    .Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>().OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
+                var all = await api.ListAsync<Types.Service>("/services", cancellation);
+                var services = all.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>()
+                    .OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
+                var routed = services.Select(service => service.Name).ToHashSet();
                 _stored = await _store.ReadAsync(cancellation);
-                var news = new EdgeNews("", services, _stored.Certificates);
+                var news = new EdgeNews("", services, _stored.Certificates) { Settings = Settings, Shadowed = TaskDirectory.Shadowed(all, routed) };
                 news = news with { Version = Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(news, EdgeJson.Default.EdgeNews)))[..16] };
                 if (news.Version != _news.Version)
                 {
-                    var routes = new RouteTable(services);
+                    var routes = _routes = new RouteTable(services);
                     foreach (var fault in routes.Faults.Where(faults.Add))
                         say(fault);
                     _secureHosts = routes.SecureHosts;
                     _news = news;
                     Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                 }
+                NoteServices(all.Where(service => routed.Contains(service.Spec.Name)).ToDictionary(service => service.Spec.Name));
                 await _edges.LookAsync(cancellation);
                 if (!_edges.AreAwaited)
                     await keeper.RunAsync(_secureHosts, _stored, cancellation);
@@ -90,8 +101,37 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
         }
     }
 
+    private void NoteServices(Dictionary<string, Types.Service> routed)
+    {
+        _serviceIds = routed.ToDictionary(service => service.Key, service => service.Value.ID);
+        _tasks.Keep(_serviceIds.Values);
+        _prober.Targets =
+        [
+            .. _routes.Routes.Where(route => route.Port > 0)
+                .Select(route => new RouteProber.Target(route.Service, route.Port, routed[route.Service].Version.Index)).Distinct(),
+        ];
+    }
+
+    private async Task AnswerTasksAsync(HttpContext http, string service, string serviceId)
+    {
+        try
+        {
+            var places = await _tasks.FindAsync(serviceId, http.Request.Query["node"].ToString(), _news.Shadowed?.Contains(service) == true);
+            await JsonSerializer.SerializeAsync(http.Response.Body, places, EdgeJson.Default.TaskPlaces, http.RequestAborted);
+        }
+        catch (CommandException)
+        {
+            http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
+    }
+
     private async Task AnswerAsync(HttpContext http, CertificateKeeper keeper)
     {
+        if (http.Request.Path.Value!.Split('/') is ["", "tasks", var service] && _serviceIds.TryGetValue(service, out var serviceId))
+        {
+            await AnswerTasksAsync(http, service, serviceId);
+            return;
+        }
         if (http.Request.Path.StartsWithSegments("/proof", out var token) && keeper.ProofOf(token.Value!.Trim('/')) is { } proof)
         {
             await http.Response.WriteAsync(proof, http.RequestAborted);
@@ -110,6 +150,8 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
         }
         if (http.Request.Query["after"] is [{ Length: > 0 }])
             _edges.Note(http.Connection.RemoteIpAddress);
+        if (http.Request.Query["after"] == _news.Version)
+            _prober.Edge = Requests.ForwardedHeaders.ClientOf(http);
         var changed = _changed.Task;
         if (_news.Version.Length == 0 || http.Request.Query["after"] == _news.Version)
             await Task.WhenAny(changed, Task.Delay(LongestWait, http.RequestAborted));

@@ -5,7 +5,9 @@ namespace Skep.Edge;
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(EdgeNews))]
+[JsonSerializable(typeof(TaskPlaces))]
 [JsonSerializable(typeof(AcmeDirectory))]
+[JsonSerializable(typeof(AcmeRenewalInfo))]
 [JsonSerializable(typeof(AcmeAccount))]
 [JsonSerializable(typeof(AcmeNewOrder))]
 [JsonSerializable(typeof(AcmeOrder))]

@@ -9,6 +9,8 @@ public sealed record EdgeOptions
 {
     public const string DefaultSocket = "/var/run/docker.sock";
 
+    internal const string AccountKeyPath = "/run/secrets/eab";
+
     /// <summary>Issues the certificates.</summary>
     public Authority Authority { get; init; } = new(Authority.LetsEncrypt);
 
@@ -18,8 +20,11 @@ public sealed record EdgeOptions
     /// <summary>Where a manager's Docker API is on its host.</summary>
     public string Socket { get; init; } = DefaultSocket;
 
-    /// <summary>Whether the edges write a line for each request.</summary>
-    public bool HasAccessLog { get; init; }
+    /// <summary>They are arguments of the controller, which passes them on.</summary>
+    public ProxySettings Settings { get; init; } = new();
+
+    /// <summary>The external account binding that is stored already: its key ID, and the secret with its key.</summary>
+    public (string KeyId, string Secret)? StoredAccount { get; init; }
 
     /// <summary>The placement constraints of the edges; none for all nodes.</summary>
     public IReadOnlyList<string> Constraints { get; init; } = [];
@@ -34,7 +39,38 @@ public sealed record EdgeOptions
         }, AddonStack.ArgumentOf(control, "--email")),
         Socket = control?.TaskTemplate.ContainerSpec?.Mounts?.Find(mount => mount.Target == DefaultSocket)?.Source
             ?? DefaultSocket,
-        HasAccessLog = edge?.TaskTemplate.ContainerSpec?.Args?.Contains("--access-log") == true,
+        Settings = new()
+        {
+            // In 0.2.0 it was an argument of the edges.
+            HasAccessLog = Has(control, "--access-log") || Has(edge, "--access-log"),
+            RedirectsHttp = Has(control, "--redirect-http"),
+            TrustedProxies = AddonStack.ArgumentOf(control, "--trusted-proxy")?.Split(','),
+            DefaultCertificate = AddonStack.ArgumentOf(control, "--default-certificate"),
+        },
+        StoredAccount = AddonStack.ArgumentOf(control, "--eab-key-id") is { } id
+            && control?.TaskTemplate.ContainerSpec?.Secrets?.Find(secret => secret.File?.Name == AccountKeyPath) is { } key
+                ? (id, key.SecretName)
+                : null,
         Constraints = edge?.TaskTemplate.Placement?.Constraints ?? [],
     };
+
+    /// <summary>The arguments of skep edge control.</summary>
+    internal IEnumerable<string> ControlArguments()
+    {
+        static string[] Valued(string option, string? value) => string.IsNullOrEmpty(value) ? [] : [option, value];
+        static string[] Flag(string option, bool isSet) => isSet ? [option] : [];
+        return
+        [
+            "--authority", Authority.Directory == Authority.Inside ? KeptCertificate.Internal : Authority.Directory.AbsoluteUri,
+            .. Valued("--email", Authority.Email),
+            .. Valued("--eab-key-id", StoredAccount?.KeyId),
+            .. Valued("--eab-key-file", StoredAccount is null ? null : AccountKeyPath),
+            .. Flag("--access-log", Settings.HasAccessLog),
+            .. Flag("--redirect-http", Settings.RedirectsHttp),
+            .. Valued("--trusted-proxy", string.Join(',', Settings.TrustedProxies ?? [])),
+            .. Valued("--default-certificate", Settings.DefaultCertificate),
+        ];
+    }
+
+    private static bool Has(Types.ServiceSpec? spec, string option) => spec?.TaskTemplate.ContainerSpec?.Args?.Contains(option) == true;
 }

@@ -1,10 +1,8 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Security;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.AspNetCore.ResponseCompression;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -20,18 +18,31 @@ namespace Skep.Edge;
 /// <summary>Takes requests on a node, and passes them on to the tasks of the services that they are for.</summary>
 public sealed class EdgeServer : IAsyncDisposable
 {
+    public const string HealthPath = "/.well-known/skep-health";
+
     internal const int MostConnections = 16_000;
 
-    private const string NoService = "No route matches this request.\n";
-    private const string ClosedRoute = "This route is closed because its configuration is invalid.\n";
+    /// <summary>Of the request line, and of all headers. It is Traefik's limit.</summary>
+    private const int MaxHeadBytes = 1 << 20;
+
+    private const int MaxHeaders = 5_000;
+    private const int MaxProbedTasks = 10;
 
     /// <summary>Lets answers of tasks go on where their bytes arrive, too. .NET has no other way to say so, and reads it with the first socket.</summary>
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
+    /// <summary>Together less than the 10 s after which the engine kills the container.</summary>
+    private static readonly (TimeSpan Accepting, TimeSpan Closed) s_shutdown = (TimeSpan.FromSeconds(7.5), TimeSpan.FromSeconds(1.5));
+
+    private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _closing = new();
+    private readonly TaskConnections _connections = new(TimeProvider.System);
+    private readonly Drain _drain = new();
     private readonly KnownRoutes _known;
+    private readonly TaskAddresses _tasks;
     private readonly TaskForwarder _forwarder;
     private readonly RouteSteps _steps;
-    private readonly RequestMetrics? _metrics;
     private readonly WebApplication _app;
 
     /// <param name="key">Opens certificates.</param>
@@ -40,39 +51,38 @@ public sealed class EdgeServer : IAsyncDisposable
     /// <param name="metrics">Counts requests; null if nobody wants to know.</param>
     public EdgeServer(int httpPort, int httpsPort, byte[] key, Uri control, Action<string> say, Func<string, Task<IPAddress[]>>? resolve = null, RequestMetrics? metrics = null)
     {
-        (_metrics, _known) = (metrics, new KnownRoutes(key, control, say));
-        var shares = new ConnectionShares(MostConnections);
-        // Open requests may end before the service kills the container.
-        var builder = WebServer.CreateBuilder(TimeSpan.FromSeconds(8), kestrel =>
+        _known = new KnownRoutes(key, control, say) { OnSettings = settings => metrics?.Configure(settings) };
+        var builder = WebServer.CreateBuilder(s_shutdown.Closed, kestrel =>
         {
-            kestrel.Limits.MaxConcurrentConnections = MostConnections;
-            // What is too large or too slow is the application's own affair.
-            kestrel.Limits.MaxRequestBodySize = null;
-            kestrel.Limits.MinRequestBodyDataRate = null;
-            kestrel.Limits.MinResponseDataRate = null;
-            kestrel.ListenAnyIP(httpPort, listen =>
-            {
-                listen.Protocols = HttpProtocols.Http1;
-                listen.Use(shares.Limit);
-            });
-            kestrel.ListenAnyIP(httpsPort, listen =>
-            {
-                listen.Protocols = HttpProtocols.Http1AndHttp2;
-                listen.Use(shares.Limit);
-                listen.Use(ProofCertificate.Notice);
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = ChooseCertificate });
-            });
+            SetLimits(kestrel);
+            Listen(kestrel, httpPort, httpsPort);
         });
         // Nothing here blocks, so requests go on where their bytes arrive.
-        builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
+        builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxReadBufferSize) = (true, 2 * MaxHeadBytes));
         builder.Services.AddHttpForwarder();
         builder.Services.AddResponseCompression(options => options.EnableForHttps = true);
         _app = builder.Build();
-        var tasks = new TaskAddresses(resolve ?? TaskAddresses.ResolveAsync, TimeProvider.System);
-        _forwarder = new TaskForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), tasks);
-        _steps = new RouteSteps(_app.Services.GetRequiredService<IResponseCompressionProvider>(), tasks);
-        _app.Run(AnswerAsync);
+        _app.Services.GetRequiredService<DiagnosticListener>().Subscribe(new RejectedRequests(say), name => name == RejectedRequests.EventName);
+        _tasks = new(resolve ?? TaskAddresses.ResolveAsync, TimeProvider.System)
+        {
+            Sites = new(_known.PlacesAsync, _known.IsShadowed, TimeProvider.System),
+            OnGone = _connections.NoteGone,
+        };
+        var errors = new UpstreamMetrics(say, TimeProvider.System);
+        metrics?.Errors = errors;
+        _forwarder = new TaskForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), _tasks, _connections, errors, _closing.Token);
+        _steps = new(_app.Services.GetRequiredService<IResponseCompressionProvider>(), new(_tasks, _connections), () => _known.Proxies);
+        _app.Run(new RequestRouter(_known, _steps, _forwarder, _drain, metrics).AnswerAsync);
     }
+
+    /// <summary>Where the last routes and certificates are kept; null for nowhere.</summary>
+    public string? StateFolder { init => _known.StateFolder = value; }
+
+    /// <summary>The addresses from which Docker relays clients.</summary>
+    public IReadOnlyList<IPAddress> Gateways { init => _known.Gateways = value; }
+
+    /// <summary>The ID of this edge's node, by which the controller finds its site.</summary>
+    public string? Node { init => _known.Node = value; }
 
     /// <summary>Makes a process that does nothing else answer more requests with the same CPU. For its very beginning.</summary>
     public static void PrepareProcess() => Environment.SetEnvironmentVariable(InlineCompletions, "1");
@@ -83,73 +93,78 @@ public sealed class EdgeServer : IAsyncDisposable
         // Whoever comes before the routes are known would be sent away.
         await await Task.WhenAny(_known.First, following);
         await _app.StartAsync(cancellation);
-        await following;
+        await await Task.WhenAny(following, RefreshTasksAsync(cancellation));
+    }
+
+    /// <summary>Connects to some tasks of a route.</summary>
+    /// <returns>The cause of a failure; empty if all accept; null if there is no such route.</returns>
+    public async Task<string?> ProbeAsync(string service, int port, CancellationToken cancellation)
+    {
+        if (!_known.Routes.Routes.Any(route => route.Service == service && route.Port == port))
+            return null;
+        var tasks = (await _tasks.OfAsync(service)).Take(MaxProbedTasks).ToList();
+        try
+        {
+            await Task.WhenAll(tasks.Select(async task => await (await _connections.OpenAsync(new(task, port), cancellation)).DisposeAsync()));
+            return tasks.Count == 0 ? ProbeFailure.NoTasks : "";
+        }
+        catch (SocketException e)
+        {
+            return UpstreamMetrics.CauseOf(e);
+        }
     }
 
     public async ValueTask DisposeAsync()
     {
+        await _drain.RunAsync(s_shutdown.Accepting);
+        await _closing.CancelAsync();
         await _app.StopAsync();
         await _app.DisposeAsync();
         _forwarder.Dispose();
         _steps.Dispose();
         _known.Dispose();
+        _closing.Dispose();
     }
 
-    private ValueTask<SslServerAuthenticationOptions> ChooseCertificate(TlsHandshakeCallbackContext connection) => ProofCertificate.IsAskedFor(connection.Connection) ? ProveAsync(connection)
-        : _known.CertificateOf(connection.ClientHelloInfo.ServerName) is { } certificate
-            ? ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificateContext = certificate, ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11] })
-            : throw new AuthenticationFailure($"there is no certificate for '{connection.ClientHelloInfo.ServerName}' yet");
-
-    private async ValueTask<SslServerAuthenticationOptions> ProveAsync(TlsHandshakeCallbackContext connection) =>
-        await _known.ProofAsync(connection.ClientHelloInfo.ServerName, connection.CancellationToken) is { } proof ? ProofCertificate.Of(connection.ClientHelloInfo.ServerName, proof)
-            : throw new AuthenticationFailure(
-                $"no certificate was requested for '{connection.ClientHelloInfo.ServerName}'");
-
-    private async Task AnswerAsync(HttpContext http)
+    private static void SetLimits(KestrelServerOptions kestrel)
     {
-        var (request, response, began) = (http.Request, http.Response, Stopwatch.GetTimestamp());
-        if (!request.IsHttps && request.Path.StartsWithSegments(EdgeControl.ProofPath.TrimEnd('/'), out var token))
-        {
-            await SayAsync(response, await _known.ProofAsync(token.Value!.Trim('/'), http.RequestAborted) is { } proof ? (StatusCodes.Status200OK, proof) : (StatusCodes.Status404NotFound, ""));
-            return;
-        }
-        var routes = _known.Routes;
-        var head = new RequestHead(request.Host.Host, request.Path.Value!, request.Method) { IsHttps = request.IsHttps, Details = routes.AsksDetails ? new RequestDetails(http) : null };
-        if (routes.Find(head) is not { } route)
-        {
-            await SayAsync(response, (StatusCodes.Status404NotFound, NoService));
-            return;
-        }
-        if (!route.IsHttp && !request.IsHttps)
-        {
-            response.StatusCode = StatusCodes.Status308PermanentRedirect;
-            response.Headers.Location = UriHelper.BuildAbsolute("https", new HostString(request.Host.Host), default, request.Path, request.QueryString);
-            return;
-        }
-        if (route.Steps.Count == 0)
-            await ForwardAsync(http, route);
-        else
-            await _steps.RunAsync(http, head, route, ForwardAsync);
-        _metrics?.Add(http, route.Service, began);
+        // One character for each byte, so that headers pass unchanged.
+        kestrel.RequestHeaderEncodingSelector = kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
+        var limits = kestrel.Limits;
+        limits.MaxConcurrentConnections = MostConnections;
+        limits.MaxRequestBufferSize = 2 * MaxHeadBytes;
+        limits.MaxRequestLineSize = limits.MaxRequestHeadersTotalSize = limits.Http2.MaxRequestHeaderFieldSize = MaxHeadBytes;
+        limits.MaxRequestHeaderCount = MaxHeaders;
+        limits.Http2.MaxStreamsPerConnection = 250;
+        limits.KeepAliveTimeout = TimeSpan.FromMinutes(3);
+        limits.RequestHeadersTimeout = TimeSpan.FromMinutes(1);
+        // What is too large or too slow is the application's own affair.
+        limits.MaxRequestBodySize = null;
+        limits.MinRequestBodyDataRate = limits.MinResponseDataRate = null;
     }
 
-    private async Task ForwardAsync(HttpContext http, Route route)
+    private void Listen(KestrelServerOptions kestrel, int httpPort, int httpsPort)
     {
-        if (route.IsClosed)
-            await SayAsync(http.Response, (StatusCodes.Status503ServiceUnavailable, ClosedRoute));
-        else if (route.Port == 0)
-            await SayAsync(http.Response, (StatusCodes.Status404NotFound, NoService));
-        else if (!await _forwarder.SendAsync(http, route))
-            await SayAsync(http.Response, (StatusCodes.Status503ServiceUnavailable, "The service is unavailable.\n"));
+        var shares = new ConnectionShares(MostConnections) { IsExempt = peer => _known.Proxies.Trusts(peer) };
+        void Admit(ListenOptions listen, HttpProtocols protocols)
+        {
+            listen.Protocols = protocols;
+            listen.Use(next => ProxyProtocol.Accept(next, () => _known.Proxies));
+            listen.Use(shares.Limit);
+        }
+        kestrel.ListenAnyIP(httpPort, listen => Admit(listen, HttpProtocols.Http1));
+        kestrel.ListenAnyIP(httpsPort, listen =>
+        {
+            Admit(listen, HttpProtocols.Http1AndHttp2);
+            listen.Use(ProofCertificate.Notice);
+            listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = new CertificateChoice(_known).ChooseAsync });
+        });
     }
 
-    private static Task SayAsync(HttpResponse response, (int Status, string Text) answer)
+    private async Task RefreshTasksAsync(CancellationToken cancellation)
     {
-        response.StatusCode = answer.Status;
-        response.ContentType = "text/plain; charset=utf-8";
-        return response.WriteAsync(answer.Text);
+        using var timer = new PeriodicTimer(s_refreshInterval);
+        while (await timer.WaitForNextTickAsync(cancellation))
+            await _tasks.RefreshAsync(_connections.Connected());
     }
 }
-
-/// <summary>A TLS handshake ends, since nobody has asked for a name that is served here.</summary>
-internal sealed class AuthenticationFailure(string message) : System.Security.Authentication.AuthenticationException(message);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Skep.Docker;
 using Skep.Edge.Certificates;
 using Skep.Planning;
@@ -18,6 +19,13 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
     /// <summary>Where services that run in containers of this stack find the key.</summary>
     public const string KeyPath = "/run/secrets/key";
 
+    /// <summary>Where an edge has its volume.</summary>
+    public const string StatePath = "/var/lib/skep-edge";
+
+    /// <summary>The variable in which an edge gets the ID of its node.</summary>
+    public const string NodeVariable = "SKEP_NODE";
+
+    private const long Second = 1_000_000_000;
     private const string Edge = "edge";
     private const string Control = "control";
     private const string KeyName = $"{Name}_key";
@@ -51,22 +59,40 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
                 $"namespace {space} shares the common nodes, and its own reverse proxy needs ports 80 and 443. Give it "
                 + $"a node: skep namespace move NODE {space}");
         var (edges, control) = StacksOf(space, report);
-        edges.AddNetwork(new() { Name = EdgeNames.Network, Attachable = true });
-        edges.AddNetwork(new() { Name = EdgeNames.Control });
+        var networks = new ServiceNetworks(api);
+        var subnets = await networks.SharedSubnetsAsync(cancellation);
+        edges.AddNetwork(new() { Name = EdgeNames.Network, Attachable = true, IPAM = subnets[0] });
+        edges.AddNetwork(new() { Name = EdgeNames.Control, IPAM = subnets[1] });
+        if (options.Authority.Account is { } account)
+        {
+            var secret = control.FullName($"key-eab-{Convert.ToHexStringLower(SHA256.HashData(account.MacKey))[..12]}");
+            control.AddKey(secret, Encoding.ASCII.GetBytes(account.KeyText));
+            options = options with { StoredAccount = (account.KeyId, secret) };
+        }
         edges.AddKey(KeyName, SealedCertificate.NewKey());
         control.AddService(Control,
             ControlSpec(image, options, space, options.Roots is null ? null : control.AddConfig(RootsPath, options.Roots)));
-        edges.AddService(Edge, EdgeSpec(image, options, space));
+        edges.AddService(Edge, EdgeSpec(image, options, space, await networks.IsolatedAsync(cancellation)));
 
         // A team could read the registry's credentials. Its nodes get the image over ssh.
-        List<DeployPlan> plans = [await edges.DeployAsync(space.Length > 0 ? null : image.Credentials, isDryRun, cancellation)];
-        if (control != edges)
-            plans.Add(await control.DeployAsync(image.Credentials, isDryRun, cancellation));
+        var deploying = edges.DeployAsync(space.Length > 0 ? null : image.Credentials, isDryRun, cancellation);
+        var plans = control == edges ? [await deploying] : await Task.WhenAll(deploying, DeployControlAsync());
         // Only now, because the controller of 0.2.0 finds its certificates by the label, and a failure would bring it back.
         if (!isDryRun)
             await edges.ProtectAsync(name => !name.StartsWith(
                 edges.FullName(Path.GetFileName(RootsPath)), StringComparison.Ordinal), cancellation);
         return plans;
+
+        // The controller needs the edges' network and key, and the edges are not healthy before it runs.
+        async Task<DeployPlan> DeployControlAsync()
+        {
+            while (!deploying.IsCompleted
+                && (isDryRun || await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is null))
+                await Task.Delay(TimeSpan.FromMilliseconds(200), cancellation);
+            if (deploying.IsCompleted)
+                await deploying;
+            return await control.DeployAsync(image.Credentials, isDryRun, cancellation);
+        }
     }
 
     /// <summary>Removes both services. The certificates stay, since authorities give only so many.</summary>
@@ -93,11 +119,9 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
     private static Types.ServiceSpec ControlSpec(
         ServiceImage image, EdgeOptions options, string space, Types.ConfigReference? roots)
     {
-        var authority = options.Authority.Directory == Authority.Inside
-            ? KeptCertificate.Internal
-            : options.Authority.Directory.AbsoluteUri;
-        string[] email = options.Authority.Email is { } address ? ["--email", address] : [];
-        var container = Program(image, Wire.FullName.Of(KeyName, space), ["edge", "control", "--authority", authority, .. email]);
+        var container = Program(image, Wire.FullName.Of(KeyName, space), ["edge", "control", .. options.ControlArguments()]);
+        if (options.StoredAccount is { } account)
+            container.Secrets!.Add(StackObjects.Secret("", account.Secret, EdgeOptions.AccountKeyPath));
         container.Mounts = [new() { Type = "bind", Source = options.Socket, Target = EdgeOptions.DefaultSocket }];
         container.Configs = roots is null ? [] : [roots];
         container.Env = roots is null ? [] : [$"SSL_CERT_FILE={RootsPath}"];
@@ -117,18 +141,29 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         };
     }
 
-    private static Types.ServiceSpec EdgeSpec(ServiceImage image, EdgeOptions options, string space)
+    /// <param name="isolated">The networks of isolated projects.</param>
+    private static Types.ServiceSpec EdgeSpec(ServiceImage image, EdgeOptions options, string space, List<string> isolated)
     {
-        string[] accessLog = options.HasAccessLog ? ["--access-log"] : [];
+        var container = Program(image, KeyName, ["edge", "serve", "--control", $"http://tasks.{EdgeNames.Control}:{EdgeControl.Port}"]);
+        container.Env = [$"{NodeVariable}={{{{.Node.ID}}}}"];
+        container.Mounts = [new() { Type = "volume", Source = $"{Name}_state", Target = StatePath }];
+        // A restart is an outage of the node, so one slow answer must not cause it.
+        container.Healthcheck = new()
+        {
+            Test = ["CMD", "/usr/bin/skep", "edge", "check"],
+            Interval = 5 * Second,
+            Timeout = 10 * Second,
+            StartPeriod = 120 * Second,
+            Retries = 6,
+        };
         return new()
         {
             TaskTemplate = new()
             {
-                ContainerSpec = Program(image, KeyName,
-                    ["edge", "serve", "--control", $"http://tasks.{EdgeNames.Control}:{EdgeControl.Port}", .. accessLog]),
+                ContainerSpec = container,
                 Resources = new() { Limits = new() { MemoryBytes = EdgeMemory, NanoCPUs = space.Length > 0 ? TeamEdgeCpus : 0 } },
                 Placement = new() { Constraints = [.. options.Constraints], Platforms = image.Platforms },
-                Networks = [new() { Target = EdgeNames.Network }, new() { Target = EdgeNames.Control }],
+                Networks = [.. ((string[])[EdgeNames.Network, EdgeNames.Control, .. isolated]).Select(name => new Types.NetworkAttachmentConfig { Target = name })],
             },
             Mode = new() { Global = new() },
             EndpointSpec = new()

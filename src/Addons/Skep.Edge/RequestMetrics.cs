@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
+using Skep.Edge.Requests;
 using Skep.Web;
 
 namespace Skep.Edge;
 
 /// <summary>Counts requests by their service: what was answered, and how fast. It costs a request far less than a microsecond.</summary>
-/// <param name="log">Gets a line for each request; null if nobody wants that.</param>
+/// <param name="log">Gets a line for each request, if the settings say so.</param>
 public sealed class RequestMetrics(AccessLog? log)
 {
     public const int Port = 9329;
@@ -19,9 +20,34 @@ public sealed class RequestMetrics(AccessLog? log)
     private static readonly double[] Bounds = [0.005, 0.025, 0.1, 0.5, 2.5, 10];
 
     private readonly ConcurrentDictionary<string, Counts> _services = new();
+    private volatile bool _isLogged;
 
-    /// <summary>Serves the figures to Prometheus.</summary>
-    public Task ServeAsync(int port, CancellationToken cancellation) => MetricsServer.ServeAsync(port, path => path == "/metrics" ? (MetricsText.Type, Encoding.UTF8.GetBytes(Export())) : null, cancellation);
+    /// <summary>Whether requests are logged whatever the settings say.</summary>
+    public bool AlwaysLogs { get; init; }
+
+    internal UpstreamMetrics? Errors { get; set; }
+
+    /// <summary>Serves the figures to Prometheus, and the probes of routes to the controller.</summary>
+    public Task ServeAsync(int port, EdgeServer edge, CancellationToken cancellation) => MetricsServer.ServeAsync(port, async path =>
+    {
+        var text = path.Split('/') switch
+        {
+            ["", "metrics"] => Export(),
+            ["", "probe", var service, var number] when int.TryParse(number, CultureInfo.InvariantCulture, out var taskPort) =>
+                await edge.ProbeAsync(service, taskPort, cancellation),
+            _ => null,
+        };
+        return text is null ? null : (MetricsText.Type, Encoding.UTF8.GetBytes(text));
+    }, cancellation);
+
+    internal void Configure(ProxySettings settings) => _isLogged = settings.HasAccessLog;
+
+    /// <param name="service">"-" for a request that no route has taken.</param>
+    internal void Log(HttpContext http, long began, string service = "-")
+    {
+        if (_isLogged || AlwaysLogs)
+            log?.Write(http, service, Stopwatch.GetElapsedTime(began));
+    }
 
     /// <param name="began">The timestamp of its begin.</param>
     internal void Add(HttpContext http, string service, long began)
@@ -30,7 +56,7 @@ public sealed class RequestMetrics(AccessLog? log)
         if (!_services.TryGetValue(service, out var counts))
             counts = _services.GetOrAdd(_services.Count < MostServices ? service : Others, _ => new Counts());
         counts.Add(http.Response.StatusCode, time);
-        log?.Write(http, service, time);
+        Log(http, began, service);
     }
 
     internal string Export()
@@ -39,6 +65,7 @@ public sealed class RequestMetrics(AccessLog? log)
         text.Add("skep_edge_requests_total", "counter", "Requests that this proxy has served.", all.SelectMany(service => service.Value.Codes.Select((count, code) => (Labels: ((string, string)[])[("service", service.Key), ("code", $"{code}xx")], Count: (double?)count)))
             .Where(series => series.Count > 0));
         text.Add("skep_edge_request_seconds", "histogram", "Request duration, to the end of the response.", all.SelectMany(service => service.Value.Buckets(service.Key)));
+        Errors?.Export(text);
         return text.ToString();
     }
 

@@ -1,5 +1,4 @@
 using Skep.Compose.Model;
-using Skep.Routes;
 
 namespace Skep.Compose;
 
@@ -48,13 +47,10 @@ internal static class NetworkTranslation
             if (attachment is { IPv4Address.Length: > 0 } or { IPv6Address.Length: > 0 })
                 findings.Note($"services.{key}.networks", $"the address {attachment.IPv4Address ?? attachment.IPv6Address} is not given to it: others reach it by the name {key}");
         }
-        if (HasAddress(service))
-            attachments.Add(new() { Target = EdgeNames.Network });
+        if (RouteTranslation.NeedsEdges(project, service))
+            attachments.Add(new() { Target = RouteTranslation.NetworkOf(project) });
         return attachments;
     }
-
-    /// <summary>Whether a service is made for the edges. With the labels of another proxy, it may be for that one.</summary>
-    public static bool HasAddress(Model.Service service) => service.Addresses is { Count: > 0 } || service.Labels?.ContainsKey(RouteLabels.Ports) == true || service.Deploy?.Labels?.ContainsKey(RouteLabels.Ports) == true;
 
     private static string IsolatedName(Project project, string key) => ClusterName.Of(project.Name, $"{key}-none");
 

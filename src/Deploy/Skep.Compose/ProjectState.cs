@@ -39,6 +39,9 @@ public sealed record ImageSettings(
 {
     public IReadOnlyList<string> Entrypoint { get; init; } = [];
 
+    /// <summary>Such as 80/tcp.</summary>
+    public IReadOnlyList<string> ExposedPorts { get; init; } = [];
+
     /// <summary>Whether it has its own value for the variable HOSTNAME, which engines set otherwise.</summary>
     public bool SetsHostname { get; init; }
 }

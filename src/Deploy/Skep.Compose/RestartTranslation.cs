@@ -44,5 +44,5 @@ internal static class RestartTranslation
 
     private static bool IsServer(ServiceContext context) =>
         context.Service is { Ports.Count: > 0 } or { Healthcheck: { Disable: false, Test: [not "NONE", ..] } }
-            || NetworkTranslation.HasAddress(context.Service);
+            || RouteTranslation.HasAddress(context.Service);
 }

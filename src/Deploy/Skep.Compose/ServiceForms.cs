@@ -40,11 +40,12 @@ internal static class ServiceForms
         return SpecDiff.Of(Comparable(running, hasOtherNames), Comparable(wanted, hasOtherNames), new()).Count == 0;
     }
 
-    /// <summary>Without what the planner adds or removes: digests, and what an old API drops.</summary>
+    /// <summary>Without what the planner adds or removes: digests, search domains, and what an old API drops.</summary>
     private static ServiceSpec Comparable(ServiceSpec spec, bool hidesNames)
     {
         var container = ServiceSpecs.Copy(spec.TaskTemplate.ContainerSpec ?? new());
         (container.Image, container.Privileges, container.OomScoreAdj) = (ServiceSpecs.WithoutDigest(container.Image), null, 0);
+        container.DNSConfig = null;
         container.Healthcheck?.StartInterval = 0;
         foreach (var mount in container.Mounts ?? [])
             mount.TmpfsOptions?.Options = null;

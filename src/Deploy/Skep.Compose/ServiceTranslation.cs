@@ -46,6 +46,7 @@ internal static class ServiceTranslation
         labels[Labels.Image] = container.Image;
         if (service.Addresses is { Count: > 0 } addresses)
             labels[RouteLabels.Ports] = string.Join(' ', addresses);
+        RouteTranslation.AddTraefikPort(context, labels);
         if (shipsFiles && !context.IsLegacy && context.Owner != default)
             labels[Labels.FilesOwner] = ServiceForms.Format(context.Owner);
         OwnNames.Add(context, container, spec.TaskTemplate.Networks, isExposed: ports.Count > 0 || RouteLabels.IsRouted(labels));

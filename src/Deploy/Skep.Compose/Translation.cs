@@ -18,6 +18,7 @@ public static class Translation
         state ??= new();
         var findings = new Findings();
         UnusedKeys.Find(project, findings);
+        RouteTranslation.Check(project, findings);
         var names = new Dictionary<string, string>();
         var configs = FilesOf(project, "configs", project.Configs, files, findings, names);
         var secrets = FilesOf(project, "secrets", project.Secrets, files, findings, names);
@@ -53,7 +54,7 @@ public static class Translation
             Configs = [.. configs.DistinctBy(file => file.Name)],
             Secrets = [.. secrets.DistinctBy(file => file.Name)],
             External = [.. ExternalOf(project)],
-            HasAddresses = project.Services.Values.Any(NetworkTranslation.HasAddress),
+            HasAddresses = project.Services.Values.Any(service => RouteTranslation.NeedsEdges(project, service)),
             Services = [.. services.DistinctBy(service => service.Name)],
             Findings = findings.All,
             WantsSystemImage = wantsSystemImage,

@@ -46,6 +46,9 @@ public sealed record DeployPlan
     /// <summary>The project has the cluster's first route.</summary>
     public bool StartsEdges { get; init; }
 
+    /// <summary>The project's own network to the reverse proxy, if the edges must restart to join it.</summary>
+    public string? IsolatedNetwork { get; init; }
+
     /// <summary>Managers that skep had drained, and that take tasks again.</summary>
     public IReadOnlyList<NodeTraits> Managers { get; init; } = [];
 
@@ -67,7 +70,7 @@ public sealed record DeployPlan
         Services.Where(step => !step.IsSkipped || step.Present?.Spec.IsJob() == true).Select(step => step.Spec);
 
     /// <summary>Whether it changes services or networks.</summary>
-    public bool HasChanges => StartsEdges || Networks.Count + Removed.Count > 0 || Services.Any(step => step.IsChange);
+    public bool HasChanges => StartsEdges || IsolatedNetwork is not null || Networks.Count + Removed.Count > 0 || Services.Any(step => step.IsChange);
 
     /// <summary>Whether there is nothing to change and nothing to wait for.</summary>
     public bool IsEmpty => !HasChanges && !Services.Any(step => step.IsUnfinished);

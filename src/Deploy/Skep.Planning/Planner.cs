@@ -23,7 +23,10 @@ public static class Planner
         var services = deployment.Services.Select(service => service with { Spec = ServiceSpecs.Copy(service.Spec) }).ToList();
         findings.AddRange(services.SelectMany(service => OldApiFields.Remove(service, cluster)));
         if (hasEdgeNetwork || startsEdges)
-            services.ForEach(service => JoinEdges(service.Spec));
+        {
+            services.ForEach(service => EdgeNetworks.Join(service.Spec));
+            findings.AddRange(deployment.IsAddon ? [] : EdgeNetworks.PreferOwnNames(services, cluster));
+        }
         if (options.Restores is null)
             ImageDigests.Apply(services, cluster, all: options.GitOpsCommit is null, findings);
         deployment = deployment with { Services = services };
@@ -51,6 +54,7 @@ public static class Planner
             Volumes = [.. placement.Volumes, .. DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings)],
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
+            IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),
             Managers = NeededManagers(steps, startsEdges, cluster),
             Adopted = adopted,
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
@@ -81,18 +85,6 @@ public static class Planner
         bool MayFinish(Service service) => cluster.IsRunningJob(service) && before.Services.Count > 0
             && !steps.Exists(step => step.RemovesFirst.Contains(service));
         return new() { Release = deployment, Services = steps, Removed = [.. created.Where(service => !MayFinish(service))] };
-    }
-
-    /// <summary>Services with the labels of another proxy get their requests from the edges.</summary>
-    private static void JoinEdges(ServiceSpec service)
-    {
-        var networks = service.TaskTemplate.Networks ?? [];
-        if (!RouteLabels.IsRouted(service.Labels)
-            || networks.Exists(network => network.Target is EdgeNames.Network or "host" or "none"))
-            return;
-        service.TaskTemplate.Networks = [.. networks, new() { Target = EdgeNames.Network }];
-        if (service.Labels!.ContainsKey(Labels.Version))
-            service.Labels[Labels.Version] += "-edge";
     }
 
     private static List<Service> RemovedBy(Deployment deployment, ClusterFacts cluster) =>

@@ -49,6 +49,17 @@ public static class AddressPools
             .FirstOrDefault(subnet => !taken.Exists(network => Overlap(network, subnet!.Value)));
     }
 
+    /// <summary>Free subnets from the end of a cluster's pools, where the managers allocate last. None takes over an eighth of its pool.</summary>
+    /// <param name="pools">Empty for the stock pool.</param>
+    public static IEnumerable<IPNetwork> LastSubnets(IReadOnlyList<IPNetwork> pools, int bits, IReadOnlyList<IPNetwork> hosts, IReadOnlyList<IPNetwork> overlays)
+    {
+        const int DefaultBits = 24;
+        var taken = hosts.Select(host => Containing(host.BaseAddress, PrivateNetworkBits)).Distinct().Concat(overlays).ToList();
+        return pools.DefaultIfEmpty(StockPool).Reverse()
+            .SelectMany(pool => Math.Max(bits, pool.PrefixLength + 3) is var size and < DefaultBits ? Split(pool, size).Reverse() : [])
+            .Where(subnet => !taken.Exists(network => Overlap(network, subnet)));
+    }
+
     /// <summary>Reads addresses and subnets such as 10.0.0.1 and 10.0.0.1/24. Other words are left out.</summary>
     public static IEnumerable<IPNetwork> Parse(IEnumerable<string> words)
     {

@@ -3,7 +3,7 @@ using System.Net;
 namespace Skep.Routes;
 
 /// <summary>Addresses such as 10.0.0.0/8 or 10.1.2.3.</summary>
-internal static class AddressRange
+public static class AddressRange
 {
     /// <exception cref="FormatException">It is none.</exception>
     public static IPNetwork Parse(string text) =>

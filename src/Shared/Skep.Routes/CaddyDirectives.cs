@@ -4,15 +4,15 @@ namespace Skep.Routes;
 
 /// <summary>Makes routes of what stands in one of Caddy's sites.</summary>
 /// <param name="services">The names that may be asked.</param>
-internal sealed partial class CaddyDirectives(ServiceNames services)
+internal sealed partial class CaddyDirectives(ServiceNames services, Action<string, string> note)
 {
     /// <summary>What the routes of a handle block gain over those around it.</summary>
     public const int HandlePriority = 1_000;
 
-    private const string Known = "basic_auth, encode, forward_auth, handle, handle_path, header, import, log, redir, request_body, request_header, reverse_proxy, rewrite, route, tls and uri strip_prefix";
+    private const string Known = "basic_auth, encode, forward_auth, handle, handle_path, header, import, log, redir, request_body, request_header, respond, reverse_proxy, rewrite, route, tls and uri strip_prefix";
 
     /// <summary>The order in which Caddy does them, wherever they stand.</summary>
-    private static readonly string[] s_order = ["tls", "log", "header", "request_body", "redir", "rewrite", "uri", "basic_auth", "basicauth", "forward_auth", "request_header", "encode", "handle", "handle_path", "route", "reverse_proxy"];
+    private static readonly string[] s_order = ["tls", "log", "header", "request_body", "redir", "rewrite", "uri", "basic_auth", "basicauth", "forward_auth", "request_header", "encode", "handle", "handle_path", "route", "respond", "reverse_proxy"];
 
     /// <summary>What the edge tells applications anyway.</summary>
     private static readonly string[] s_told = ["host {host}", "host {hostport}", "x-real-ip {remote_host}", "x-real-ip {remote}", "x-forwarded-for {remote_host}", "x-forwarded-for {remote}", "x-forwarded-proto {scheme}", "x-forwarded-host {host}", "x-forwarded-host {hostport}"];
@@ -22,7 +22,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
     public IReadOnlyList<Route> Read(IReadOnlyList<CaddyBlock> directives, CaddyRule rule, IReadOnlyList<RouteStep> steps, bool isInOrder = false)
     {
         rule = rule.Name(directives.Where(IsMatcher));
-        var (routes, own, redirects) = (new List<Route>(), new List<RouteStep>(steps), directives.FirstOrDefault(directive => directive.Name == "redir"));
+        var (routes, own, redirects) = (new List<Route>(), new List<RouteStep>(steps), directives.FirstOrDefault(directive => directive.Name is "redir" or "respond"));
         foreach (var directive in directives.Where(directive => !IsMatcher(directive)).OrderBy(directive => isInOrder ? 0 : Array.IndexOf(s_order, directive.Name)))
         {
             try
@@ -64,8 +64,9 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
     private IEnumerable<RouteStep> StepsOf(CaddyBlock directive, IReadOnlyList<string> arguments) => (directive.Name, arguments) switch
     {
         // The edge has its own certificates and its own log.
-        ("tls", _) when !directive.Inner.Any(inner => inner.Name == "client_auth") => [],
-        ("log", _) => [],
+        ("tls", _) when !directive.Inner.Any(inner => inner.Name == "client_auth") => Ignore(directive),
+        ("log", _) => Ignore(directive),
+        ("respond", _) when directive.Inner.Count == 0 => [Respond(arguments)],
         ("encode", _) => [new Compression()],
         ("header", _) => HeadersOf(directive, arguments).Select(header => LabelValue.Header(header.Name, header.Value, (name, value) => new ResponseHeader(name, value))),
         ("request_header", _) => HeadersOf(directive, arguments).Select(header => LabelValue.Header(header.Name, header.Value, (name, value) => new RequestHeader(name, value))),
@@ -81,6 +82,27 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
             name => services.Find(directive.Owner, name))],
         _ => throw new FormatException($"this directive is not supported. Supported, in their simple forms: {Known}"),
     };
+
+    private RouteStep[] Ignore(CaddyBlock directive)
+    {
+        note(directive.Owner, $"Caddy's {directive.Name} has no effect");
+        return [];
+    }
+
+    private static FixedResponse Respond(IReadOnlyList<string> arguments)
+    {
+        var (body, status) = arguments switch
+        {
+            [] => ("", 200),
+            [{ Length: 3 } code] when code.All(char.IsAsciiDigit) => ("", LabelValue.Number(code)),
+            [var text] => (text, 200),
+            [var text, var code] => (text, LabelValue.Number(code)),
+            _ => throw new FormatException("specify a body, a status or both. Quote a body with spaces"),
+        };
+        return status is < 200 or > 599 ? throw new FormatException($"invalid status {status}")
+            : CaddyPlaceholder().Match(body) is { Success: true } placeholder ? throw new FormatException($"{placeholder} is not supported")
+            : new((int)status, status is 204 or 205 or 304 ? "" : body);
+    }
 
     /// <summary>In one line, or as a block with a line for each. A hyphen removes, and &gt; waits for the application's own.</summary>
     private static IEnumerable<(string Name, string Value)> HeadersOf(CaddyBlock directive, IReadOnlyList<string> arguments) =>
@@ -126,6 +148,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
             throw new FormatException(
                 "it can only proxy to its own service: write {{upstreams 8000}}, with the container's port");
         var (protocol, own) = (match.Groups["scheme"].Value switch { "https" => TaskProtocol.Https, "h2c" => TaskProtocol.H2c, _ => TaskProtocol.Http }, new List<RouteStep>(steps));
+        SessionCookie? session = null;
         foreach (var setting in directive.Inner)
         {
             switch (setting.Name)
@@ -141,13 +164,22 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
                 case "transport" when setting.Arguments is ["http"] && setting.Inner.All(inner => inner.Name is "tls" or "tls_insecure_skip_verify"):
                     protocol = setting.Inner.Count > 0 ? TaskProtocol.Https : protocol;
                     break;
+                case "lb_policy" when setting.Arguments is ["cookie"] or ["cookie", _]:
+                    session = LabelValue.Header(setting.Arguments.ElementAtOrDefault(1) ?? "lb", "", (name, _) => new SessionCookie(name));
+                    break;
+                // Responses are always flushed, and tasks take turns.
                 case "flush_interval":
+                case "lb_policy" when setting.Arguments is ["round_robin"]:
+                    break;
+                case "lb_policy" when setting.Arguments is ["random" or "least_conn"]:
+                case "health_uri" or "health_interval" or "health_timeout" or "health_status":
+                    Ignore(setting);
                     break;
                 default:
                     throw new FormatException($"{setting.Name} is not supported");
             }
         }
-        return new Route(match.Groups["service"].Value, LabelValue.Port(match.Groups["port"].Value), rule.ToRule()) { Protocol = protocol, Steps = own };
+        return new Route(match.Groups["service"].Value, LabelValue.Port(match.Groups["port"].Value), rule.ToRule()) { Protocol = protocol, Steps = own, Session = session };
     }
 
     [GeneratedRegex(@"^(?<scheme>https?|h2c)://(?<service>[^:/]+):(?<port>[0-9]+)$", RegexOptions.CultureInvariant)]
@@ -158,4 +190,8 @@ internal sealed partial class CaddyDirectives(ServiceNames services)
 
     [GeneratedRegex(@"\{[^{}]*\}", RegexOptions.CultureInvariant)]
     private static partial Regex Placeholder();
+
+    /// <summary>Unlike <see cref="Placeholder"/>, it does not match JSON.</summary>
+    [GeneratedRegex(@"\{[\w.$-]+\}", RegexOptions.CultureInvariant)]
+    private static partial Regex CaddyPlaceholder();
 }

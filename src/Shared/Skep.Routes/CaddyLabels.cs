@@ -8,12 +8,14 @@ internal static partial class CaddyLabels
     private const int DeepestImport = 10;
 
     /// <param name="fault">Takes the name of a service, and what is wrong with it.</param>
-    public static IEnumerable<Route> Read(IReadOnlyList<RoutedService> services, ServiceNames names, Action<string, string> fault)
+    public static IEnumerable<Route> Read(
+        IReadOnlyList<RoutedService> services, ServiceNames names, Action<string, string> fault, Action<string, string> note)
     {
         var blocks = services.SelectMany(CaddyBlock.Read).ToList();
         var snippets = blocks.Where(block => IsSnippet(block)).ToLookup(block => block.Arguments[0].Trim('(', ')'), StringComparer.Ordinal);
         var routes = new List<Route>();
-        // What stands outside of sites is about Caddy itself, such as its e-mail address.
+        foreach (var option in blocks.Where(block => block.Arguments.Count == 0).SelectMany(block => block.Inner))
+            note(option.Owner, $"Caddy's global option {option.Name} has no effect");
         foreach (var site in blocks.Where(block => block.Arguments.Count > 0 && !IsSnippet(block)).GroupBy(block => string.Join(' ', AddressesOf(block)), StringComparer.OrdinalIgnoreCase))
         {
             var (owner, addresses) = (site.First().Owner, AddressesOf(site.First()).ToList());
@@ -23,7 +25,7 @@ internal static partial class CaddyLabels
             {
                 directives = [.. directives.SelectMany(block => Import(block, snippets, 0))];
                 for (; accepted < addresses.Count; accepted++)
-                    routes.AddRange(ReadSite(addresses[accepted], (rule, _) => new CaddyDirectives(names).Read(directives, rule, [])));
+                    routes.AddRange(ReadSite(addresses[accepted], (rule, _) => new CaddyDirectives(names, note).Read(directives, rule, [])));
             }
             catch (FormatException e)
             {
@@ -76,7 +78,7 @@ internal static partial class CaddyLabels
         return [.. routes.Select(route => route with { IsHttps = isHttps, Priority = route.Priority + (hasExactHost ? 10_000 : 0) })];
     }
 
-    [GeneratedRegex(@"^((?<scheme>https?)://)?(?<host>[A-Za-z0-9.*-]*)(:(?<port>80|443))?/?$", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^((?<scheme>https?)://)?(?<host>[\p{L}\p{M}0-9.*-]*)(:(?<port>80|443))?/?$", RegexOptions.CultureInvariant)]
     private static partial Regex SiteAddress();
 
     [GeneratedRegex("^(?<site>([a-z]+://)?[^/]*)(?<path>.*)$", RegexOptions.CultureInvariant)]

@@ -33,7 +33,7 @@ internal static partial class ClosedRoutes
         {
             // The syntax is broken, so only the hostnames can be recovered.
         }
-        List<string> hosts = [.. HostMatcher().Matches(text).SelectMany(match => Hostname().Matches(match.Groups[1].Value)).Select(host => host.Value)];
+        List<string> hosts = [.. HostMatcher().Matches(text).SelectMany(match => HostText().Matches(match.Groups[1].Value)).Select(host => host.Value)];
         List<RulePart> alternatives = [RuleMatchers.Host(hosts)];
         if (hosts.Count == 0 || text.Contains("||", StringComparison.Ordinal))
             alternatives.Add(RulePart.Of((in RequestHead _) => true));
@@ -56,12 +56,12 @@ internal static partial class ClosedRoutes
         return route with { Rule = new(route.Rule.Text, RulePart.Each([route.Rule.Root, scope])) };
     }
 
-    [GeneratedRegex(@"^(https?://)?(?<host>[A-Za-z0-9.-]*[A-Za-z][A-Za-z0-9.-]*)(?<path>/[^:*]*)?", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^(https?://)?(?<host>(\*\.)?[A-Za-z0-9.-]*[A-Za-z][A-Za-z0-9.-]*)(?<path>/[^:*]*)?", RegexOptions.CultureInvariant)]
     private static partial Regex Address();
 
     [GeneratedRegex(@"(?<!!\s?)\bHost(?:Header)?\s*\(([^()&|]*)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex HostMatcher();
 
     [GeneratedRegex(@"[A-Za-z0-9.*_-]+", RegexOptions.CultureInvariant)]
-    private static partial Regex Hostname();
+    private static partial Regex HostText();
 }

@@ -13,6 +13,9 @@ public static class EdgeNames
     /// <summary>The network on which the edges reach services.</summary>
     public const string Network = $"{Stack}_services";
 
+    /// <summary>The config with the <see cref="RouteProbes"/>.</summary>
+    public const string Probes = $"{Stack}_probes";
+
     /// <summary>The config with the internal CA.</summary>
     public const string Authority = $"{Stack}_authority";
 
@@ -21,6 +24,14 @@ public static class EdgeNames
 
     /// <summary>The config with the key for which operators encrypt their own certificates.</summary>
     public const string Letterbox = $"{Stack}_letterbox";
+
+    /// <summary>The network on which the edges reach an isolated project.</summary>
+    public static string NetworkOf(string project) => $"{Network}-{project}";
+
+    /// <summary>Whether the edges reach services on a network: the shared one, or that of an isolated project.</summary>
+    public static bool IsServiceNetwork(string? name) => name == Network || IsIsolatedNetwork(name);
+
+    public static bool IsIsolatedNetwork(string? name) => name?.StartsWith(NetworkOf(""), StringComparison.Ordinal) == true;
 
     /// <summary>Whether a service shows that there are edges. Without them, labels of routes are for somebody else.</summary>
     public static bool IsEdges(string service) => service is Control or Edge;

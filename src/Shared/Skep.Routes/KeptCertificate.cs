@@ -17,19 +17,42 @@ public record KeptCertificate(string Host, DateTimeOffset From, DateTimeOffset U
     private const string UntilLabel = "skep.edge.until";
     private const string ByLabel = "skep.edge.by";
 
+    private const string IssuerLabel = "skep.edge.issuer";
+    private const string RenewalIdLabel = "skep.edge.renewal-id";
+
+    private static readonly TimeSpan ShortLife = TimeSpan.FromDays(10);
     private static readonly TimeSpan LongestWarning = TimeSpan.FromDays(21);
 
     public IReadOnlyList<string> Names { get; } = Host.Split(' ');
 
-    /// <summary>It is renewed when two thirds of its life are over.</summary>
-    public DateTimeOffset RenewedAt => From + ((Until - From) * 2 / 3);
+    /// <summary>For an own certificate from a DNS-01 order: the directory URL of its CA.</summary>
+    public string? Issuer { get; init; }
+
+    /// <summary>Its ID in requests for renewal information (RFC 9773), if it is known.</summary>
+    public string? RenewalId { get; init; }
+
+    /// <summary>After two thirds of its lifetime, or half of a short one.</summary>
+    public DateTimeOffset RenewedAt => From + ((Until - From) * (Until - From < ShortLife ? 1 / 2.0 : 2 / 3.0));
 
     /// <summary>From then on it is worth a word that nobody has renewed it.</summary>
     public DateTimeOffset LateAt => Until - (Until - From < LongestWarning * 4 ? (Until - From) / 4 : LongestWarning);
 
     public static KeptCertificate? Read(IReadOnlyDictionary<string, string>? labels) =>
         labels?.GetValueOrDefault(HostLabel) is { Length: > 0 } host && TimeLabel.Read(labels, FromLabel) is { } from && TimeLabel.Read(labels, UntilLabel) is { } until
-            ? new(host, from, until, labels.GetValueOrDefault(ByLabel)) : null;
+            ? new KeptCertificate(host, from, until, labels.GetValueOrDefault(ByLabel)).WithOriginOf(labels) : null;
+
+    /// <summary>Takes the issuer and the renewal ID from labels.</summary>
+    public KeptCertificate WithOriginOf(IReadOnlyDictionary<string, string> labels) =>
+        this with { Issuer = labels.GetValueOrDefault(IssuerLabel), RenewalId = labels.GetValueOrDefault(RenewalIdLabel) };
+
+    public void WriteOrigin(IDictionary<string, string> labels)
+    {
+        ArgumentNullException.ThrowIfNull(labels);
+        if (Issuer is not null)
+            labels[IssuerLabel] = Issuer;
+        if (RenewalId is not null)
+            labels[RenewalIdLabel] = RenewalId;
+    }
 
     public void Write(IDictionary<string, string> labels)
     {
@@ -37,5 +60,6 @@ public record KeptCertificate(string Host, DateTimeOffset From, DateTimeOffset U
         (labels[HostLabel], labels[FromLabel], labels[UntilLabel]) = (Host, TimeLabel.Write(From), TimeLabel.Write(Until));
         if (By is not null)
             labels[ByLabel] = By;
+        WriteOrigin(labels);
     }
 }

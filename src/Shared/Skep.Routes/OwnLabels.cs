@@ -28,7 +28,7 @@ internal static partial class OwnLabels
         {
             fault(e.Message);
             var redirected = LabelValue.List(service.Labels.GetValueOrDefault($"{Prefix}redirect") ?? "");
-            var withoutSteps = new EdgeSettings([], [.. redirected.Where(host => HostText().IsMatch(host))]);
+            var withoutSteps = new EdgeSettings([], [.. redirected.Where(host => Ascii.IsValid(host) && HostText().IsMatch(host))]);
             return ReadAddresses(service.Name, texts, withoutSteps, _ => { }).Select(route => route with { IsClosed = true, Port = 0, Steps = [] });
         }
     }
@@ -52,7 +52,7 @@ internal static partial class OwnLabels
                     routes.Add(closed);
             }
         }
-        if (routes.Find(route => !route.IsClosed) is { } first)
+        if (routes.Find(route => route is { IsClosed: false, Rule.IsForHosts: true }) is { } first)
         {
             routes.AddRange(settings.Redirected.Select(name =>
                 new Route(service, 0, RequestRule.Of(name, "")) { IsHttps = first.IsHttps, IsHttp = true, Steps = [LeadTo(first)] }));
@@ -82,7 +82,7 @@ internal static partial class OwnLabels
         ["login"] => settings with { Steps = [new Login(PasswordHashes.Read(value), service), .. settings.Steps] },
         ["redirect"] => settings with
         {
-            Redirected = [.. LabelValue.List(value).Select(host => HostText().IsMatch(host) ? host : throw new FormatException(
+            Redirected = [.. LabelValue.List(value).Select(host => HostText().IsMatch(host) ? Hostname.ToAscii(host) : throw new FormatException(
             $"invalid hostname '{host}': use one such as www.example.com"))]
         },
         ["strip-path"] => settings with { HidesPath = LabelValue.Flag(value) },
@@ -103,8 +103,11 @@ internal static partial class OwnLabels
             throw new FormatException(
                 $"invalid route '{text}': use HOSTNAME:PORT/https, such as app.example.com:8000/https");
         var path = match.Groups["path"].Value.TrimEnd('/');
-        return new Route(service, port, RequestRule.Of(match.Groups["host"].Value, path))
+        var rule = RequestRule.Of(match.Groups["host"].Value, path);
+        return new Route(service, port, rule)
         {
+            // A hostname of one letter is as long as a wildcard, and must still come first.
+            Priority = rule.Text.Length - (rule.IsForHosts ? 0 : 1),
             IsHttps = match.Groups["kind"].Value != "http",
             Steps = settings.HidesPath && path.Length > 0 ? [.. settings.Steps, PathChange.Without([path])] : settings.Steps,
             TimeLimit = settings.TimeLimit,
@@ -118,10 +121,10 @@ internal static partial class OwnLabels
         return new Redirect(asked => start + asked.Path + asked.Query, IsPermanent: true);
     }
 
-    [GeneratedRegex(@"^(?<host>[A-Za-z0-9.-]+)(?<path>/[^:]*)?:(?<port>[0-9]{1,5})(/(?<kind>https?))?$", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^(?<host>(\*\.)?[\p{L}\p{M}0-9.-]+)(?<path>/[^:]*)?:(?<port>[0-9]{1,5})(/(?<kind>https?))?$", RegexOptions.CultureInvariant)]
     private static partial Regex PortText();
 
-    [GeneratedRegex("^[A-Za-z0-9.-]+$", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^[\p{L}\p{M}0-9.-]+$", RegexOptions.CultureInvariant)]
     private static partial Regex HostText();
 
     /// <param name="Redirected">Names that lead to the first address.</param>

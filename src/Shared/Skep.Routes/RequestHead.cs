@@ -2,35 +2,32 @@ using System.Net;
 
 namespace Skep.Routes;
 
-/// <summary>What is known of a request when its service is chosen.</summary>
+/// <summary>What is known of a request when its route is chosen.</summary>
 /// <param name="Host">Without a port.</param>
-public readonly record struct RequestHead(string Host, string Path, string Method)
+/// <param name="EncodedPath">See <see cref="RequestTarget.Path"/>.</param>
+public readonly record struct RequestHead(string Host, string EncodedPath, string Method)
 {
     /// <summary>As in a certificate: a.example. is a.example.</summary>
     public string Host { get; init; } = Host.TrimEnd('.');
 
-    /// <summary>As applications read it: who asks for //admin or /x/..%2Fadmin gets the rules of /admin.</summary>
-    public string Path { get; init; } = Plain(Path);
+    /// <summary>The path that rules match.</summary>
+    public string Path { get; private init; } = RequestTarget.ForRouting(EncodedPath);
 
     public bool IsHttps { get; init; }
 
     /// <summary>Needed only where <see cref="RouteTable.AsksDetails"/>.</summary>
     public IRequestDetails? Details { get; init; }
 
-    internal static string Plain(string path)
+    /// <summary>Whether applications may read the request in more than one way.</summary>
+    internal bool IsAmbiguous => EncodedPath.Contains('%', StringComparison.Ordinal) || Details?.OtherReading is not null;
+
+    /// <summary>This one first, then those of applications for which /x/..%2Fadmin, or even /x/..%252Fadmin, is /admin.</summary>
+    internal IEnumerable<RequestHead> Readings()
     {
-        if (!path.Contains("//", StringComparison.Ordinal) && !path.Contains('%', StringComparison.Ordinal))
-            return path;
-        var parts = new List<string>();
-        var all = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase).Split('/');
-        foreach (var part in all)
-        {
-            if (part == "..")
-                parts.RemoveRange(Math.Max(0, parts.Count - 1), Math.Min(1, parts.Count));
-            else if (part is not ("" or "."))
-                parts.Add(part);
-        }
-        return parts.Count > 0 && all[^1] is "" or "." or ".." ? $"/{string.Join('/', parts)}/" : $"/{string.Join('/', parts)}";
+        var (head, once) = (this, RequestTarget.Decode(EncodedPath));
+        string[] paths = [Path, RequestTarget.Clean(once), RequestTarget.Clean(RequestTarget.Decode(once))];
+        IRequestDetails?[] details = Details?.OtherReading is { } other ? [Details, other] : [Details];
+        return paths.Distinct().SelectMany(_ => details, (path, detail) => head with { Path = path, Details = detail });
     }
 }
 
@@ -38,6 +35,9 @@ public readonly record struct RequestHead(string Host, string Path, string Metho
 public interface IRequestDetails
 {
     IPAddress? Client { get; }
+
+    /// <summary>The details for an application that splits the query differently; null if that changes nothing.</summary>
+    IRequestDetails? OtherReading => null;
 
     /// <returns>Empty if there is none.</returns>
     IReadOnlyList<string?> Header(string name);

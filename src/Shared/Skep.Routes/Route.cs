@@ -17,6 +17,15 @@ public sealed record Route(string Service, int Port, RequestRule Rule)
         init => _isHttp = value;
     }
 
+    /// <summary>Whether it is on both ports only because its Traefik router names neither entry points nor TLS.</summary>
+    public bool HasImpliedProtocols { get; init; }
+
+    /// <summary>The services that share its requests, itself included; null if it has them alone.</summary>
+    public IReadOnlyList<string>? Pool { get; init; }
+
+    /// <summary>Whether it may refuse a client.</summary>
+    internal bool IsGuarded => IsClosed || Steps.Any(step => step.IsGuard);
+
     /// <summary>Of several routes that fit, the highest counts. Longer rules say more, so they come first if nobody says otherwise.</summary>
     public int Priority
     {

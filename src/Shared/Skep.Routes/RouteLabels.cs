@@ -10,20 +10,26 @@ public static class RouteLabels
     public static bool IsRouted(IReadOnlyDictionary<string, string>? labels) => labels is not null
         && (labels.ContainsKey(Ports) || labels.Any(label => CaddyBlock.IsSite(label.Key, label.Value)) || (!TraefikLabels.AreOff(labels) && labels.Keys.Any(label => label.StartsWith("traefik.http.routers.", StringComparison.OrdinalIgnoreCase))));
 
+    /// <summary>The label that a service's Traefik routers lack to know their port; null if none is missing.</summary>
+    public static string? MissingPortLabel(string service, IReadOnlyDictionary<string, string> labels) =>
+        TraefikLabels.MissingPortLabel(new(service, new(labels)));
+
     /// <summary>Whether a label is about routes, be it those of another service.</summary>
     public static bool Matter(string label) => OwnLabels.Matter(label) || TraefikLabels.Matter(label) || CaddyBlock.Matter(label);
 
     /// <summary>All routes, and what of the labels is not understood. What is not understood becomes a closed route.</summary>
-    internal static (IReadOnlyList<Route> Routes, IReadOnlyList<string> Faults) Of(IReadOnlyList<RoutedService> services)
+    internal static (IReadOnlyList<Route> Routes, IReadOnlyList<string> Faults) Of(
+        IReadOnlyList<RoutedService> services, Action<string, string>? note = null)
     {
+        note ??= (_, _) => { };
         var (routes, faults, names) = (new List<Route>(), new List<string>(), new ServiceNames(services));
-        var traefik = new TraefikLabels(services, names);
+        var traefik = new TraefikLabels(services, names, note);
         foreach (var service in services)
         {
             routes.AddRange(OwnLabels.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
             routes.AddRange(traefik.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
         }
-        routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add($"{service}: {fault}")));
+        routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add($"{service}: {fault}"), note));
         return (ClosedRoutes.Confine(routes), faults);
     }
 }

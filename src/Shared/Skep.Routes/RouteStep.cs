@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 
 namespace Skep.Routes;
 
@@ -7,6 +8,13 @@ public abstract record RouteStep
 {
     /// <summary>Only these requests; null for all of the route.</summary>
     public RequestRule? Only { get; init; }
+
+    /// <summary>Whether it keeps clients from the application.</summary>
+    internal bool IsGuard => this is Login or AskedLogin or AllowedClients or FixedResponse;
+
+    /// <summary>A guard applies if any reading of the request matches.</summary>
+    public bool AppliesTo(in RequestHead head) => Only is not { } only || only.Matches(head)
+        || (IsGuard && head.IsAmbiguous && head.Readings().Any(reading => only.Matches(reading)));
 }
 
 /// <summary>Only those pass who have one of these names and its password.</summary>
@@ -26,6 +34,15 @@ public sealed record Login(IReadOnlyDictionary<string, string> Users, string Rea
 /// <param name="Headers">What the application gets of its answer.</param>
 public sealed record AskedLogin(string Service, TaskProtocol Protocol, string Host, int Port, string Path, IReadOnlyList<string> Headers) : RouteStep
 {
+    /// <summary>Further headers that the application gets of its answer.</summary>
+    public Regex? HeaderPattern { get; init; }
+
+    /// <summary>The cookies that the client gets of its answer.</summary>
+    public IReadOnlyList<string> Cookies { get; init; } = [];
+
+    /// <summary>The headers that it gets of the request; none for all.</summary>
+    public IReadOnlyList<string> RequestHeaders { get; init; } = [];
+
     /// <param name="find">Finds the service by its name.</param>
     /// <exception cref="FormatException">It is no address of a service.</exception>
     public static AskedLogin Of(string address, IReadOnlyList<string> headers, Func<string, string> find) =>
@@ -38,7 +55,8 @@ public sealed record AskedLogin(string Service, TaskProtocol Protocol, string Ho
 /// <summary>Only clients with these addresses pass.</summary>
 public sealed record AllowedClients(IReadOnlyList<IPNetwork> Ranges, int Refusal = 403) : RouteStep
 {
-    public bool Contain(IPAddress client) => AddressRange.Contain(Ranges, client);
+    /// <summary>Which address of X-Forwarded-For is checked, from the right; 0 for the client's.</summary>
+    public int Depth { get; init; }
 }
 
 /// <summary>Sends clients to another address.</summary>
@@ -59,19 +77,34 @@ public sealed record RequestAddress(string Scheme, string Host, string Path, str
 }
 
 /// <summary>The application sees another path.</summary>
-/// <param name="Change">Gives the path, and what was taken from its beginning.</param>
+/// <param name="Change">Gives the path, and the prefix that was stripped. Paths are percent-encoded.</param>
 public sealed record PathChange(Func<string, (string Path, string? Taken)> Change) : RouteStep
 {
-    /// <summary>Takes away the first of these that fits.</summary>
-    public static PathChange Without(IReadOnlyList<string> prefixes, StringComparison comparison = StringComparison.Ordinal) => new(path =>
-        Array.Find([path, RequestHead.Plain(path)], path => prefixes.Any(prefix => path.StartsWith(prefix, comparison))) is { } found ? Take(found, prefixes.First(prefix => found.StartsWith(prefix, comparison)).Length) : (path, null));
+    /// <summary>Whether the application gets the former path in X-Replaced-Path.</summary>
+    public bool IsReported { get; init; }
 
-    public static (string Path, string? Taken) Take(string path, int length) => (Rooted(path[length..]), path[..length]);
+    /// <summary>Strips the first of these that fits.</summary>
+    public static PathChange Without(IReadOnlyList<string> prefixes, StringComparison comparison = StringComparison.Ordinal) =>
+        Without(path => prefixes.FirstOrDefault(prefix => path.StartsWith(prefix, comparison)) is { } found ? path[..found.Length] : null);
 
-    public static PathChange To(Func<string, string> change) => new(path => (Rooted(change(path)), null));
+    /// <param name="findPrefix">Gets the decoded path, and returns its part to strip or null.</param>
+    public static PathChange Without(Func<string, string?> findPrefix) => new(path =>
+    {
+        foreach (var spelling in (string[])[path, RequestTarget.MergeSlashes(path)])
+        {
+            if (findPrefix(RequestTarget.Decode(spelling)) is { } prefix)
+                return (Rooted(RequestTarget.After(spelling, prefix)), RequestTarget.Encode(prefix));
+        }
+        return (path, null);
+    });
+
+    public static PathChange To(Func<string, string> change) => new(path => (Rooted(RequestTarget.Encode(change(path))), null));
 
     private static string Rooted(string path) => path.StartsWith('/') ? path : $"/{path}";
 }
+
+/// <summary>The edge answers by itself.</summary>
+public sealed record FixedResponse(int Status, string Body) : RouteStep;
 
 /// <summary>A header that the application gets.</summary>
 /// <param name="Value">Empty if it does not get it.</param>
@@ -111,5 +144,17 @@ public sealed record BodyLimit(long Bytes) : RouteStep;
 /// <param name="Burst">So many at once.</param>
 public sealed record RateLimit(string Name, double PerSecond, int Burst) : RouteStep;
 
-/// <summary>Answers travel packed, if the client can unpack them.</summary>
-public sealed record Compression : RouteStep;
+/// <summary>How many requests for one hostname may be open at a time.</summary>
+/// <param name="Name">Those of one name are counted together.</param>
+public sealed record ConcurrencyLimit(string Name, long Requests) : RouteStep;
+
+/// <summary>Responses are compressed, if the client accepts that.</summary>
+public sealed record Compression : RouteStep
+{
+    /// <summary>Media types; none for all.</summary>
+    public IReadOnlyList<string> Included { get; init; } = [];
+
+    public IReadOnlyList<string> Excluded { get; init; } = [];
+
+    public long MinBytes { get; init; } = 1024;
+}

@@ -7,13 +7,23 @@ public sealed class RouteTable
 {
     public static readonly RouteTable Empty = new([]);
 
+    private static readonly Route s_ambiguous = new("", 0, RequestRule.Of("", ""))
+    {
+        IsHttp = true,
+        IsHttps = true,
+        Steps = [new FixedResponse(400, "This URL is ambiguous: it matches two protected routes.\n")],
+    };
+
     /// <summary>The routes that a name can mean, with those for any name.</summary>
     private readonly FrozenDictionary<string, Route[]> _byHost;
     private readonly Route[] _others;
 
     public RouteTable(IEnumerable<RoutedService> services)
     {
-        var (routes, faults) = RouteLabels.Of([.. services.OrderBy(service => service.Name, StringComparer.Ordinal)]);
+        var notes = new List<(string, string)>();
+        var (routes, faults) = RouteLabels.Of(
+            [.. services.OrderBy(service => service.Name, StringComparer.Ordinal)], (service, note) => notes.Add((service, note)));
+        Notes = [.. notes.Distinct()];
         var all = routes.OrderByDescending(route => route.Priority).ToList();
         Routes = [.. all.Where(route => !route.IsClosed)];
         Faults = faults;
@@ -30,21 +40,63 @@ public sealed class RouteTable
     /// <summary>What is not understood, in sentences that begin with the service.</summary>
     public IReadOnlyList<string> Faults { get; }
 
+    /// <summary>Labels that are accepted, but do less than in Traefik or Caddy, or something else.</summary>
+    public IReadOnlyList<(string Service, string Text)> Notes { get; }
+
     /// <summary>The names that need a certificate.</summary>
     public IReadOnlyList<string> SecureHosts { get; }
 
     /// <summary>Whether a rule asks for more than host, path and method.</summary>
     public bool AsksDetails { get; }
 
+    /// <summary>The target is forwarded as it was sent, so a guard counts if any reading of it leads there.</summary>
     public Route? Find(in RequestHead head)
+    {
+        if (!head.IsAmbiguous)
+            return Match(head);
+        var routes = head.Readings().Select(reading => Match(reading)).OfType<Route>().Distinct().ToList();
+        return routes.FindAll(route => route.IsGuarded) switch
+        {
+            [] => routes.FirstOrDefault(),
+            [var guarded] => guarded,
+            _ => s_ambiguous,
+        };
+    }
+
+    /// <summary>
+    /// Traefik's static configuration decided whether a router with implied protocols served HTTPS. So it yields to an
+    /// HTTPS route if it would take that one's guard away, only redirects, or has the same priority.
+    /// </summary>
+    private static bool Precedes(Route implied, Route other) =>
+        implied.IsGuarded != other.IsGuarded ? implied.IsGuarded : implied.Port > 0 && implied.Priority > other.Priority;
+
+    private Route? Match(in RequestHead head) => head.IsHttps ? MatchHttps(head) : MatchHttp(head);
+
+    private Route? MatchHttps(in RequestHead head)
+    {
+        Route? implied = null;
+        foreach (var route in _byHost.GetValueOrDefault(head.Host, _others))
+        {
+            if (!route.IsHttps || (implied is not null && route.HasImpliedProtocols) || !route.Rule.Matches(head))
+                continue;
+            if (!route.HasImpliedProtocols)
+                return implied is not null && Precedes(implied, route) ? implied : route;
+            implied = route;
+        }
+        return implied;
+    }
+
+    /// <returns>A route for HTTPS only means a redirect.</returns>
+    private Route? MatchHttp(in RequestHead head)
     {
         Route? secure = null;
         foreach (var route in _byHost.GetValueOrDefault(head.Host, _others))
         {
-            if (!(head.IsHttps ? route.IsHttps : route.IsHttp || secure is null) || !route.Rule.Matches(head))
+            if ((!route.IsHttp && secure is not null) || !route.Rule.Matches(head))
                 continue;
-            if (head.IsHttps || route.IsHttp)
-                return route;
+            // Traefik may have redirected all HTTP, so that no request could pass the guard.
+            if (route.IsHttp)
+                return route is { HasImpliedProtocols: true, IsGuarded: false } && secure is { IsGuarded: true } ? secure : route;
             secure = route;
         }
         return secure;

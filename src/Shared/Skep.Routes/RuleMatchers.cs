@@ -49,7 +49,7 @@ internal static partial class RuleMatchers
     /// <param name="hosts">Names, or *.example.com for all that are one part longer.</param>
     public static RulePart Host(IReadOnlyList<string> hosts)
     {
-        var names = hosts.Select(host => host.TrimEnd('.')).ToArray();
+        var names = hosts.Select(host => Hostname.ToAscii(host.TrimEnd('.'))).ToArray();
         return new(
             (in RequestHead head) =>
             {

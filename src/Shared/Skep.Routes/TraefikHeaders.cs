@@ -5,9 +5,9 @@ internal static class TraefikHeaders
 {
     public static IReadOnlyList<RouteStep> Read(MiddlewareSettings settings)
     {
-        // Who comes by http is led to https anyway.
+        // Traefik 3 has dropped these too.
         settings.Pass("sslredirect", "ssltemporaryredirect", "sslhost", "sslforcehost");
-        settings.TakeAll("sslproxyheaders.");
+        settings.Ignored.AddRange(settings.TakeAll("sslproxyheaders.").Select(header => $"sslproxyheaders.{header.Name}"));
         return
         [
             .. CrossOrigin(settings),

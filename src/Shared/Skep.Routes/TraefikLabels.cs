@@ -6,6 +6,7 @@ namespace Skep.Routes;
 internal sealed partial class TraefikLabels
 {
     private const string Prefix = "traefik.";
+    private const string PortSetting = "loadbalancer.server.port";
 
     private static readonly string[] s_httpPoints = ["web", "http", "80"];
     private static readonly string[] s_httpsPoints = ["websecure", "web-secure", "web_secure", "secure", "https", "443"];
@@ -14,18 +15,40 @@ internal sealed partial class TraefikLabels
     private readonly Dictionary<string, ILookup<(string Kind, string Name), Setting>> _all;
     private readonly ILookup<(string Kind, string Name), string> _owners;
     private readonly TraefikMiddlewares _middlewares;
+    private readonly HashSet<string> _disabled;
+    private readonly Action<string, string> _note;
 
-    public TraefikLabels(IReadOnlyList<RoutedService> services, ServiceNames names)
+    /// <param name="note">See <see cref="RouteTable.Notes"/>.</param>
+    public TraefikLabels(IReadOnlyList<RoutedService> services, ServiceNames names, Action<string, string> note)
     {
+        _note = note;
+        _disabled = [.. services.Where(service => AreOff(service.Labels)).Select(service => service.Name)];
         _all = services.ToDictionary(service => service.Name, Parse, StringComparer.Ordinal);
         _owners = _all.SelectMany(service => service.Value.Select(part => (part.Key, Owner: service.Key))).ToLookup(part => part.Key, part => part.Owner);
-        _middlewares = new TraefikMiddlewares(Find, names);
+        _middlewares = new TraefikMiddlewares(Find, names, note);
     }
 
     public static bool Matter(string label) => label.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a service wants nothing of them to count.</summary>
-    public static bool AreOff(IReadOnlyDictionary<string, string> labels) => labels.Any(label => label.Key.Equals("traefik.enable", StringComparison.OrdinalIgnoreCase) && label.Value.Equals("false", StringComparison.OrdinalIgnoreCase));
+    public static bool AreOff(IReadOnlyDictionary<string, string> labels) => labels.Any(label => label.Key.Equals("traefik.enable", StringComparison.OrdinalIgnoreCase) && label.Value.ToUpperInvariant() is "FALSE" or "F" or "0");
+
+    public static string? MissingPortLabel(RoutedService service)
+    {
+        var parts = Parse(service);
+        var routers = parts.Where(part => part.Key.Kind == "routers").ToList();
+        if (routers.Count == 0 || AreOff(service.Labels))
+            return null;
+        var name = parts.Where(part => part.Key.Kind == "services").ToList() switch
+        {
+            [] when routers.Exists(router => !Has(router, "service")) => routers[0].Key.Name,
+            [var one] when !Has(one, PortSetting) => one.Key.Name,
+            _ => null,
+        };
+        return name is null ? null : $"traefik.http.services.{name}.{PortSetting}";
+
+        static bool Has(IEnumerable<Setting> part, string name) => part.Any(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+    }
 
     public IEnumerable<Route> Read(RoutedService service, Action<string> fault)
     {
@@ -37,6 +60,8 @@ internal sealed partial class TraefikLabels
             fault(other.Contains("frontend", StringComparison.OrdinalIgnoreCase) ? $"{other} is a label of Traefik 1: write traefik.http.routers.{service.Name}.rule=Host(`app.example.com`)"
                 : $"{other} is a TCP or UDP router, which is not supported: publish the port instead (docker service "
                 + "update --publish-add)");
+        foreach (var note in TraefikNotes.Of(service, hasRouters: routers.Count > 0))
+            _note(service.Name, note);
         foreach (var router in routers)
         {
             var settings = router.ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.OrdinalIgnoreCase);
@@ -63,16 +88,40 @@ internal sealed partial class TraefikLabels
                 "tls.options refers to Traefik's file configuration: remove it, unless clients must present certificates");
         if (settings.GetValueOrDefault("rule") is not { Length: > 0 } rule)
             throw new FormatException($"it has no rule: add the label traefik.http.routers.{router}.rule=Host(`app.example.com`)");
-        var (isHttp, isHttps) = PointsOf(settings);
+        var (isHttp, isHttps) = PointsOf(service, settings);
         var route = ServiceOf(service, router, settings.GetValueOrDefault("service")) with
         {
+            HasImpliedProtocols = HasImpliedProtocols(settings),
             Rule = RequestRule.Parse(rule),
             IsHttps = isHttps,
             IsHttp = isHttp,
             Steps = [.. LabelValue.List(settings.GetValueOrDefault("middlewares") ?? "").SelectMany(name => _middlewares.Read(service, name))],
         };
-        return WithPriority(route, settings);
+        if (route.HasImpliedProtocols)
+            _note(service, $"Traefik router {router} names no entry point, so it serves HTTP and HTTPS. "
+                + "To redirect all HTTP: skep edge up --redirect-http");
+        return WithPriority(route with { Pool = route.Service == service ? PoolOf(service, router) : null }, settings);
     }
+
+    /// <summary>
+    /// Traefik merges services of one name. Unrelated projects often share a name such as "web", so here the router and
+    /// everything else that both define must be the same too.
+    /// </summary>
+    private List<string>? PoolOf(string service, string router)
+    {
+        var own = _all[service];
+        bool Agrees(string other) => own.All(part => _all[other].Contains(part.Key)
+            ? part.ToHashSet().SetEquals(_all[other][part.Key])
+            : part.Key.Kind == "routers");
+        var pool = _owners[("routers", router)].Where(other => !_disabled.Contains(other) && Agrees(other)).ToList();
+        return pool.Count > 1 ? pool : null;
+    }
+
+    private static bool HasImpliedProtocols(Dictionary<string, string> settings) =>
+        LabelValue.List(settings.GetValueOrDefault("entrypoints") ?? "").Length == 0 && !HasTls(settings);
+
+    private static bool HasTls(Dictionary<string, string> settings) => settings.Any(setting =>
+        setting.Key.StartsWith("tls", StringComparison.OrdinalIgnoreCase) && !setting.Value.Equals("false", StringComparison.OrdinalIgnoreCase));
 
     private static Route WithPriority(Route route, Dictionary<string, string> settings) =>
         int.TryParse(settings.GetValueOrDefault("priority"), CultureInfo.InvariantCulture, out var priority) && priority != 0
@@ -94,8 +143,8 @@ internal sealed partial class TraefikLabels
         }
         try
         {
-            var (isHttp, isHttps) = PointsOf(settings);
-            return route with { IsHttp = isHttp, IsHttps = isHttps };
+            var (isHttp, isHttps) = PointsOf(service, settings);
+            return route with { IsHttp = isHttp, IsHttps = isHttps, HasImpliedProtocols = HasImpliedProtocols(settings) };
         }
         catch (FormatException)
         {
@@ -104,14 +153,20 @@ internal sealed partial class TraefikLabels
     }
 
     /// <summary>Whether requests come by http and by https. Names of entry points are free, and there are two here.</summary>
-    private static (bool IsHttp, bool IsHttps) PointsOf(Dictionary<string, string> settings)
+    /// <remarks>The project's name may come first, as in appwrite_web. Any other name may be that of a private port.</remarks>
+    private static (bool IsHttp, bool IsHttps) PointsOf(string service, Dictionary<string, string> settings)
     {
-        var points = LabelValue.List(settings.GetValueOrDefault("entrypoints") ?? "").Select(point => point.ToLowerInvariant()).ToList();
+        var project = service.Split('_')[0];
+        var points = LabelValue.List(settings.GetValueOrDefault("entrypoints") ?? "")
+            .Select(point => point.ToLowerInvariant())
+            .Select(point => !s_httpsPoints.Contains(point) && point.StartsWith(project, StringComparison.OrdinalIgnoreCase)
+                && point[project.Length..] is ['_' or '-', .. var rest] ? rest : point)
+            .ToList();
         if (points.Find(point => !s_httpPoints.Contains(point) && !s_httpsPoints.Contains(point)) is { } unknown)
             throw new FormatException($"unknown entry point {unknown}: use web for HTTP, or websecure for HTTPS");
-        return settings.Any(setting => setting.Key.StartsWith("tls", StringComparison.OrdinalIgnoreCase) && !setting.Value.Equals("false", StringComparison.OrdinalIgnoreCase))
-            ? (false, true)
-            : (points.Count == 0 || points.Exists(s_httpPoints.Contains), points.Exists(s_httpsPoints.Contains));
+        return HasTls(settings) ? (false, true)
+            : points.Count == 0 ? (true, true)
+            : (points.Exists(s_httpPoints.Contains), points.Exists(s_httpsPoints.Contains));
     }
 
     /// <param name="name">Null if the router does not say it, and there is one only.</param>
@@ -130,7 +185,7 @@ internal sealed partial class TraefikLabels
             var value = setting.Value;
             switch (setting.Name.ToLowerInvariant())
             {
-                case "loadbalancer.server.port":
+                case PortSetting:
                     route = route with { Port = LabelValue.Port(value) };
                     break;
                 case "loadbalancer.server.scheme":
@@ -147,7 +202,7 @@ internal sealed partial class TraefikLabels
                 case var sticky when sticky.StartsWith("loadbalancer.sticky", StringComparison.Ordinal):
                     cookie[sticky["loadbalancer.sticky".Length..].TrimStart('.')] = value;
                     break;
-                // The engines look after the health of tasks, and the edge after the rest.
+                // TraefikNotes reports these.
                 case var known when ServiceSetting().IsMatch(known):
                     break;
                 default:
@@ -210,7 +265,7 @@ internal sealed partial class TraefikLabels
             .DistinctBy(part => (part.Kind, part.Name, part.Setting.Name.ToLowerInvariant())).ToLookup(part => (part.Kind, part.Name), part => part.Setting);
 
     [GeneratedRegex(@"^traefik\.http\.(routers|services|middlewares)\.([^.]+)\.(.+)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Part();
+    internal static partial Regex Part();
 
     [GeneratedRegex(@"^(rule|rulesyntax|priority|service|middlewares|entrypoints|tls|tls\.(certresolver|options|domains.*)|observability.*)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex RouterSetting();
@@ -219,7 +274,7 @@ internal sealed partial class TraefikLabels
     private static partial Regex ServiceSetting();
 
     [GeneratedRegex(@"^traefik\.((tcp|udp)\.routers\..*|frontend.*)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex OtherRouter();
+    internal static partial Regex OtherRouter();
 
     /// <summary>One label, without the name of what it belongs to.</summary>
     internal sealed record Setting(string Name, string Value);

@@ -1,16 +1,20 @@
+using System.Text.RegularExpressions;
+
 namespace Skep.Routes;
 
 /// <summary>Makes steps of Traefik's middlewares.</summary>
 /// <param name="find">Gives the settings of what a service names.</param>
 /// <param name="names">Those of services.</param>
-internal sealed class TraefikMiddlewares(Func<string, string, string, (string Owner, IEnumerable<TraefikLabels.Setting> Settings)?> find, ServiceNames names)
+/// <param name="note">See <see cref="RouteTable.Notes"/>.</param>
+internal sealed class TraefikMiddlewares(
+    Func<string, string, string, (string Owner, IEnumerable<TraefikLabels.Setting> Settings)?> find, ServiceNames names, Action<string, string> note)
 {
     private const int DeepestChain = 10;
 
     /// <summary>Names by which everybody knows what Traefik's own stack defines. That stack is gone where the edges are.</summary>
     private static readonly string[] s_toHttps = ["https-redirect", "redirect-https", "redirect-to-https"];
 
-    private const string Known = "addprefix, basicauth, buffering, chain, compress, forwardauth, headers, ipallowlist, ratelimit, redirectregex, redirectscheme, replacepath, replacepathregex, retry, stripprefix and stripprefixregex";
+    private const string Known = "addprefix, basicauth, buffering, chain, compress, forwardauth, headers, inflightreq, ipallowlist, ratelimit, redirectregex, redirectscheme, replacepath, replacepathregex, retry, stripprefix and stripprefixregex";
 
     /// <exception cref="FormatException">It is not understood.</exception>
     public IEnumerable<RouteStep> Read(string service, string name) => Read(service, name, 0);
@@ -38,7 +42,8 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
                 "redirectregex" => RedirectExpression(settings),
                 "basicauth" => Login(settings),
                 "forwardauth" => AskLogin(settings, owner),
-                "ipallowlist" or "ipwhitelist" => [new AllowedClients([.. settings.Need("sourcerange", LabelValue.List).Select(AddressRange.Parse)], settings.Take("rejectstatuscode", text => (int)LabelValue.Number(text), 403))],
+                "ipallowlist" or "ipwhitelist" => [AllowList(settings)],
+                "inflightreq" => [new ConcurrencyLimit($"{owner}/{plain}", settings.Need("amount", LabelValue.Number))],
                 "buffering" => Buffering(settings),
                 "ratelimit" => RateLimit(settings, $"{owner}/{name}"),
                 "headers" => TraefikHeaders.Read(settings),
@@ -48,6 +53,10 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
                 _ => throw new FormatException($"'{settings.Kind}' is not supported. Supported: {Known}"),
             };
             settings.End();
+            if (settings.Ignored.Count > 0)
+                note(service, $"these settings of Traefik middleware {plain} have no effect: {string.Join(", ", settings.Ignored)}");
+            if (settings.Kind == "buffering")
+                note(service, $"Traefik middleware {plain} only limits the size of requests. They are streamed, not buffered");
             return steps;
         }
         catch (FormatException e) when (settings.Kind != "chain")
@@ -55,6 +64,13 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
             throw new FormatException($"its middleware {name}: {e.Message}", e);
         }
     }
+
+    private static AllowedClients AllowList(MiddlewareSettings settings) => new(
+        [.. settings.Need("sourcerange", LabelValue.List).Select(AddressRange.Parse)],
+        settings.Take("rejectstatuscode", text => (int)LabelValue.Number(text), 403))
+    {
+        Depth = settings.Take("ipstrategy.depth", text => (int)Math.Min(LabelValue.Number(text), int.MaxValue), 0),
+    };
 
     private static IReadOnlyList<RouteStep> Strip(MiddlewareSettings settings)
     {
@@ -65,7 +81,8 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
     private static IReadOnlyList<RouteStep> StripExpression(MiddlewareSettings settings)
     {
         var expressions = settings.Need("regex", LabelValue.List).Select(text => LabelExpression.Read(text)).ToList();
-        return [new PathChange(path => expressions.Select(expression => expression.Match(path)).FirstOrDefault(match => match is { Success: true, Index: 0, Length: > 0 }) is { } match ? PathChange.Take(path, match.Length) : (path, null))];
+        return [PathChange.Without(path => expressions.Select(expression => expression.Match(path))
+            .FirstOrDefault(match => match is { Success: true, Index: 0, Length: > 0 })?.Value)];
     }
 
     private static IReadOnlyList<RouteStep> AddPrefix(MiddlewareSettings settings)
@@ -77,26 +94,34 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
     private static IReadOnlyList<RouteStep> ReplacePath(MiddlewareSettings settings)
     {
         var path = settings.Need("path", text => text);
-        return [PathChange.To(_ => path)];
+        return [PathChange.To(_ => path) with { IsReported = true }];
     }
 
     private static IReadOnlyList<RouteStep> ReplacePathExpression(MiddlewareSettings settings)
     {
         var (expression, replacement) = (settings.Need("regex", text => LabelExpression.Read(text.Trim())), settings.Need("replacement", text => text.Trim()));
-        return [PathChange.To(path => expression.Replace(path, replacement))];
+        string Replace(string path) => RequestTarget.MergeSlashes(RequestTarget.Normalize(path)) is var normal && expression.IsMatch(normal)
+            ? expression.Replace(normal, replacement)
+            : path;
+        return [PathChange.To(Replace) with { IsReported = true }];
     }
 
     private static IReadOnlyList<RouteStep> RedirectScheme(MiddlewareSettings settings)
     {
         var (scheme, port) = (settings.Need("scheme", text => text), settings.Take("port", text => $":{LabelValue.Port(text)}", ""));
         var suffix = port == (scheme == "https" ? ":443" : ":80") ? "" : port;
-        return [new Redirect(asked => asked.Scheme == scheme ? null : (asked with { Scheme = scheme, Host = asked.Name + suffix }).ToString(), settings.Take("permanent", LabelValue.Flag, false) | settings.Take("forcepermanentredirect", LabelValue.Flag, false))];
+        return [new Redirect(asked => asked.Scheme == scheme && (suffix.Length == 0 || asked.Host == asked.Name + suffix) ? null : (asked with { Scheme = scheme, Host = asked.Name + suffix }).ToString(), settings.Take("permanent", LabelValue.Flag, false) | settings.Take("forcepermanentredirect", LabelValue.Flag, false))];
     }
 
     private static IReadOnlyList<RouteStep> RedirectExpression(MiddlewareSettings settings)
     {
         var (expression, replacement) = (settings.Need("regex", text => LabelExpression.Read(text)), settings.Need("replacement", text => text));
-        return [new Redirect(asked => expression.IsMatch(asked.ToString()) ? expression.Replace(asked.ToString(), replacement) : null, settings.Take("permanent", LabelValue.Flag, false), settings.Take("statuscode", text => (int?)LabelValue.Number(text), null))];
+        string? Target(RequestAddress asked)
+        {
+            var url = (asked with { Path = RequestTarget.Normalize(asked.Path) }).ToString();
+            return expression.Replace(url, replacement) is var target && target != url ? target : null;
+        }
+        return [new Redirect(Target, settings.Take("permanent", LabelValue.Flag, false), settings.Take("statuscode", text => (int?)LabelValue.Number(text), null))];
     }
 
     private static IReadOnlyList<RouteStep> Login(MiddlewareSettings settings) =>
@@ -106,9 +131,20 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
 
     private IReadOnlyList<RouteStep> AskLogin(MiddlewareSettings settings, string owner)
     {
-        settings.Pass("trustforwardheader", "authrequestheaders", "maxresponsebodysize", "tls.insecureskipverify");
+        // The service always gets the edge's own X-Forwarded headers, and any certificate of it is accepted.
+        settings.Take("trustforwardheader", LabelValue.Flag, false);
+        settings.Take("tls.insecureskipverify", LabelValue.Flag, false);
+        settings.Pass("maxresponsebodysize");
         var headers = settings.List("authresponseheaders");
-        return [settings.Need("address", address => AskedLogin.Of(address, headers, name => names.Find(owner, name)))];
+        return
+        [
+            settings.Need("address", address => AskedLogin.Of(address, headers, name => names.Find(owner, name))) with
+            {
+                HeaderPattern = settings.Take("authresponseheadersregex", text => LabelExpression.Read(text, RegexOptions.IgnoreCase), null),
+                Cookies = settings.List("addauthcookiestoresponse"),
+                RequestHeaders = settings.List("authrequestheaders"),
+            },
+        ];
     }
 
     private static IReadOnlyList<RouteStep> Buffering(MiddlewareSettings settings)
@@ -126,8 +162,18 @@ internal sealed class TraefikMiddlewares(Func<string, string, string, (string Ow
 
     private static IReadOnlyList<RouteStep> Compress(MiddlewareSettings settings)
     {
-        settings.Pass("", "encodings", "defaultencoding", "excludedcontenttypes", "includedcontenttypes", "minresponsebodybytes");
-        return [new Compression()];
+        if (!settings.Take("", text => text.Length == 0 || LabelValue.Flag(text), true))
+            return [];
+        settings.Pass("encodings", "defaultencoding");
+        return
+        [
+            new Compression
+            {
+                Included = settings.List("includedcontenttypes"),
+                Excluded = settings.List("excludedcontenttypes"),
+                MinBytes = settings.Take("minresponsebodybytes", LabelValue.Number, new Compression().MinBytes),
+            },
+        ];
     }
 }
 
@@ -146,6 +192,9 @@ internal sealed class MiddlewareSettings
     }
 
     public string Kind { get; }
+
+    /// <summary>The settings that were accepted without effect.</summary>
+    public List<string> Ignored { get; } = [];
 
     public T Take<T>(string name, Func<string, T> read, T usual)
     {
@@ -178,7 +227,10 @@ internal sealed class MiddlewareSettings
     public IReadOnlyList<RouteStep> Pass(params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
-            _left.Remove(name);
+        {
+            if (_left.Remove(name))
+                Ignored.Add(name);
+        }
         return [];
     }
 

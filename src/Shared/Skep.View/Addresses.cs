@@ -16,14 +16,24 @@ public sealed record EdgeService(string Id, string Name, IReadOnlyDictionary<str
 /// <param name="Until">When its certificate ends; null if it has none.</param>
 /// <param name="Running">Tasks that run.</param>
 /// <param name="Trouble">Why it does not work, or soon will not; empty if it does.</param>
-public sealed record AddressRow(string Address, string Rule, string ServiceId, string Service, int Port, string Certificate, DateTimeOffset? Until, long Running, long Wanted, string Trouble);
+public sealed record AddressRow(string Address, string Rule, string ServiceId, string Service, int Port, string Certificate, DateTimeOffset? Until, long Running, long Wanted, string Trouble)
+{
+    [System.Text.Json.Serialization.JsonIgnore]
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+}
 
 /// <summary>The addresses of services at the cluster's edges, and what is wrong with them.</summary>
 public sealed partial class Addresses
 {
     public static readonly Addresses None = new([], [], default);
 
+    /// <summary>What lists say of a certificate that is on its way.</summary>
+    public const string Ordered = "is ordered";
+
     private const int MostNames = 5;
+
+    /// <summary>A port may refuse for this long while its application starts.</summary>
+    private static readonly TimeSpan s_startupGrace = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RootChangeWarning = TimeSpan.FromDays(14);
 
@@ -38,9 +48,11 @@ public sealed partial class Addresses
         var labels = configs.ToList();
         _certificates = new(labels.Select(KeptCertificate.Read).OfType<KeptCertificate>());
         _orders = labels.Select(CertificateOrder.Read).OfType<CertificateOrder>().GroupBy(order => order.Host).ToDictionary(orders => orders.Key, orders => orders.MaxBy(order => order.Next)!);
+        Probes = labels.Select(RouteProbes.Read).OfType<RouteProbes>().FirstOrDefault();
         var (all, rows, troubles) = (services.OrderBy(service => service.Name, StringComparer.Ordinal).ToList(), new List<AddressRow>(), new List<Trouble>());
         var table = new RouteTable(all.Select(service => RoutedService.Of(service.Name, service.Labels)).OfType<RoutedService>());
         var (routesOf, faultsOf) = (table.Routes.ToLookup(route => route.Service), table.Faults.Select(fault => fault.Split(": ", 2)).ToLookup(fault => fault[0], fault => fault[^1]));
+        var hasWildcard = labels.Select(KeptCertificate.Read).Any(certificate => certificate?.Host.Contains('*', StringComparison.Ordinal) == true);
         foreach (var service in all)
         {
             var routes = routesOf[service.Name].ToList();
@@ -51,6 +63,17 @@ public sealed partial class Addresses
                 closed.Add(About(service, "critical",
                     $"The proxy cannot reach {service.Name}, which is not attached to the proxy's network.", $"`docker service update --network-add {EdgeNames.Network} {service.Name}`"));
             troubles.AddRange(closed);
+            var refused = (isCutOff || service.Running == 0 ? [] : Probes?.Failures ?? [])
+                .Where(failure => failure.Service == service.Name && routes.Exists(route => route.Port == failure.Port))
+                .Where(failure => failure.Cause != ProbeFailure.NoTasks && now - failure.Since >= s_startupGrace)
+                .ToDictionary(failure => failure.Port, failure => Unreachable(service, failure));
+            troubles.AddRange(refused.Values);
+            var uncovered = routes.Where(route => route is { IsHttps: true, HasImpliedProtocols: false, Rule.Hosts: [] }
+                && route.Rule.Text.Contains("HostRegexp", StringComparison.OrdinalIgnoreCase) && !hasWildcard).ToList();
+            var needsWildcard = About(service, "warning",
+                $"{service.Name} has an HTTPS route with HostRegexp, for which no certificate can be requested by name.",
+                "`skep edge certificate order '*.example.com' --dns COMMAND`");
+            troubles.AddRange(uncovered.Count > 0 ? [needsWildcard] : []);
             var names = new Dictionary<string, Trouble>();
             // One cause often hinders many names.
             foreach (var findings in routes.Where(route => route.IsHttps).SelectMany(route => route.Rule.Hosts).Select(host => host.ToLowerInvariant()).Distinct()
@@ -64,10 +87,14 @@ public sealed partial class Addresses
             rows.AddRange(routes.Select(route =>
             {
                 var own = route.IsHttps ? route.Rule.Hosts.Select(host => host.ToLowerInvariant()).ToList() : [];
-                var wrong = isCutOff && route.Port > 0 ? closed[^1] : own.Select(name => names.GetValueOrDefault(name)).FirstOrDefault(trouble => trouble is not null);
-                return new AddressRow(TextOf(route), route.Rule.Text, service.Id, service.Name, route.Port, !route.IsHttps ? "http only" : string.Join(", ", own.Select(StandingOf).Distinct()),
+                var wrong = isCutOff && route.Port > 0 ? closed[^1] : refused.GetValueOrDefault(route.Port)
+                    ?? own.Select(name => names.GetValueOrDefault(name)).FirstOrDefault(trouble => trouble is not null)
+                    ?? (uncovered.Contains(route) ? needsWildcard : null);
+                var certificate = !route.IsHttps ? "http only" : own.Count == 0 ? "by hostname" : string.Join(", ", own.Select(StandingOf).Distinct());
+                return new AddressRow(TextOf(route), route.Rule.Text, service.Id, service.Name, route.Port, certificate,
                     own.Min(name => _certificates.Find(name, _now)?.Until), service.Running, service.Wanted,
-                    wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"{service.Name} has no running tasks." : ""));
+                    wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"{service.Name} has no running tasks." : ""))
+                { Hosts = route.Rule.Hosts };
             }));
         }
         if (labels.Max(RootChange.Read) is { } changed && now - changed < RootChangeWarning
@@ -84,13 +111,23 @@ public sealed partial class Addresses
 
     public IReadOnlyList<Trouble> Troubles { get; }
 
+    /// <summary>Null if the controller has not probed anything.</summary>
+    public RouteProbes? Probes { get; }
+
+    public ProbeFailure? FailureOf(AddressRow row) => Probes?.Failures.FirstOrDefault(failure => failure.Service == row.Service && failure.Port == row.Port);
+
+    private static Trouble Unreachable(EdgeService service, ProbeFailure failure) => About(service, "critical",
+        $"The proxy cannot reach {service.Name}: {failure.Text}.",
+        $"check that the route names the container's port, and that the application listens on 0.0.0.0:{failure.Port}") with
+    { Since = failure.Since };
+
     private bool UsesInternalCa(Route route) =>
         route.IsHttps && route.Rule.Hosts.Any(host => _certificates.Find(host, _now)?.By == KeptCertificate.Internal);
 
     /// <summary>What lists say of a name's certificate.</summary>
     private string StandingOf(string name) =>
         _certificates.Find(name, _now) is { } certificate ? string.Create(CultureInfo.InvariantCulture, $"until {certificate.Until:yyyy-MM-dd}")
-        : _orders.GetValueOrDefault(name) is { Failure.Length: > 0 } ? "none" : "is ordered";
+        : _orders.GetValueOrDefault(name) is { Failure.Length: > 0 } ? "none" : Ordered;
 
     /// <returns>Null if all is well with the name's certificate.</returns>
     private Finding? Judge(string name)

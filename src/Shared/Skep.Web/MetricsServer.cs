@@ -10,7 +10,11 @@ public static class MetricsServer
 
     /// <summary>Serves GET requests until it is cancelled.</summary>
     /// <param name="answer">Gives the type and the content for a path; null for 404.</param>
-    public static async Task ServeAsync(int port, Func<string, (string Type, byte[] Content)?> answer, CancellationToken cancellation)
+    public static Task ServeAsync(int port, Func<string, (string Type, byte[] Content)?> answer, CancellationToken cancellation) =>
+        ServeAsync(port, path => Task.FromResult(answer(path)), cancellation);
+
+    /// <summary>The same, for answers that take time.</summary>
+    public static async Task ServeAsync(int port, Func<string, Task<(string Type, byte[] Content)?>> answer, CancellationToken cancellation)
     {
         using var listener = new HttpListener { Prefixes = { $"http://*:{port}/" } };
         listener.Start();
@@ -36,7 +40,7 @@ public static class MetricsServer
             await Task.Yield();
             try
             {
-                var (status, found) = request.Request.HttpMethod is "GET" or "HEAD" ? Answer(request.Request.Url?.AbsolutePath ?? "") : (404, null);
+                var (status, found) = request.Request.HttpMethod is "GET" or "HEAD" ? await FindAsync(request.Request.Url?.AbsolutePath ?? "") : (404, null);
                 request.Response.StatusCode = status;
                 request.Response.ContentType = found?.Type;
                 request.Response.ContentLength64 = found?.Content.Length ?? 0;
@@ -54,11 +58,11 @@ public static class MetricsServer
             }
         }
 
-        (int Status, (string Type, byte[] Content)? Found) Answer(string path)
+        async Task<(int Status, (string Type, byte[] Content)? Found)> FindAsync(string path)
         {
             try
             {
-                var found = answer(path);
+                var found = await answer(path);
                 return (found is null ? 404 : 200, found);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or FormatException)

@@ -18,6 +18,9 @@ public sealed class TestAuthority(string address, string leadsTo, int httpPort =
     private readonly List<BackgroundProgram> _programs = [];
     private readonly (int Api, int Management, int Dns, int Names) _ports = (TestPort.Take(), TestPort.Take(), TestPort.Take(), TestPort.Take());
 
+    /// <summary>The HMAC key of the external account "kid"; null if it needs no binding.</summary>
+    public string? AccountKey { get; init; }
+
     /// <summary>Its ACME directory.</summary>
     public string Acme => $"https://{address}:{_ports.Api}/dir";
 
@@ -39,8 +42,9 @@ public sealed class TestAuthority(string address, string leadsTo, int httpPort =
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         File.WriteAllText($"{_folder}/authority.pem", certificate.ExportCertificatePem());
         File.WriteAllText($"{_folder}/authority.key", key.ExportPkcs8PrivateKeyPem());
+        var binding = AccountKey is null ? "" : $$""", "externalAccountBindingRequired": true, "externalAccountMACKeys": {"kid": "{{AccountKey}}"}""";
         File.WriteAllText($"{_folder}/pebble.json", $$"""
-            {"pebble": {"listenAddress": "{{address}}:{{_ports.Api}}", "managementListenAddress": "127.0.0.1:{{_ports.Management}}", "certificate": "{{_folder}}/authority.pem", "privateKey": "{{_folder}}/authority.key", "httpPort": {{httpPort}}, "tlsPort": {{httpsPort}}} }
+            {"pebble": {"listenAddress": "{{address}}:{{_ports.Api}}", "managementListenAddress": "127.0.0.1:{{_ports.Management}}", "certificate": "{{_folder}}/authority.pem", "privateKey": "{{_folder}}/authority.key", "httpPort": {{httpPort}}, "tlsPort": {{httpsPort}}{{binding}}} }
             """);
         File.WriteAllText(DnsCommand, $$"""
             #!/bin/sh

@@ -26,7 +26,7 @@ public static class TestPrograms
     public static async Task<string> FromCondaAsync(string package, string program)
     {
         await FetchAsync("scripts/fetch-conda-program", package, program);
-        return Path.Combine(Hosts.Repository, "artifacts/programs", package, "bin", program);
+        return Path.Combine(Hosts.Repository, "artifacts/programs", package.Replace('=', '-'), "bin", program);
     }
 
     private static async Task<string> FetchAsync(string script, params string[] arguments)

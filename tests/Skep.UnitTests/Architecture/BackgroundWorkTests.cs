@@ -25,6 +25,7 @@ public sealed partial class BackgroundWorkTests
         ["LastWords.cs"] = "callers wait for it",
         ["HeldPort.cs"] = "it turns engines away for seconds, until the manager has the port",
         ["Replica.cs"] = "its caller waits for it",
+        ["CertificateKeeper.cs"] = "its next round waits for it",
     };
 
     [Fact]

@@ -182,5 +182,31 @@ public sealed class TranslationTests
         Assert.Equal((256u, 0, 0), (container.Secrets![0].File!.Mode, container.Ulimits![0].Soft, container.Ulimits[0].Hard));
     }
 
+    [Theory]
+    [InlineData("[\"9091\"]", "9091")]
+    [InlineData("[\"80/tcp\", \"53/udp\"]", "80")]
+    [InlineData("[\"80\", \"443\"]", null)]
+    [InlineData("[]", "5678")]
+    public void A_Traefik_router_without_a_port_gets_the_only_exposed_one(string expose, string? port)
+    {
+        var service = $$""" "web": { "image": "web:1", "expose": {{expose}}, "labels": { "traefik.http.routers.a.rule": "Host(`a`)" } } """;
+        string? PortOf(Deployment deployment) => deployment.Services[0].Spec.Labels!.GetValueOrDefault("traefik.http.services.a.loadbalancer.server.port");
+        var image = new ImageSettings([], [], HasHealthCheck: false, RunsAsRoot: true) { ExposedPorts = ["5678/tcp"] };
+        _project.State = _project.State with { Images = new Dictionary<string, ImageSettings?> { ["web:1"] = image } };
+        Assert.Equal(port, PortOf(_project.Deploy(service)));
+
+        _project.State = _project.State with { Images = new Dictionary<string, ImageSettings?>() };
+        Assert.Equal(port, PortOf(Of(service)));
+    }
+
+    [Fact]
+    public void An_isolated_project_has_its_own_network_to_the_edges()
+    {
+        const string Web = """ "web": { "image": "web:1", "labels": { "traefik.http.routers.a.rule": "Host(`a`)" } } """;
+        var networks = Of(Web, """, "x-isolate-routes": true""").Services[0].Spec.TaskTemplate.Networks!;
+        Assert.Equal(["shop_default", "skep-edge_services-shop"], networks.Select(network => network.Target));
+        Assert.Contains(Of(Web, """, "x-isolate-routes": [1]""").Findings, finding => finding.IsRefusal);
+    }
+
     private Deployment Of(string services, string rest = "") => _project.Translate(services, rest);
 }

@@ -37,7 +37,7 @@ public sealed partial class MalformedRequestsTests(RunningEdge edge) : IClassFix
     [InlineData("a change to HTTP/2", $"GET / HTTP/1.1\r\n{Host}Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n\r\n", "200", "GET /")]
     [InlineData("a way out of the folder", $"GET /a/../b HTTP/1.1\r\n{Host}\r\n", "200", "GET /b")]
     [InlineData("a hidden way out of the folder", $"GET /a/%2e%2e/b HTTP/1.1\r\n{Host}\r\n", "200", "GET /b")]
-    [InlineData("a hidden slash", $"GET /a%2fb HTTP/1.1\r\n{Host}\r\n", "200", "GET /a%2Fb")]
+    [InlineData("a hidden slash", $"GET /a%2fb HTTP/1.1\r\n{Host}\r\n", "200", "GET /a%2fb")]
     [InlineData("a zero", $"GET /a%00b HTTP/1.1\r\n{Host}\r\n", "400", "")]
     [InlineData("no HTTP", "\u0016\u0003\u0001\r\n\r\n", "400", "")]
     public async Task The_application_gets_what_the_edge_has_understood(string what, string request, string statuses, string got)
@@ -47,9 +47,9 @@ public sealed partial class MalformedRequestsTests(RunningEdge edge) : IClassFix
     }
 
     [Theory]
-    [InlineData(414, 9_000, 0, 0)]
-    [InlineData(431, 1, 200, 10)]
-    [InlineData(431, 1, 1, 40_000)]
+    [InlineData(414, 1_050_000, 0, 0)]
+    [InlineData(431, 1, 5_001, 10)]
+    [InlineData(431, 1, 1, 1_050_000)]
     public async Task What_is_too_long_is_refused(int status, int path, int headers, int length)
     {
         var request = $"GET /{new string('a', path)} HTTP/1.1\r\n{Host}{string.Concat(Enumerable.Range(0, headers).Select(i => $"X{i}: {new string('a', length)}\r\n"))}\r\n";

@@ -10,6 +10,14 @@ public sealed class OrderPauseTests
         Assert.Equal([1, 2, 4, 512, 720, 720], new[] { 1, 2, 3, 10, 11, 1000 }.Select(tries => OrderPause.After(tries).TotalMinutes));
 
     [Fact]
+    public void A_short_lived_certificate_gets_attempts_until_its_end()
+    {
+        var now = DateTimeOffset.UnixEpoch;
+        Assert.Equal(now.AddHours(12), new Skep.Routes.KeptCertificate("a", now, now.AddHours(24)).RenewedAt);
+        Assert.Equal([30, 5, 720], new[] { 4, 0.1, -1 }.Select(hours => OrderPause.After(20, left: TimeSpan.FromHours(hours)).TotalMinutes));
+    }
+
+    [Fact]
     public void The_authority_may_ask_for_more()
     {
         Assert.Equal(TimeSpan.FromHours(30), OrderPause.After(1, new AcmeException("") { IsTooOften = true, Later = TimeSpan.FromHours(30) }));

@@ -43,6 +43,23 @@ public sealed class TaskAddressesTests
         Assert.Empty(await tasks.OfAsync("web"));
     }
 
+    [Theory]
+    [InlineData(SocketError.HostNotFound)]
+    [InlineData(SocketError.TryAgain)]
+    public async Task A_connected_task_is_looked_up_without_a_request(SocketError error)
+    {
+        var gone = new List<IPAddress>();
+        var tasks = new TaskAddresses(ResolveAsync, _time) { OnGone = gone.AddRange };
+        _dns = () => [new(1)];
+        await FirstOf(tasks, 1);
+        _dns = () => throw new SocketException((int)error);
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        await tasks.RefreshAsync([new(1)]);
+
+        Assert.Equal([new IPAddress(1)], gone);
+    }
+
     private static async Task<IReadOnlyList<long>> FirstOf(TaskAddresses tasks, int times)
     {
         var first = new List<long>();

@@ -21,8 +21,10 @@ public sealed class RoutePlanTests : PlanFixture
         var plan = Plan(web, Wanted("db"));
         Assert.Equal([EdgeNames.Network], plan.Services[0].Spec.TaskTemplate.Networks!.Select(network => network.Target));
         Assert.Equal([true, false], plan.Services.Select(step => step.IsChange));
-        Assert.Contains("its port is not known", Assert.Single(plan.Findings, finding => !finding.IsRefusal).Text,
-            StringComparison.Ordinal);
+        Assert.Collection(plan.Findings,
+            note => Assert.Contains("no label traefik.enable=true", note.Text, StringComparison.Ordinal),
+            note => Assert.Contains("its port is not known", note.Text, StringComparison.Ordinal));
+        Assert.Empty(plan.Refusals);
     }
 
     [Fact]
@@ -91,6 +93,37 @@ public sealed class RoutePlanTests : PlanFixture
         var web = With(
             Wanted("web"), spec => spec.EndpointSpec = new() { Ports = [new() { PublishedPort = 80, TargetPort = 3000 }] });
         Assert.EndsWith("x-ports: [\"HOSTNAME:3000/https\"]", Refusal(Plan(web)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_a_new_isolated_project_restarts_the_edges()
+    {
+        var network = EdgeNames.NetworkOf("shop");
+        var web = With(Labelled("web", (RouteLabels.Ports, "a.test:80")), spec => spec.TaskTemplate.Networks = [new() { Target = network }]);
+        StartEdges();
+        var edge = RunOther(EdgeNames.Edge);
+        Assert.Equal(network, Plan(web).IsolatedNetwork);
+        Assert.Equal([network], Plan(web).Services[0].Spec.TaskTemplate.Networks!.Select(use => use.Target));
+
+        Networks.Add(new() { Id = "own", Name = network });
+        edge.Spec.TaskTemplate.Networks = [new() { Target = "own" }];
+        Assert.Null(Plan(web).IsolatedNetwork);
+    }
+
+    [Fact]
+    public void A_name_that_another_service_has_on_the_shared_network_is_looked_up_in_the_project_first()
+    {
+        WantedService OnOwnNetwork(WantedService service) =>
+            With(service, spec => spec.TaskTemplate.Networks = [new() { Target = "shop_default", Aliases = [service.Key] }]);
+        var (web, api) = (OnOwnNetwork(Labelled("web", (RouteLabels.Ports, "a.test:80"))), OnOwnNetwork(Wanted("api")));
+        StartEdges();
+        Assert.Null(Plan(web, api).Services.Single(step => step.Name == web.Name).Spec.TaskTemplate.ContainerSpec!.DNSConfig);
+
+        RunOther("other").Spec.TaskTemplate.Networks = [new() { Target = "edge", Aliases = ["api"] }];
+        var plan = Plan(web, api);
+
+        Assert.Equal(["shop_default"], plan.Services.Single(step => step.Name == web.Name).Spec.TaskTemplate.ContainerSpec!.DNSConfig?.Search);
+        Assert.Contains("x-isolate-routes", Assert.Single(plan.Findings).Text, StringComparison.Ordinal);
     }
 
     private static WantedService Labelled(string name, params (string Name, string Value)[] labels) =>

@@ -188,6 +188,27 @@ public sealed class EdgeRequestsTests : IAsyncDisposable
         Assert.Equal((status, to), ((int)answer.StatusCode, answer.Headers.Location?.OriginalString));
     }
 
+    [Fact]
+    public async Task A_rewritten_path_cannot_leave_its_folder()
+    {
+        var edge = await StartTraefikAsync("replacepathregex.regex", "^/public(.*)", "replacepathregex.replacement", "/files/$1");
+        using var answer = await edge.SendAsync("/public../secret");
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("/metrics/x", 403, "no way")]
+    [InlineData("/a/..%2Fmetrics/x", 403, "no way")]
+    [InlineData("/other", 200, "Target")]
+    public async Task Caddy_responds_by_itself(string path, int status, string text)
+    {
+        var edge = await StartAsync("caddy", "http://a.example", "caddy.respond", "/metrics/* \"no way\" 403",
+            "caddy.reverse_proxy", "{{upstreams PORT}}", "caddy.reverse_proxy.lb_policy", "cookie", "caddy.reverse_proxy.health_uri", "/up");
+        using var answer = await edge.SendAsync(path);
+        Assert.Equal((status, status == 200), ((int)answer.StatusCode, answer.Headers.Contains("Set-Cookie")));
+        Assert.Contains(text, await answer.Content.ReadAsStringAsync(Cancellation), StringComparison.OrdinalIgnoreCase);
+    }
+
     private static string[] Hashes => ["$2y$05$NrR4hl3V7uCFT8nOdc5ZC.KNVyrfz6dkolqD/A0.XSwdErdVt0fNC", "$apr1$H6uskkkW$nqEu2b4C8VmgHw.ewdtsY/", "{SHA}W8r/fyL/UzygmbNAjq2HbA67qac="];
 
     private static async Task<SeenRequest> AskAsync(SampleEdge edge, string path, Action<HttpRequestMessage>? change = null)

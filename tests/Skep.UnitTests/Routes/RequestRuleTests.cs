@@ -27,8 +27,9 @@ public sealed class RequestRuleTests
     public void A_rule_fits_what_it_says(string rule, string fits, string others)
     {
         var read = RequestRule.Parse(rule);
-        Assert.All(fits.Split(' '), request => Assert.True(read.Matches(Head(request)), request));
-        Assert.All(others.Split(' '), request => Assert.False(read.Matches(Head(request)), request));
+        var guard = new FixedResponse(403, "") { Only = read };
+        Assert.All(fits.Split(' '), request => Assert.True(guard.AppliesTo(Head(request)), request));
+        Assert.All(others.Split(' '), request => Assert.False(guard.AppliesTo(Head(request)), request));
     }
 
     [Theory]

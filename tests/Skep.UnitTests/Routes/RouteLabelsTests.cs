@@ -52,7 +52,8 @@ public sealed class RouteLabelsTests
     [InlineData("websecure", "", false, true)]
     [InlineData("http, https", "", true, true)]
     [InlineData("web,websecure", "true", false, true)]
-    [InlineData("", "", true, false)]
+    [InlineData("", "", true, true)]
+    [InlineData("web_websecure", "", false, true)]
     public void Entry_points_are_ports(string points, string tls, bool isHttp, bool isHttps)
     {
         string[] labels = ["traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.services.a.loadbalancer.server.port", "80", "traefik.http.routers.a.entrypoints", points];
@@ -130,7 +131,7 @@ public sealed class RouteLabelsTests
     [InlineData("Traefik router a is disabled: its port is not known: add the label traefik.http.services.a.loadbalancer.server.port=8000", "traefik.http.routers.a.rule", "Host(`a`)")]
     [InlineData("Traefik router a is disabled: unknown entry point lan", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.entrypoints", "lan", "traefik.http.services.a.loadbalancer.server.port", "80")]
     [InlineData("traefik.frontend.rule is a label of Traefik 1", "traefik.frontend.rule", "Host:a")]
-    [InlineData("Caddy site a.example is disabled: respond: this directive is not supported", "caddy", "a.example", "caddy.reverse_proxy", "{{upstreams}}", "caddy.respond", "/x 403")]
+    [InlineData("Caddy site a.example is disabled: abort: this directive is not supported", "caddy", "a.example", "caddy.reverse_proxy", "{{upstreams}}", "caddy.abort", "/x")]
     [InlineData("Caddy site a.example is disabled: reverse_proxy: it can only proxy to its own service", "caddy", "a.example", "caddy.reverse_proxy", "localhost:9090")]
     [InlineData("Caddy site a.example is disabled: it routes to no service", "caddy", "a.example")]
     public void What_is_not_understood_opens_nothing_and_is_named(string fault, params string[] labels)
@@ -158,6 +159,43 @@ public sealed class RouteLabelsTests
         Assert.Equal("all", table.Find(new RequestHead("a.example", "/", "GET"))?.Service);
         Assert.Null(table.Find(new RequestHead("b.example", "/", "GET")));
         Assert.Equal(["a.example"], table.SecureHosts);
+    }
+
+    [Fact]
+    public void An_exact_hostname_comes_before_a_wildcard()
+    {
+        var table = new RouteTable([new("all", Labels("skep.ports", "*.wc.example:80")), new("one", Labels("skep.ports", "a.wc.example:80"))]);
+        string? ServiceOf(string host) => table.Find(new RequestHead(host, "/", "GET"))?.Service;
+        Assert.Equal(("one", "all", null), (ServiceOf("a.wc.example"), ServiceOf("b.wc.example"), ServiceOf("wc.example")));
+    }
+
+    [Theory]
+    [InlineData("traefik.http.services.a.loadbalancer.healthcheck.path", "/", "health checks are not run")]
+    [InlineData("traefik.tcp.routers.ssh.rule", "HostSNI(`*`)", "routers are not served")]
+    [InlineData("traefik.http.router.a.middlewares", "login", "no effect: traefik.http.router.a.middlewares")]
+    [InlineData("traefik.http.services.a.loadbalancer.server.weight", "2", "no effect: traefik.http.services.a.loadbalancer.server.weight")]
+    [InlineData("traefik.http.middlewares.m.compress.encodings", "zstd", "middleware m have no effect: encodings")]
+    [InlineData("traefik.http.routers.a.entrypoints", "", "serves HTTP and HTTPS")]
+    [InlineData("caddy.email", "ann@example.com", "global option email has no effect")]
+    public void No_label_is_ignored_silently(string label, string value, string note)
+    {
+        var labels = Labels(
+            "traefik.enable", "true", "traefik.http.routers.a.rule", "Host(`a`)", "traefik.http.routers.a.entrypoints", "web",
+            "traefik.http.services.a.loadbalancer.server.port", "80", "traefik.http.routers.a.middlewares", "m", "traefik.http.middlewares.m.compress", "true");
+        Assert.Empty(new RouteTable([new("web", labels)]).Notes);
+        labels[label] = value;
+        Assert.Contains(note, Assert.Single(new RouteTable([new("web", labels)]).Notes).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_target_that_matches_two_guarded_routes_is_refused()
+    {
+        var table = new RouteTable([
+            new("site", Labels("skep.ports", "a.example:80/http", "skep.edge.login", $"bob:{Hash}")),
+            new("admin", Labels("skep.ports", "a.example/admin:80/http", "skep.edge.login", $"ann:{Hash}"))]);
+        Assert.Equal("admin", table.Find(new RequestHead("a.example", "/%61dmin/a%2Fb", "GET"))?.Service);
+        var step = Assert.Single(table.Find(new RequestHead("a.example", "/x/..%2Fadmin", "GET"))!.Steps);
+        Assert.Equal(400, Assert.IsType<FixedResponse>(step).Status);
     }
 
     private static RouteStep Step(string settings) => Assert.Single(Assert.Single(Read([

@@ -60,6 +60,29 @@ public sealed class AddressesTests
         Assert.Equal("The proxy cannot reach web, which is not attached to the proxy's network.", Assert.Single(addresses.Rows).Trouble);
     }
 
+    [Theory]
+    [InlineData("connection_refused", 60, "The proxy cannot reach web: connection refused on port 8080.")]
+    [InlineData("connection_refused", 2, "")]
+    [InlineData("no_tasks", 60, "")]
+    public void A_port_that_keeps_refusing_is_reported(string cause, int seconds, string trouble)
+    {
+        var probes = new Skep.Routes.RouteProbes(7, [new("web", 8080, cause, Now.AddSeconds(-seconds))]);
+        Assert.Equal(trouble, Assert.Single(Of("app.example.com:8080/http", probes.ToLabels()).Rows).Trouble);
+    }
+
+    [Fact]
+    public void A_TLS_router_with_HostRegexp_needs_a_wildcard_certificate()
+    {
+        var labels = new Dictionary<string, string>
+        {
+            ["traefik.http.routers.a.rule"] = "HostRegexp(`.+`)",
+            ["traefik.http.routers.a.tls"] = "true",
+            ["traefik.http.services.a.loadbalancer.server.port"] = "80",
+        };
+        var trouble = Assert.Single(new Addresses([new("s", "web", labels, IsReachable: true, 1, 1)], [], Now).Troubles);
+        Assert.Contains("--dns", trouble.Remedy, StringComparison.Ordinal);
+    }
+
     private static Addresses Of(string ports, params Dictionary<string, string>[] configs) => new([new("s", "web", new Dictionary<string, string> { ["skep.ports"] = ports }, IsReachable: true, 1, 1)], configs, Now);
 
     private static Dictionary<string, string> Certificate(string host, int endsIn, string? by = null)

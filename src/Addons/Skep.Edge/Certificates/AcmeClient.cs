@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Skep.Edge.Certificates;
 
@@ -19,90 +18,159 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account, 
     /// <summary>The proof is a record in the name's DNS.</summary>
     public const string ByDns = "dns-01";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly AcmeLink _link = new(http, account);
     private readonly Lock _opening = new();
     private Task<AcmeDirectory>? _places;
 
+    public ExternalAccount? ExternalAccount { get; init; }
+
     /// <summary>Proves that the names are ours, and returns their certificate with those that it builds on, and its key, as PEM. Several orders may go on at once.</summary>
     /// <param name="way">One of <see cref="ByHttp"/>, <see cref="ByTls"/> and <see cref="ByDns"/>.</param>
+    /// <param name="replaces">The renewal ID of the former certificate. Such orders are exempt from rate limits.</param>
     /// <exception cref="AcmeException">The authority refuses. The message says why.</exception>
     /// <exception cref="HttpRequestException">The authority does not answer.</exception>
-    public async Task<string> OrderAsync(IReadOnlyList<string> hosts, string way, IProofs proofs, CancellationToken cancellation)
+    public async Task<string> OrderAsync(IReadOnlyList<string> hosts, string way, IProofs proofs, CancellationToken cancellation, string? replaces = null)
     {
         Task<AcmeDirectory> opened;
         lock (_opening)
             opened = _places ??= OpenAsync(cancellation);
         var places = await opened;
-        var made = await _link.AskAsync(places.NewOrder, new AcmeNewOrder([.. hosts.Select(host => new AcmeIdentifier("dns", host))]), EdgeJson.Default.AcmeNewOrder, cancellation);
-        var order = made.Read(EdgeJson.Default.AcmeOrder);
-        foreach (var authorization in order.Authorizations)
-            await ProveAsync(authorization, way, proofs, cancellation);
+        var wanted = new AcmeNewOrder([.. hosts.Select(host => new AcmeIdentifier("dns", host))], places.RenewalInfo is null ? null : replaces);
+        var made = await CreateOrderAsync(places.NewOrder, wanted, cancellation);
+        await ProveAsync(made.Read(EdgeJson.Default.AcmeOrder).Authorizations, way, proofs, cancellation);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(new X500DistinguishedName(""), key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts)
             names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
-        await _link.AskAsync(order.Finalize, new AcmeFinalize(Base64Url.EncodeToString(request.CreateSigningRequest())), EdgeJson.Default.AcmeFinalize, cancellation);
-        var done = await UntilAsync(made.Place!, EdgeJson.Default.AcmeOrder, answer => (answer.Status, answer.Error), cancellation);
-        var certificate = await _link.ReadAsync(done.Certificate!, cancellation);
+        var finalize = new AcmeFinalize(Base64Url.EncodeToString(request.CreateSigningRequest()));
+        var certificate = await PollAsync(() => CollectAsync(made.Place!, finalize, cancellation), cancellation);
         return $"{Encoding.UTF8.GetString(certificate.Content)}\n{key.ExportPkcs8PrivateKeyPem()}";
+    }
+
+    public static async Task<AcmeDirectory> ReadDirectoryAsync(HttpClient http, Uri directory, CancellationToken cancellation)
+    {
+        using var answer = await http.GetAsync(directory, cancellation);
+        if (!answer.IsSuccessStatusCode)
+            throw new AcmeException($"{directory} returned HTTP {(int)answer.StatusCode}");
+        return new AcmeAnswer(null, await answer.Content.ReadAsByteArrayAsync(cancellation), null).Read(EdgeJson.Default.AcmeDirectory);
     }
 
     /// <summary>Learns the authority's places, and opens the account or finds the one that is there.</summary>
     private async Task<AcmeDirectory> OpenAsync(CancellationToken cancellation)
     {
-        using var answer = await http.GetAsync(directory, cancellation);
-        if (!answer.IsSuccessStatusCode)
-            throw new AcmeException($"{directory} returned HTTP {(int)answer.StatusCode}");
-        var places = new AcmeAnswer(null, await answer.Content.ReadAsByteArrayAsync(cancellation), null).Read(EdgeJson.Default.AcmeDirectory);
+        var places = await ReadDirectoryAsync(http, directory, cancellation);
+        if (places.Meta?.ExternalAccountRequired == true && ExternalAccount is null)
+            throw new AcmeException(ExternalAccount.Missing(directory)) { IsFromHere = true };
         _link.Nonces = places.NewNonce;
         var wanted = new AcmeAccount(TermsOfServiceAgreed: true, email is null ? null : [$"mailto:{email}"]);
-        _link.Account = (await _link.AskAsync(places.NewAccount, wanted, EdgeJson.Default.AcmeAccount, cancellation)).Place;
+        var bound = wanted with { ExternalAccountBinding = ExternalAccount is null ? null : _link.Bind(ExternalAccount, places.NewAccount) };
+        _link.Account = (await _link.AskAsync(places.NewAccount, bound, EdgeJson.Default.AcmeAccount, cancellation)).Place;
         // An account that was there keeps its former address.
         if (email is not null)
             await _link.AskAsync(_link.Account!, wanted, EdgeJson.Default.AcmeAccount, cancellation);
         return places;
     }
 
-    private async Task ProveAsync(Uri place, string way, IProofs proofs, CancellationToken cancellation)
+    private async Task<AcmeAnswer> CreateOrderAsync(Uri place, AcmeNewOrder order, CancellationToken cancellation)
     {
-        var authorization = (await _link.ReadAsync(place, cancellation)).Read(EdgeJson.Default.AcmeAuthorization);
-        if (authorization.Status == "valid")
-            return;
-        var challenge = authorization.Challenges.FirstOrDefault(challenge => challenge.Type == way)
-            ?? throw new AcmeException(
-                $"the CA does not offer the {way} challenge for {authorization.Identifier.Value}, only "
-                + $"{string.Join(" or ", authorization.Challenges.Select(other => other.Type))}");
-        var proof = new Proof(authorization.Identifier.Value, challenge.Token, _link.ProofOf(challenge.Token));
-        await proofs.ShowAsync(proof, cancellation);
         try
         {
-            await _link.AskAsync(challenge.Url, new AcmeEmpty(), EdgeJson.Default.AcmeEmpty, cancellation);
-            await UntilAsync(place, EdgeJson.Default.AcmeAuthorization, answer => (answer.Status, answer.Challenges.Select(other => other.Error).FirstOrDefault(error => error is not null)), cancellation);
+            return await _link.AskAsync(place, order, EdgeJson.Default.AcmeNewOrder, cancellation);
         }
-        finally
+        catch (AcmeException e) when (order.Replaces is not null && !e.IsTransient)
         {
-            await proofs.HideAsync(proof, cancellation);
+            // The certificate may be that of another account, or an earlier order has replaced it.
+            return await CreateOrderAsync(place, order with { Replaces = null }, cancellation);
         }
     }
 
-    /// <summary>Waits until something is valid.</summary>
-    private async Task<T> UntilAsync<T>(Uri place, JsonTypeInfo<T> form, Func<T, (string Status, AcmeProblem? Problem)> look, CancellationToken cancellation)
+    /// <summary>Shows all proofs before any is checked: a name and its wildcard share a DNS record, which the CA caches.</summary>
+    private async Task ProveAsync(IReadOnlyList<Uri> authorizations, string way, IProofs proofs, CancellationToken cancellation)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ;)
+        var shown = new List<(Uri Place, AcmeChallenge Challenge, Proof Proof)>();
+        try
         {
-            var found = await _link.ReadAsync(place, cancellation);
-            var answer = found.Read(form);
-            var (status, problem) = look(answer);
-            if (status == "valid")
-                return answer;
-            if (status is "invalid" or "deactivated" or "expired" or "revoked" || TimeProvider.System.GetElapsedTime(began) > Patience)
-                throw new AcmeException(problem?.Detail ?? $"the CA left the order {status}") { Kind = problem?.Type };
-            await Task.Delay(found.Later is { } wanted && wanted > Pause && wanted < Patience ? wanted : Pause, cancellation);
+            foreach (var place in authorizations)
+            {
+                var authorization = (await _link.ReadAsync(place, cancellation)).Read(EdgeJson.Default.AcmeAuthorization);
+                if (authorization.Status == "valid")
+                    continue;
+                var challenge = authorization.Challenges.FirstOrDefault(challenge => challenge.Type == way)
+                    ?? throw new AcmeException(
+                        $"the CA does not offer the {way} challenge for {authorization.Identifier.Value}, only "
+                        + $"{string.Join(" or ", authorization.Challenges.Select(other => other.Type))}");
+                var proof = new Proof(authorization.Identifier.Value, challenge.Token, _link.ProofOf(challenge.Token));
+                await proofs.ShowAsync(proof, cancellation);
+                shown.Add((place, challenge, proof));
+            }
+            if (shown.Count > 0)
+                await proofs.PropagateAsync(cancellation);
+            foreach (var (_, challenge, _) in shown)
+                await _link.AskAsync(challenge.Url, new AcmeEmpty(), EdgeJson.Default.AcmeEmpty, cancellation);
+            foreach (var (place, _, _) in shown)
+                await PollAsync(() => CheckAuthorizationAsync(place, cancellation), cancellation);
+        }
+        finally
+        {
+            foreach (var (_, _, proof) in shown)
+                await proofs.HideAsync(proof, CancellationToken.None);
+        }
+    }
+
+    private async Task<(AcmeAnswer Answer, bool IsDone)> CheckAuthorizationAsync(Uri place, CancellationToken cancellation)
+    {
+        var found = await _link.ReadAsync(place, cancellation);
+        var authorization = found.Read(EdgeJson.Default.AcmeAuthorization);
+        ThrowIfFailed(authorization.Status, authorization.Challenges.Select(other => other.Error).FirstOrDefault(error => error is not null));
+        return (found, authorization.Status == "valid");
+    }
+
+    /// <summary>The order's status says what is left to do, also after a request whose response was lost.</summary>
+    private async Task<(AcmeAnswer Answer, bool IsDone)> CollectAsync(Uri place, AcmeFinalize finalize, CancellationToken cancellation)
+    {
+        var found = await _link.ReadAsync(place, cancellation);
+        var order = found.Read(EdgeJson.Default.AcmeOrder);
+        if (order.Status == "ready")
+        {
+            found = await _link.AskAsync(order.Finalize, finalize, EdgeJson.Default.AcmeFinalize, cancellation);
+            order = found.Read(EdgeJson.Default.AcmeOrder);
+        }
+        ThrowIfFailed(order.Status, order.Error);
+        return order is { Status: "valid", Certificate: { } certificate } ? (await _link.ReadAsync(certificate, cancellation), true) : (found, false);
+    }
+
+    private static void ThrowIfFailed(string status, AcmeProblem? problem)
+    {
+        if (status is "invalid" or "deactivated" or "expired" or "revoked")
+            throw new AcmeException(problem?.Detail ?? $"the CA left the order {status}") { Kind = problem?.Type };
+    }
+
+    /// <summary>Goes on after transient failures: a certificate that was issued counts against the rate limit.</summary>
+    private static async Task<AcmeAnswer> PollAsync(Func<Task<(AcmeAnswer Answer, bool IsDone)>> step, CancellationToken cancellation)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            var left = Patience - TimeProvider.System.GetElapsedTime(began);
+            TimeSpan? wanted;
+            try
+            {
+                var (answer, isDone) = await step();
+                if (isDone)
+                    return answer;
+                wanted = left > TimeSpan.Zero ? answer.Later : throw new AcmeException("the CA has not finished the order in time");
+            }
+            catch (Exception e) when (left > TimeSpan.Zero && !cancellation.IsCancellationRequested
+                && (e is HttpRequestException or TaskCanceledException || (e is AcmeException { IsTransient: true } refusal && !(refusal.Later > left))))
+            {
+                wanted = (e as AcmeException)?.Later ?? 3 * Pause;
+            }
+            await Task.Delay(wanted > Pause && wanted < left ? wanted.Value : Pause, cancellation);
         }
     }
 }

@@ -22,6 +22,23 @@ internal sealed class AcmeLink(HttpClient http, ECDsa key)
     /// <summary>Where the authority gives nonces.</summary>
     public Uri? Nonces { get; set; }
 
+    public static HttpClient NewHttpClient() => new()
+    {
+        Timeout = TimeSpan.FromSeconds(30),
+        MaxResponseContentBufferSize = 1 << 20,
+        DefaultRequestHeaders = { UserAgent = { new("skep", typeof(AcmeLink).Assembly.GetName().Version?.ToString(3)) } },
+    };
+
+    /// <summary>Ties the account's key to an account at the CA (RFC 8555, section 7.3.4).</summary>
+    public AcmeSignature Bind(ExternalAccount account, Uri newAccount)
+    {
+        var head = Encode($$"""{"alg":"HS256","kid":{{Quote(account.KeyId)}},"url":{{Quote(newAccount.AbsoluteUri)}}}""");
+        var payload = Encode(KeyText());
+        return new(head, payload, Base64Url.EncodeToString(HMACSHA256.HashData(account.MacKey, Encoding.ASCII.GetBytes($"{head}.{payload}"))));
+
+        static string Encode(string json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json));
+    }
+
     /// <summary>The text that proves that a request for this token came from this account.</summary>
     public string ProofOf(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(KeyText())))}";
 
@@ -43,7 +60,15 @@ internal sealed class AcmeLink(HttpClient http, ECDsa key)
                 return found;
             var problem = answer.Content.Headers.ContentType?.MediaType == "application/problem+json" ? found.Read(EdgeJson.Default.AcmeProblem) : null;
             if (problem?.Type != BadNonce || tries == MostTries)
-                throw new AcmeException(problem?.Detail ?? $"{place} returned HTTP {(int)answer.StatusCode}") { Kind = problem?.Type, IsTooOften = answer.StatusCode == HttpStatusCode.TooManyRequests, Later = later };
+            {
+                throw new AcmeException(problem?.Detail ?? $"{place} returned HTTP {(int)answer.StatusCode}")
+                {
+                    Kind = problem?.Type,
+                    IsTooOften = answer.StatusCode == HttpStatusCode.TooManyRequests,
+                    IsTransient = answer.StatusCode is >= HttpStatusCode.InternalServerError or HttpStatusCode.TooManyRequests || problem?.Type == BadNonce,
+                    Later = later,
+                };
+            }
         }
     }
 
@@ -53,7 +78,7 @@ internal sealed class AcmeLink(HttpClient http, ECDsa key)
             return known;
         using var request = new HttpRequestMessage(HttpMethod.Head, Nonces);
         using var answer = await http.SendAsync(request, cancellation);
-        return NonceOf(answer) ?? throw new AcmeException($"{Nonces} returned no nonce");
+        return NonceOf(answer) ?? throw new AcmeException($"{Nonces} returned no nonce") { IsTransient = true };
     }
 
     private static string? NonceOf(HttpResponseMessage answer) => answer.Headers.TryGetValues("Replay-Nonce", out var values) ? values.First() : null;

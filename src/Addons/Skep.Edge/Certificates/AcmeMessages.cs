@@ -12,17 +12,28 @@ internal sealed class AcmeException(string message) : Exception(message)
     /// <summary>Whether the authority was not even asked.</summary>
     public bool IsFromHere { get; init; }
 
+    /// <summary>Whether the same request may succeed soon.</summary>
+    public bool IsTransient { get; init; }
+
     /// <summary>When it wants to be asked again; null if it does not say it.</summary>
     public TimeSpan? Later { get; init; }
 }
 
-internal sealed record AcmeDirectory(Uri NewNonce, Uri NewAccount, Uri NewOrder);
+internal sealed record AcmeDirectory(Uri NewNonce, Uri NewAccount, Uri NewOrder, Uri? RenewalInfo, AcmeMeta? Meta);
 
-internal sealed record AcmeAccount(bool TermsOfServiceAgreed, IReadOnlyList<string>? Contact);
+internal sealed record AcmeMeta(bool ExternalAccountRequired);
+
+internal sealed record AcmeRenewalInfo(AcmeWindow? SuggestedWindow);
+
+internal sealed record AcmeWindow(DateTimeOffset Start, DateTimeOffset End);
+
+internal sealed record AcmeSignature(string Protected, string Payload, string Signature);
+
+internal sealed record AcmeAccount(bool TermsOfServiceAgreed, IReadOnlyList<string>? Contact, AcmeSignature? ExternalAccountBinding = null);
 
 internal sealed record AcmeIdentifier(string Type, string Value);
 
-internal sealed record AcmeNewOrder(IReadOnlyList<AcmeIdentifier> Identifiers);
+internal sealed record AcmeNewOrder(IReadOnlyList<AcmeIdentifier> Identifiers, string? Replaces = null);
 
 internal sealed record AcmeOrder(string Status, IReadOnlyList<Uri> Authorizations, Uri Finalize, Uri? Certificate, AcmeProblem? Error);
 

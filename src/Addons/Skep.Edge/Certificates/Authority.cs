@@ -15,6 +15,9 @@ public sealed record Authority(Uri Directory, string? Email = null)
     /// <summary>The cluster's own authority, for all names.</summary>
     public static readonly Uri Inside = new($"skep:{KeptCertificate.Internal}");
 
+    /// <summary>For a CA that accepts only its customers.</summary>
+    public ExternalAccount? Account { get; init; }
+
     /// <summary>Whether it serves just names that all the world knows.</summary>
     public bool IsPublic => Directory.Host.EndsWith(".letsencrypt.org", StringComparison.OrdinalIgnoreCase);
 

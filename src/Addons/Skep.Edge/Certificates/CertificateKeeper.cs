@@ -23,6 +23,8 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
 
     private readonly ConcurrentDictionary<string, string> _proofs = new();
     private readonly Dictionary<string, Task> _running = [];
+    private readonly RenewalInfo _renewals = new(http, authority.Directory, TimeProvider.System);
+    private Task _askingForRenewals = Task.CompletedTask;
     private volatile AcmeClient? _client;
 
     /// <summary>Whether certificates are being ordered.</summary>
@@ -55,57 +57,78 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
             _running.Remove(host);
             await order;
         }
-        foreach (var (id, content) in present.Letters)
-            await TakeAsync(id, content, cancellation);
+        foreach (var letter in present.Letters)
+            await TakeAsync(letter, cancellation);
+        var certificates = new CertificateTable<SealedCertificate>(present.Certificates);
+        if (_askingForRenewals.IsCompleted)
+        {
+            await _askingForRenewals;
+            var issued = present.Certificates.Where(certificate => certificate.By == authority.Directory.AbsoluteUri);
+            _askingForRenewals = _renewals.RefreshAsync([.. issued], store.RenewalIdOf, cancellation);
+        }
         // Nobody wants these names any more.
         foreach (var order in present.Orders.Where(order => !hosts.Contains(order.Order.Host)))
             await store.RemoveAsync(order.Id, cancellation);
-        foreach (var host in Due(hosts, present).Take(MostAtOnce - _running.Count))
+        foreach (var host in Due(hosts, present, certificates).Take(MostAtOnce - _running.Count))
         {
             if (authority.Of(host) != KeptCertificate.Internal)
-                _client ??= new AcmeClient(http, authority.Directory, await AccountAsync(cancellation), authority.Email);
-            _running.Add(host, GetAsync(host, present.Orders.FirstOrDefault(order => order.Order.Host == host), _client, cancellation));
+                _client ??= new AcmeClient(http, authority.Directory, await AccountAsync(cancellation), authority.Email) { ExternalAccount = authority.Account };
+            var order = present.Orders.FirstOrDefault(order => order.Order.Host == host);
+            _running.Add(host, GetAsync(host, order, certificates.Find(host, DateTimeOffset.UtcNow), _client, cancellation));
         }
     }
 
     /// <summary>The names that need a certificate now.</summary>
-    private List<string> Due(IReadOnlyList<string> hosts, StoredCertificates present)
+    private List<string> Due(IReadOnlyList<string> hosts, StoredCertificates present, CertificateTable<SealedCertificate> certificates)
     {
         var now = DateTimeOffset.UtcNow;
         var waiting = present.Orders.Where(order => order.Order.Next > now).Select(order => order.Order.Host).ToHashSet();
-        var certificates = new CertificateTable<SealedCertificate>(present.Certificates);
-        // One for many names comes by DNS only, which the control cannot write.
-        return [.. hosts.Where(host => !waiting.Contains(host) && !_running.ContainsKey(host) && !host.StartsWith("*.", StringComparison.Ordinal) && IsDue(certificates.Find(host, now), host, now))];
+        var forced = present.Orders.Where(order => order.Order.IsForced).Select(order => order.Order.Host).ToHashSet();
+        return
+        [
+            .. hosts.Where(host => !waiting.Contains(host) && !_running.ContainsKey(host))
+                // An ACME wildcard needs a DNS record, which the controller cannot write.
+                .Where(host => !host.StartsWith("*.", StringComparison.Ordinal) || authority.Of(host) == KeptCertificate.Internal)
+                .Where(host => forced.Contains(host) || IsDue(certificates.Find(host, now), host, now)),
+        ];
     }
 
     private bool IsDue(SealedCertificate? present, string host, DateTimeOffset now) => present switch
     {
         null => true,
-        { By: KeptCertificate.Own } => present.Until <= now,
-        _ => present.RenewedAt <= now || (present.By is { } by && by != authority.Of(host)),
+        { By: KeptCertificate.Own } => present.Until <= now
+            || (present.Issuer == Authority.Staging.AbsoluteUri && authority.Directory != Authority.Staging && !host.StartsWith('*')),
+        _ => _renewals.TimeOf(present) <= now || (present.By is { } by && by != authority.Of(host)),
     };
 
     /// <param name="client">Null if the cluster's own authority gives the certificate.</param>
-    private async Task GetAsync(string host, StoredOrder? former, AcmeClient? client, CancellationToken cancellation)
+    private async Task GetAsync(string host, StoredOrder? former, SealedCertificate? present, AcmeClient? client, CancellationToken cancellation)
     {
         var now = DateTimeOffset.UtcNow;
         var (tries, since, failure) = former is null ? (0, now, "") : (former.Order.Tries, former.Order.Since, former.Order.Failure);
-        if (await store.ClaimAsync(former, new CertificateOrder(host, tries + 1, since, now + OrderPause.After(tries + 1), failure), cancellation) is not { } claimed)
+        var left = present?.Until - now;
+        var order = new CertificateOrder(host, tries + 1, since, now + OrderPause.After(tries + 1, left: left), failure)
+        {
+            IsForced = former?.Order.IsForced == true,
+        };
+        if (await store.ClaimAsync(former, order, cancellation) is not { } claimed)
             return;
         try
         {
-            if (Uri.CheckHostName(host) != UriHostNameType.Dns)
+            if (Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) != UriHostNameType.Dns)
                 throw new AcmeException($"'{host}' is not a valid hostname for a certificate") { IsFromHere = true };
-            var pem = authority.Of(host) == KeptCertificate.Internal ? (await store.NeedAuthorityAsync(cancellation)).Give(host, now) : await AskAsync(client!, host, tries, cancellation);
+            var replaces = present?.By == authority.Directory.AbsoluteUri ? store.RenewalIdOf(present) : null;
+            var pem = authority.Of(host) == KeptCertificate.Internal ? (await store.NeedAuthorityAsync(cancellation)).Give(host, now) : await AskAsync(client!, host, tries, replaces, cancellation);
             using var certificate = X509Certificate2.CreateFromPem(pem);
-            await PutAsync(new KeptCertificate(host, certificate.NotBefore, certificate.NotAfter, authority.Of(host)), pem, cancellation);
+            var about = new KeptCertificate(host, certificate.NotBefore, certificate.NotAfter, authority.Of(host));
+            await PutAsync(about with { RenewalId = RenewalInfo.IdOf(pem) }, pem, cancellation);
             await store.RemoveAsync(claimed.Id, cancellation);
             say($"{host} has a certificate until {certificate.NotAfter:yyyy-MM-dd}");
         }
         catch (Exception e) when (e is AcmeException or HttpRequestException or CryptographicException or ArgumentException || (e is TaskCanceledException && !cancellation.IsCancellationRequested))
         {
             _client = null;
-            var next = DateTimeOffset.UtcNow + OrderPause.After(tries + 1, e as AcmeException);
+            var next = DateTimeOffset.UtcNow + OrderPause.After(tries + 1, e as AcmeException, left);
             var message = e is TaskCanceledException ? $"{authority.Directory.Host} timed out" : string.Concat(e.Message.Where(character => !char.IsControl(character)).Take(LongestFailure));
             say($"cannot obtain a certificate for {host}: {message}. Next attempt at {next:yyyy-MM-dd HH:mm} UTC");
             await store.PutAsync(claimed, claimed.Order with { Next = next, Failure = message }, cancellation);
@@ -130,7 +153,7 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
     }
 
     /// <summary>Where the port 80 is closed, the port 443 may still be open.</summary>
-    private async Task<string> AskAsync(AcmeClient client, string host, int tries, CancellationToken cancellation)
+    private async Task<string> AskAsync(AcmeClient client, string host, int tries, string? replaces, CancellationToken cancellation)
     {
         if (authority.IsPublic && !await HasAddressAsync(host, cancellation))
             throw new AcmeException(
@@ -139,11 +162,11 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
         var (first, second) = tries % 2 == 0 ? (AcmeClient.ByHttp, AcmeClient.ByTls) : (AcmeClient.ByTls, AcmeClient.ByHttp);
         try
         {
-            return await client.OrderAsync([host], first, this, cancellation);
+            return await client.OrderAsync([host], first, this, cancellation, replaces);
         }
         catch (AcmeException e) when (tries == 0 && e.Kind == Unreached)
         {
-            return await client.OrderAsync([host], second, this, cancellation);
+            return await client.OrderAsync([host], second, this, cancellation, replaces);
         }
     }
 
@@ -161,12 +184,12 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
     }
 
     /// <summary>Keeps a certificate that somebody has brought. It was checked when it was handed in.</summary>
-    private async Task TakeAsync(string id, byte[] content, CancellationToken cancellation)
+    private async Task TakeAsync(Types.Config letter, CancellationToken cancellation)
     {
         try
         {
-            var certificate = OwnCertificate.Read(await store.OpenAsync(content, cancellation));
-            await store.PutAsync(certificate.About, certificate.Pem, cancellation);
+            var certificate = OwnCertificate.Read(await store.OpenAsync(letter.Spec.Data ?? [], cancellation));
+            await store.PutAsync(certificate.About.WithOriginOf(letter.Spec.Labels ?? []), certificate.Pem, cancellation);
             say(
                 $"{string.Join(", ", certificate.About.Names)}: added a certificate, valid until "
                 + $"{certificate.About.Until:yyyy-MM-dd}");
@@ -175,7 +198,7 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
         {
             say($"cannot use an added certificate: {e.Message}");
         }
-        await store.RemoveAsync(id, cancellation);
+        await store.RemoveAsync(letter.ID, cancellation);
     }
 
     private async Task<ECDsa> AccountAsync(CancellationToken cancellation)

@@ -37,7 +37,7 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         return new(
             [.. configs.Select(Read).OfType<SealedCertificate>().GroupBy(certificate => certificate.Host).Select(versions => versions.MaxBy(certificate => certificate.Until)!).OrderBy(certificate => certificate.Host, StringComparer.Ordinal)],
             [.. configs.Select(config => CertificateOrder.Read(config.Spec.Labels) is { } order ? new StoredOrder(config.ID, config.Version.Index, order) : null).OfType<StoredOrder>()],
-            [.. configs.Where(config => config.Spec.Labels?.ContainsKey(LetterLabel) == true).Select(config => (config.ID, config.Spec.Data ?? []))]);
+            [.. configs.Where(config => config.Spec.Labels?.ContainsKey(LetterLabel) == true)]);
     }
 
     /// <summary>Keeps a new certificate, and removes those that it replaces, or that have ended long ago.</summary>
@@ -47,10 +47,23 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         var former = (await ConfigsAsync(cancellation)).Where(config => KeptCertificate.Read(config.Spec.Labels) is { } old && (old.Until < forgotten || old.Names.All(name => about.Names.Contains(name, StringComparer.OrdinalIgnoreCase)))).ToList();
         var labels = Labels();
         about.Write(labels);
-        await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = string.Create(CultureInfo.InvariantCulture, $"{NameOf("", about.Host)}_{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}"), Labels = labels, Data = SealedCertificate.Seal(key, pem) }, cancellation);
+        await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = string.Create(CultureInfo.InvariantCulture, $"{NameOf("", about.Host)}_{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}"), Labels = labels, Data = SealedCertificate.Seal(key, pem) }, cancellation);
         foreach (var old in former)
             await api.DeleteAsync($"/configs/{old.ID}", cancellation);
     }
+
+    /// <summary>The certificates that have exactly this name among theirs, with the IDs of their configs.</summary>
+    public async Task<IReadOnlyList<(string Id, KeptCertificate About)>> FindCertificatesAsync(string host, CancellationToken cancellation) =>
+    [
+        .. from config in await ConfigsAsync(cancellation)
+           let about = KeptCertificate.Read(config.Spec.Labels)
+           where about is not null && about.Names.Contains(host, StringComparer.OrdinalIgnoreCase)
+           select (config.ID, about),
+    ];
+
+    /// <summary>For a certificate of 0.2.0, whose labels lack the ID.</summary>
+    public string? RenewalIdOf(SealedCertificate certificate) =>
+        certificate.RenewalId ?? RenewalInfo.IdOf(SealedCertificate.Open(key, certificate.Content));
 
     /// <summary>Writes down that an authority is about to be asked.</summary>
     /// <param name="present">What stands there; null for nothing.</param>
@@ -96,20 +109,23 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
 
     /// <summary>Hands a certificate to the control.</summary>
     /// <returns>The letter's id. It goes when the control has taken it.</returns>
-    public async Task<string> PostAsync(string pem, CancellationToken cancellation)
+    public async Task<string> PostAsync(OwnCertificate certificate, CancellationToken cancellation)
     {
         var box = await FindPublicAsync(Box, cancellation) ?? throw new CommandException(
             "the reverse proxy is not ready for certificates. Start it with 'skep edge up', and wait until 'docker "
             + "service ps skep-edge_control' shows it running");
         var labels = Labels();
         labels[LetterLabel] = "certificate";
+        certificate.About.WriteOrigin(labels);
         // A controller of 0.2.0 finds letters by this label.
         labels[Docker.DockerLabels.Stack] = EdgeStack.Name;
-        return await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = $"{EdgeStack.Name}_letter_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}", Labels = labels, Data = Letterbox.Seal(box, pem) }, cancellation);
+        return await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = $"{EdgeStack.Name}_letter_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}", Labels = labels, Data = Letterbox.Seal(box, certificate.Pem) }, cancellation);
     }
 
     private static SealedCertificate? Read(Types.Config config) =>
-        KeptCertificate.Read(config.Spec.Labels) is { } about ? new(about.Host, about.From, about.Until, config.Spec.Data ?? [], about.By) : null;
+        KeptCertificate.Read(config.Spec.Labels) is { } about
+            ? new(about.Host, about.From, about.Until, config.Spec.Data ?? [], about.By) { Issuer = about.Issuer, RenewalId = about.RenewalId }
+            : null;
 
     /// <summary>No stack label: docker stack rm would delete the certificates and the CA.</summary>
     private static Dictionary<string, string> Labels() => [];
@@ -164,8 +180,8 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
 }
 
 /// <summary>What the store has.</summary>
-/// <param name="Letters">Certificates that operators have brought, by the ids of their configs.</param>
-internal sealed record StoredCertificates(IReadOnlyList<SealedCertificate> Certificates, IReadOnlyList<StoredOrder> Orders, IReadOnlyList<(string Id, byte[] Content)> Letters);
+/// <param name="Letters">Certificates that operators have brought.</param>
+internal sealed record StoredCertificates(IReadOnlyList<SealedCertificate> Certificates, IReadOnlyList<StoredOrder> Orders, IReadOnlyList<Types.Config> Letters);
 
 /// <summary>An order with the config that holds it.</summary>
 internal sealed record StoredOrder(string Id, ulong Version, CertificateOrder Order);

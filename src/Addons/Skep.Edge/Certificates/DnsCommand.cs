@@ -15,11 +15,9 @@ internal sealed class DnsCommand(string command, TimeSpan wait, Action<string> s
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    public async Task ShowAsync(Proof proof, CancellationToken cancellation)
-    {
-        await RunAsync("present", proof, cancellation);
-        await Task.Delay(wait, cancellation);
-    }
+    public Task ShowAsync(Proof proof, CancellationToken cancellation) => RunAsync("present", proof, cancellation);
+
+    public Task PropagateAsync(CancellationToken cancellation) => Task.Delay(wait, cancellation);
 
     public async Task HideAsync(Proof proof, CancellationToken cancellation)
     {

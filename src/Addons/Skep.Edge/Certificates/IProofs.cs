@@ -3,8 +3,10 @@ namespace Skep.Edge.Certificates;
 /// <summary>Shows an authority that names are ours.</summary>
 internal interface IProofs
 {
-    /// <summary>Ends when the authority can see it.</summary>
     Task ShowAsync(Proof proof, CancellationToken cancellation);
+
+    /// <summary>Ends when the authority can see all that were shown.</summary>
+    Task PropagateAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     Task HideAsync(Proof proof, CancellationToken cancellation);
 }

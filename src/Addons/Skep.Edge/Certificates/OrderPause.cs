@@ -14,9 +14,12 @@ internal static class OrderPause
 
     /// <param name="tries">How often it has failed.</param>
     /// <param name="failure">The last answer; null if there was none.</param>
-    public static TimeSpan After(int tries, AcmeException? failure = null)
+    /// <param name="left">The rest of the present certificate's lifetime, in which there must be further attempts.</param>
+    public static TimeSpan After(int tries, AcmeException? failure = null, TimeSpan? left = null)
     {
         var longest = failure is { IsFromHere: true } ? LongestHere : Longest;
+        if (left > TimeSpan.Zero && left / 8 < longest)
+            longest = TimeSpan.FromTicks(Math.Max(left.Value.Ticks / 8, 5 * First.Ticks));
         var pause = failure is { IsTooOften: true, Later: null } ? Longest : First * Math.Pow(2, Math.Clamp(tries - 1, 0, 10));
         pause = pause < longest ? pause : longest;
         return failure?.Later is { } wanted && wanted > pause ? wanted < LongestWanted ? wanted : LongestWanted : pause;

@@ -11,9 +11,12 @@ internal sealed class ConnectionShares(int most)
     private readonly ConcurrentDictionary<IPAddress, int> _open = new();
     private int _all;
 
+    /// <summary>Whether an address is that of a load balancer, which has the connections of all clients.</summary>
+    public Func<IPAddress, bool> IsExempt { get; init; } = _ => false;
+
     public ConnectionDelegate Limit(ConnectionDelegate next) => async connection =>
     {
-        if (connection.RemoteEndPoint is not IPEndPoint { Address: var client })
+        if (connection.RemoteEndPoint is not IPEndPoint { Address: var client } || IsExempt(client))
         {
             await next(connection);
             return;

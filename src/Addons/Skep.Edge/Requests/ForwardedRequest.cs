@@ -1,80 +1,95 @@
-using System.Collections.Frozen;
+using System.Net;
+using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Net.Http.Headers;
 using Skep.Routes;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Skep.Edge.Requests;
 
-/// <summary>A request as the application gets it. It is told who asks; what the caller says of that itself counts for nothing.</summary>
-internal sealed class ForwardedRequest(Route route) : HttpTransformer
+/// <summary>Copies a request and its response without the changes that YARP and Kestrel would make.</summary>
+internal sealed class ForwardedRequest(Route route, RequestTarget target) : HttpTransformer
 {
-    private static readonly object s_changes = new();
+    private static readonly UriCreationOptions s_unchanged = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    private static readonly FrozenSet<string> s_own = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port", "X-Forwarded-Prefix", "X-Real-IP");
+    /// <summary>Any but h2c, behind which a client could send requests that no route has seen.</summary>
+    public static bool IsUpgrade(HttpContext http) =>
+        http.Request.Headers.Upgrade is [{ Length: > 0 } protocol] && !protocol.Contains("h2c", StringComparison.OrdinalIgnoreCase)
+        && http.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true;
 
-    /// <summary>Lets the application get another header than the client has sent.</summary>
-    /// <param name="value">Empty for none.</param>
-    public static void Change(HttpContext http, string name, string value)
+    /// <summary>Whether it opens a WebSocket over HTTP/2.</summary>
+    public static bool IsExtendedConnect(HttpContext http) =>
+        HttpMethods.IsConnect(http.Request.Method) && http.Features.Get<IHttpExtendedConnectFeature>()?.IsExtendedConnect == true;
+
+    public override async ValueTask TransformRequestAsync(
+        HttpContext http, HttpRequestMessage request, string destinationPrefix, CancellationToken cancellationToken)
     {
-        if (http.Items[s_changes] is not List<(string, string)> changes)
-            http.Items[s_changes] = changes = [];
-        changes.Add((name, value));
-    }
-
-    public override async ValueTask TransformRequestAsync(HttpContext http, HttpRequestMessage request, string destinationPrefix, CancellationToken cancellationToken)
-    {
-        var changes = route.Steps.Count > 0 ? http.Items[s_changes] as List<(string Name, string Value)> : null;
-        RemoveLies(http.Request.Headers, changes);
         await base.TransformRequestAsync(http, request, destinationPrefix, cancellationToken);
-        var client = ClientOf(http)?.ToString();
-        request.Headers.TryAddWithoutValidation("X-Forwarded-For", client);
-        request.Headers.TryAddWithoutValidation("X-Real-IP", client);
-        request.Headers.TryAddWithoutValidation("X-Forwarded-Proto", http.Request.Scheme);
-        request.Headers.TryAddWithoutValidation("X-Forwarded-Host", http.Request.Host.Value);
-        // YARP would escape %2F once more.
-        if (http.Request.Path.Value!.Contains('%', StringComparison.Ordinal))
-            request.RequestUri = new Uri(destinationPrefix + EscapedPath.Of(http.Request) + http.Request.QueryString.ToUriComponent());
-        changes?.ForEach(change => Apply(request, change.Name, change.Value));
+        request.RequestUri = new Uri(destinationPrefix + target.ToString(), s_unchanged);
+        var headers = http.Request.Headers;
+        if (headers.UpgradeInsecureRequests is [var wish])
+            request.Headers.TryAddWithoutValidation(HeaderNames.UpgradeInsecureRequests, wish);
+        if (headers.TE is ["trailers"] && HttpProtocol.IsHttp11(http.Request.Protocol))
+            request.Headers.TryAddWithoutValidation(HeaderNames.TE, "trailers");
+        if (IsUpgrade(http) && !IsUpgradedByYarp(headers.Upgrade.ToString()))
+        {
+            request.Headers.TryAddWithoutValidation(HeaderNames.Connection, HeaderNames.Upgrade);
+            request.Headers.TryAddWithoutValidation(HeaderNames.Upgrade, headers.Upgrade.ToString());
+            request.Version = HttpVersion.Version11;
+        }
     }
 
     public override async ValueTask<bool> TransformResponseAsync(HttpContext http, HttpResponseMessage? response, CancellationToken cancellationToken)
     {
-        var goesOn = await base.TransformResponseAsync(http, response, cancellationToken);
-        if (route.Session is { } session && response?.RequestMessage?.RequestUri is { } task)
+        if (response is null)
+            return false;
+        var hasNoBody = response.StatusCode is HttpStatusCode.NoContent or HttpStatusCode.ResetContent;
+        RepairLength(response.Content.Headers, hasNoBody);
+        await base.TransformResponseAsync(http, response, cancellationToken);
+        var headers = response.Headers.NonValidated;
+        if (headers.TryGetValues(HeaderNames.AltSvc, out var alternatives))
+            http.Response.Headers.AltSvc = alternatives.ToString();
+        if (headers.TryGetValues(HeaderNames.Connection, out var connection) && connection.ToString() is not "keep-alive" and var names)
+            Array.ForEach(ForwardedHeaders.ValuesOf(names), name => http.Response.Headers.Remove(name));
+        if (route.Session is { } session && response.RequestMessage?.RequestUri is { } task)
             TaskSession.Remember(http, session, task.Host);
-        return goesOn;
+        if (hasNoBody)
+            return false;
+        return response.StatusCode == HttpStatusCode.SwitchingProtocols || IsExtendedConnect(http)
+            || await AwaitBodyAsync(http, response, cancellationToken);
     }
 
-    public static System.Net.IPAddress? ClientOf(HttpContext http) => http.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : http.Connection.RemoteIpAddress;
+    private static bool IsUpgradedByYarp(string protocol) =>
+        protocol.Equals("websocket", StringComparison.OrdinalIgnoreCase) || protocol.StartsWith("SPDY/", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Removes what only the edge may say. Many applications take X_Forwarded-For for X-Forwarded-For, and Remote_User for Remote-User.</summary>
-    private static void RemoveLies(IHeaderDictionary headers, List<(string Name, string Value)>? changes)
+    /// <summary>Kestrel rejects a repeated length, and any length of a response without a body.</summary>
+    private static void RepairLength(HttpContentHeaders headers, bool hasNoBody)
     {
-        List<string>? lies = null;
-        foreach (var (name, _) in headers)
-        {
-            var hasUnderscore = name.Contains('_', StringComparison.Ordinal);
-            var meant = hasUnderscore ? name.Replace('_', '-') : name;
-            if (s_own.Contains(meant) || (hasUnderscore && changes?.Exists(change => change.Name.Replace('_', '-').Equals(meant, StringComparison.OrdinalIgnoreCase)) == true))
-                (lies ??= []).Add(name);
-        }
-        lies?.ForEach(name => headers.Remove(name));
+        if (hasNoBody)
+            headers.Remove(HeaderNames.ContentLength);
+        else if (headers.NonValidated.TryGetValues(HeaderNames.ContentLength, out var lengths) && lengths.Count > 1
+            && lengths.Distinct().ToList() is [var only] && headers.Remove(HeaderNames.ContentLength))
+            headers.TryAddWithoutValidation(HeaderNames.ContentLength, only);
     }
 
-    private static void Apply(HttpRequestMessage request, string name, string value)
+    /// <summary>Sends the headers ahead if the body has not arrived with them.</summary>
+    /// <returns>False if the response broke off.</returns>
+    private static async ValueTask<bool> AwaitBodyAsync(HttpContext http, HttpResponseMessage response, CancellationToken cancellation)
     {
-        if (name.Equals("Host", StringComparison.OrdinalIgnoreCase))
+        var body = await response.Content.ReadAsStreamAsync(cancellation);
+        var ready = body.ReadAsync(Memory<byte>.Empty, cancellation);
+        try
         {
-            request.Headers.Host = value.Length > 0 ? value : null;
-            return;
+            if (!ready.IsCompleted)
+                await http.Response.Body.FlushAsync(cancellation);
+            _ = await ready;
+            return true;
         }
-        // .NET has headers such as Content-Type apart.
-        foreach (var headers in (System.Net.Http.Headers.HttpHeaders?[])[request.Headers, request.Content?.Headers])
+        catch (Exception e) when (http.Response.HasStarted && e is IOException or OperationCanceledException)
         {
-            if (headers?.TryGetValues(name, out _) == true)
-                headers.Remove(name);
+            http.Abort();
+            return false;
         }
-        if (value.Length > 0 && !request.Headers.TryAddWithoutValidation(name, value))
-            request.Content?.Headers.TryAddWithoutValidation(name, value);
     }
 }

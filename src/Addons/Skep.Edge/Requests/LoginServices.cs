@@ -1,41 +1,48 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 using Skep.Routes;
 
 namespace Skep.Edge.Requests;
 
 /// <summary>Asks a service whether a request may pass.</summary>
-internal sealed class LoginServices(TaskAddresses tasks) : IDisposable
+internal sealed class LoginServices(TaskAddresses tasks, TaskConnections connections) : IDisposable
 {
     private const int LongestAnswer = 1 << 20;
 
     /// <summary>What belongs to one connection, or to a body that is not sent.</summary>
-    private static readonly HashSet<string> s_own = new(["Connection", "Keep-Alive", "Transfer-Encoding", "TE", "Trailer", "Upgrade", "Proxy-Connection", "Host", "Content-Length", "Content-Type", "Content-Encoding", "Expect"], StringComparer.OrdinalIgnoreCase);
+    private static readonly HashSet<string> s_own = new(
+    [
+        "Connection", "Keep-Alive", "Transfer-Encoding", "TE", "Trailer", "Upgrade", "Proxy-Connection", "Host", "Content-Length",
+        "Content-Encoding", "Expect",
+    ], StringComparer.OrdinalIgnoreCase);
 
-    private readonly HttpClient _client = new(new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(1), SslOptions = TaskRequests.AnyCertificate })
+    private readonly HttpClient _client = new(connections.NewHandler())
     {
         Timeout = TimeSpan.FromSeconds(10),
         MaxResponseContentBufferSize = LongestAnswer,
     };
 
     /// <returns>False if the client has the service's answer; null if the service does not answer.</returns>
-    public async Task<bool?> PassAsync(HttpContext http, AskedLogin login)
+    public async Task<bool?> PassAsync(HttpContext http, AskedLogin login, string method, RequestTarget target)
     {
-        foreach (var task in await tasks.OfAsync(login.Service))
+        foreach (var task in connections.SilentLast(await tasks.OfAsync(login.Service)))
         {
             using var question = Question(http.Request, login, task);
+            // The service decides by these, so not even a trusted proxy may choose them.
+            Replace(question, "X-Forwarded-Method", method);
+            Replace(question, "X-Forwarded-Uri", target.ToString());
+            Replace(question, ForwardedHeaders.Host, http.Request.Headers.Host.ToString());
+            Replace(question, ForwardedHeaders.Proto, http.Request.Scheme);
+            Replace(question, ForwardedHeaders.For, ForwardedHeaders.ClientOf(http).ToString());
             try
             {
                 using var answer = await _client.SendAsync(question, http.RequestAborted);
-                if (!answer.IsSuccessStatusCode)
-                {
+                if (answer.IsSuccessStatusCode)
+                    TakeOver(answer, http, login);
+                else
                     await PassOnAsync(answer, http.Response);
-                    return false;
-                }
-                // Without a value too: the client must not give itself one.
-                foreach (var name in login.Headers)
-                    ForwardedRequest.Change(http, name, answer.Headers.TryGetValues(name, out var values) ? string.Join(',', values) : "");
-                return true;
+                return answer.IsSuccessStatusCode;
             }
             catch (Exception e) when (e is HttpRequestException || (e is TaskCanceledException && !http.RequestAborted.IsCancellationRequested))
             {
@@ -52,21 +59,44 @@ internal sealed class LoginServices(TaskAddresses tasks) : IDisposable
         var question = new HttpRequestMessage(HttpMethod.Get, $"{(login.Protocol == TaskProtocol.Https ? "https" : "http")}://{task}:{login.Port}{login.Path}") { Headers = { Host = login.Host } };
         foreach (var (name, values) in request.Headers)
         {
-            if (!s_own.Contains(name) && !name.Replace('_', '-').StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase))
-                question.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values);
+            var isWanted = login.RequestHeaders.Count == 0 || login.RequestHeaders.Contains(name, StringComparer.OrdinalIgnoreCase);
+            if (isWanted && !s_own.Contains(name) && !question.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values))
+                (question.Content ??= new ByteArrayContent([])).Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values);
         }
-        question.Headers.TryAddWithoutValidation("X-Forwarded-Method", request.Method);
-        question.Headers.TryAddWithoutValidation("X-Forwarded-Proto", request.Scheme);
-        question.Headers.TryAddWithoutValidation("X-Forwarded-Host", request.Host.Value);
-        question.Headers.TryAddWithoutValidation("X-Forwarded-Uri", EscapedPath.Of(request) + request.QueryString.ToUriComponent());
-        question.Headers.TryAddWithoutValidation("X-Forwarded-For", ForwardedRequest.ClientOf(request.HttpContext)?.ToString());
         return question;
+    }
+
+    private static void Replace(HttpRequestMessage question, string name, string value)
+    {
+        question.Headers.Remove(name);
+        question.Headers.TryAddWithoutValidation(name, value);
+    }
+
+    /// <summary>Headers that the service has not set are removed: the client must not give itself one.</summary>
+    private static void TakeOver(HttpResponseMessage answer, HttpContext http, AskedLogin login)
+    {
+        var (given, headers) = (answer.Headers.NonValidated, http.Request.Headers);
+        if (login.HeaderPattern is { } pattern)
+            ForwardedHeaders.RemoveAll(headers, name => !s_own.Contains(name) && pattern.IsMatch(name));
+        var matching = given.Select(header => header.Key).Where(name => !s_own.Contains(name) && login.HeaderPattern?.IsMatch(name) == true);
+        foreach (var name in login.Headers.Concat(matching))
+            ForwardedHeaders.Set(headers, name, given.TryGetValues(name, out var values) ? values.ToArray() : StringValues.Empty);
+
+        bool IsListed(string? cookie) => login.Cookies.Contains(cookie?.Split('=')[0].Trim());
+        if (login.Cookies.Count > 0 && given.TryGetValues("Set-Cookie", out var all) && all.Where(IsListed).ToList() is [_, ..] cookies)
+        {
+            http.Response.OnStarting(() =>
+            {
+                http.Response.Headers.SetCookie = new([.. http.Response.Headers.SetCookie.Where(cookie => !IsListed(cookie)), .. cookies]);
+                return Task.CompletedTask;
+            });
+        }
     }
 
     private static async Task PassOnAsync(HttpResponseMessage answer, HttpResponse response)
     {
         response.StatusCode = (int)answer.StatusCode;
-        foreach (var (name, values) in answer.Headers.Concat(answer.Content.Headers))
+        foreach (var (name, values) in answer.Headers.NonValidated.Concat(answer.Content.Headers.NonValidated))
         {
             if (!s_own.Contains(name) || name.StartsWith("Content-", StringComparison.OrdinalIgnoreCase))
                 response.Headers[name] = values.ToArray();

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.ResponseCompression;
@@ -6,36 +7,55 @@ using Skep.Routes;
 namespace Skep.Edge.Requests;
 
 /// <summary>Does what a route wants with a request before a task gets it, and with the answer.</summary>
-internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskAddresses tasks) : IDisposable
+internal sealed class RouteSteps(IResponseCompressionProvider compression, LoginServices services, Func<TrustedProxies> proxies) : IDisposable
 {
     private readonly LoginCheck _logins = new();
-    private readonly LoginServices _services = new(tasks);
     private readonly ClientRates _rates = new();
+    private readonly OpenRequests _open = new();
 
     /// <param name="forward">Asks the service.</param>
-    public async Task RunAsync(HttpContext http, RequestHead head, Route route, Func<HttpContext, Route, Task> forward)
+    public async Task RunAsync(HttpContext http, RequestHead head, RequestTarget target, Route route, Func<HttpContext, Route, RequestTarget, Task> forward)
     {
-        RequestDelegate next = http => forward(http, route);
+        Compression? compress = null;
         foreach (var step in route.Steps)
         {
-            if (step.Only?.Matches(head) == false)
+            if (!step.AppliesTo(head))
                 continue;
-            if (step is Compression)
-                next = new ResponseCompressionMiddleware(next, compression).Invoke;
-            else if (!await PassAsync(http, step))
+            if (step is PathChange change)
+                target = Rewrite(http.Request.Headers, target, change);
+            else if (step is Compression wanted)
+                compress = wanted;
+            else if (!await PassAsync(http, step, head, target))
                 return;
         }
-        await next(http);
+        // With /api../x, a client would leave the folder that a rewrite has given it.
+        if (RequestTarget.HasDotSegments(target.Path))
+            await http.Response.SendAsync(StatusCodes.Status400BadRequest, "The rewritten path has dot segments.\n");
+        else if (compress is null)
+            await forward(http, route, target);
+        else
+            await new ResponseCompressor(compression, compress).RunAsync(http, http => forward(http, route, target));
     }
 
     public void Dispose()
     {
         _logins.Dispose();
-        _services.Dispose();
+        services.Dispose();
+    }
+
+    private static RequestTarget Rewrite(IHeaderDictionary headers, RequestTarget target, PathChange change)
+    {
+        var (path, prefix) = change.Change(target.Path);
+        if (prefix is not null)
+            headers["X-Forwarded-Prefix"] = prefix;
+        if (change.IsReported && path != target.Path)
+            ForwardedHeaders.Set(headers, "X-Replaced-Path", target.Path);
+        // If /api is stripped from /api, a prefix that is added next gets no slash.
+        return target with { Path = prefix is not null && path == "/" && !target.Path.EndsWith('/') ? "" : path };
     }
 
     /// <returns>False if the request has its answer.</returns>
-    private async ValueTask<bool> PassAsync(HttpContext http, RouteStep step)
+    private async ValueTask<bool> PassAsync(HttpContext http, RouteStep step, RequestHead head, RequestTarget target)
     {
         var (request, response) = (http.Request, http.Response);
         switch (step)
@@ -43,33 +63,34 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskA
             case Login login:
                 return await LogInAsync(http, login);
             case AskedLogin login:
-                return await _services.PassAsync(http, login) switch
+                return await services.PassAsync(http, login, head.Method, target) switch
                 {
                     { } passes => passes,
                     null => await RefuseAsync(response, StatusCodes.Status503ServiceUnavailable,
                         "The authentication service is unavailable."),
                 };
             case AllowedClients clients:
-                return ForwardedRequest.ClientOf(http) is { } client && clients.Contain(client) ? true : await RefuseAsync(response, clients.Refusal, "Requests from your address are not allowed here.");
-            case RateLimit limit when _rates.WaitOf(limit, ForwardedRequest.ClientOf(http) ?? System.Net.IPAddress.None) is { Ticks: > 0 } wait:
+                return (CheckedAddress(http, clients.Depth) is { } client && proxies().IsIn(clients.Ranges, client))
+                    || await RefuseAsync(response, clients.Refusal, "Requests from your address are not allowed here.");
+            case RateLimit limit when _rates.WaitOf(limit, ForwardedHeaders.ClientOf(http)) is { Ticks: > 0 } wait:
                 response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);
                 return await RefuseAsync(response, StatusCodes.Status429TooManyRequests, "Too many requests.");
+            case ConcurrencyLimit limit:
+                return _open.TryEnter(http, limit, head.Host)
+                    || await RefuseAsync(response, StatusCodes.Status429TooManyRequests, "Too many requests at a time.");
             case BodyLimit limit when request.ContentLength > limit.Bytes:
                 return await RefuseAsync(response, StatusCodes.Status413PayloadTooLarge,
                     $"The request body exceeds {limit.Bytes} bytes.");
             case BodyLimit limit when http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size:
                 size.MaxRequestBodySize = limit.Bytes;
                 return true;
+            case FixedResponse own:
+                await response.SendAsync(own.Status, own.Body);
+                return false;
             case Redirect redirect:
-                return Lead(request, response, redirect);
-            case PathChange path:
-                (var changed, var taken) = path.Change(request.Path.Value!);
-                request.Path = new PathString(changed);
-                if (taken is not null)
-                    ForwardedRequest.Change(http, "X-Forwarded-Prefix", taken);
-                return true;
+                return Lead(request, response, redirect, target);
             case RequestHeader header:
-                ForwardedRequest.Change(http, header.Name, header.Value);
+                ForwardedHeaders.Set(request.Headers, header.Name, header.Value);
                 return true;
             case ResponseHeader header when request.IsHttps || !header.IsHttpsOnly:
                 response.OnStarting(() =>
@@ -85,6 +106,13 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskA
         }
     }
 
+    /// <summary>The last address in X-Forwarded-For is the peer's own, which a depth does not count.</summary>
+    private static IPAddress? CheckedAddress(HttpContext http, int depth) => depth == 0
+        ? ForwardedHeaders.ClientOf(http)
+        : ForwardedHeaders.ValuesOf(http.Request.Headers[ForwardedHeaders.For]) is var chain && depth < chain.Length
+            ? TrustedProxies.Parse(chain[^(depth + 1)])
+            : null;
+
     private async ValueTask<bool> LogInAsync(HttpContext http, Login login)
     {
         try
@@ -92,9 +120,9 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskA
             if (await _logins.FindAsync(login, http.Request.Headers.Authorization, http.RequestAborted) is { } name)
             {
                 if (login.IsHidden)
-                    ForwardedRequest.Change(http, "Authorization", "");
+                    http.Request.Headers.Remove("Authorization");
                 if (login.NameHeader is { } header)
-                    ForwardedRequest.Change(http, header, name);
+                    ForwardedHeaders.Set(http.Request.Headers, header, Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(name)));
                 return true;
             }
             http.Response.Headers.WWWAuthenticate = $"Basic realm=\"{login.Realm}\", charset=\"UTF-8\"";
@@ -107,21 +135,19 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, TaskA
         }
     }
 
-    private static bool Lead(HttpRequest request, HttpResponse response, Redirect redirect)
+    private static bool Lead(HttpRequest request, HttpResponse response, Redirect redirect, RequestTarget from)
     {
-        var asked = new RequestAddress(request.Scheme, request.Host.Value ?? "", EscapedPath.Of(request), request.QueryString.ToUriComponent());
+        var asked = new RequestAddress(request.Scheme, request.Headers.Host.ToString(), from.Path, from.Query);
         if (redirect.Target(asked) is not { } target || target == asked.ToString())
             return true;
         response.StatusCode = redirect.Status ?? (HttpMethods.IsGet(request.Method), redirect.IsPermanent) switch { (true, true) => 301, (true, false) => 302, (false, true) => 308, (false, false) => 307 };
-        response.Headers.Location = target;
+        response.Headers.Location = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(target));
         return false;
     }
 
     private static async ValueTask<bool> RefuseAsync(HttpResponse response, int status, string text)
     {
-        response.StatusCode = status;
-        response.ContentType = "text/plain; charset=utf-8";
-        await response.WriteAsync($"{text}\n");
+        await response.SendAsync(status, $"{text}\n");
         return false;
     }
 }

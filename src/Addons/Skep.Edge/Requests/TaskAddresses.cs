@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Skep.Routes;
 
 namespace Skep.Edge.Requests;
 
@@ -20,55 +21,97 @@ internal sealed class TaskAddresses(Func<string, Task<IPAddress[]>> resolve, Tim
     private static readonly TimeSpan Usable = TimeSpan.FromMilliseconds(700);
 
     private readonly ConcurrentDictionary<string, Service> _services = new();
-    private uint _turn;
 
-    /// <summary>The addresses of a service's tasks. Each call begins with another one.</summary>
+    /// <summary>Knows the sites of tasks; null if nothing does.</summary>
+    public TaskSites? Sites { get; init; }
+
+    /// <summary>Gets the addresses that DNS no longer confirms.</summary>
+    public Action<IReadOnlySet<IPAddress>> OnGone { get; init; } = _ => { };
+
+    /// <summary>The addresses of a service's tasks, those in this site first. Each call begins with another one.</summary>
     public async ValueTask<IEnumerable<IPAddress>> OfAsync(string name)
     {
-        if (_services.Count > MostServices)
-            _services.Clear();
-        var service = _services.GetOrAdd(name, static _ => new());
-        var age = service.AnsweredAt == 0 ? TimeSpan.MaxValue : time.GetElapsedTime(service.AnsweredAt);
-        if (age > Fresh)
-        {
-            var look = service.Look(() => LookAsync(name, service));
-            if (age > Usable)
-                await Task.WhenAny(look, Task.Delay(Usable, time));
-        }
-        return InTurn(service.Tasks);
+        var service = await FindAsync(name);
+        return InTurn(service.Tasks, Interlocked.Increment(ref service.Turn));
+    }
+
+    public ValueTask<IEnumerable<IPAddress>> OfAsync(Route route) => route.Pool is { } pool ? OfPoolAsync(pool) : OfAsync(route.Service);
+
+    /// <summary>Looks up the services that have these tasks. Their requests may hang, with no new one to cause a lookup.</summary>
+    public async Task RefreshAsync(HashSet<IPAddress> connected)
+    {
+        foreach (var (name, _) in _services.Where(service => connected.Overlaps(service.Value.Resolved)))
+            await FindAsync(name);
     }
 
     /// <summary>Asks the engine's DNS.</summary>
     public static Task<IPAddress[]> ResolveAsync(string service) => Dns.GetHostAddressesAsync($"tasks.{service}", AddressFamily.InterNetwork);
 
-    private IEnumerable<IPAddress> InTurn(IPAddress[] tasks)
+    private static IEnumerable<IPAddress> InTurn(SiteTasks tasks, uint turn)
     {
-        var turn = Interlocked.Increment(ref _turn);
-        for (var i = 0u; i < tasks.Length; i++)
-            yield return tasks[(turn + i) % (uint)tasks.Length];
+        for (var i = 0u; i < tasks.Near.Length; i++)
+            yield return tasks.Near[(turn + i) % (uint)tasks.Near.Length];
+        for (var i = 0u; i < tasks.Far.Length; i++)
+            yield return tasks.Far[(turn + i) % (uint)tasks.Far.Length];
     }
+
+    private async ValueTask<IEnumerable<IPAddress>> OfPoolAsync(IReadOnlyList<string> pool)
+    {
+        var services = await Task.WhenAll(pool.Select(name => FindAsync(name).AsTask()));
+        var tasks = Array.ConvertAll(services, service => service.Tasks);
+        var all = new SiteTasks([.. tasks.SelectMany(some => some.Near)], [.. tasks.SelectMany(some => some.Far)]);
+        return InTurn(all, Interlocked.Increment(ref services[0].Turn));
+    }
+
+    private async ValueTask<Service> FindAsync(string name)
+    {
+        if (!_services.TryGetValue(name, out var service))
+        {
+            if (_services.Count > MostServices)
+                _services.Clear();
+            service = _services.GetOrAdd(name, static _ => new());
+        }
+        var age = service.AnsweredAt == 0 ? TimeSpan.MaxValue : time.GetElapsedTime(service.AnsweredAt);
+        if (age > Fresh && BeginLook(name, service) is { IsCompleted: false } look && age > Usable)
+            await Task.WhenAny(look, Task.Delay(Usable, time));
+        return service;
+    }
+
+    private Task BeginLook(string name, Service service) => service.Look(() => LookAsync(name, service));
 
     private async Task LookAsync(string name, Service service)
     {
+        var former = service.Resolved;
         try
         {
-            service.Tasks = await resolve(name);
+            // DNS shuffles its answers, which would spoil the turns.
+            service.Resolved = [.. (await resolve(name)).OrderBy(address => address.ToString(), StringComparer.Ordinal)];
         }
         catch (SocketException e)
         {
             // A DNS that is away says nothing of the tasks.
             if (e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData)
-                service.Tasks = [];
+                service.Resolved = [];
+            // An engine forwards a name without tasks to the host's DNS servers, which may be unreachable.
+            else
+                OnGone(former.ToHashSet());
         }
+        service.Tasks = Sites?.Sort(name, service.Resolved) ?? new([], service.Resolved);
         service.AnsweredAt = time.GetTimestamp();
+        if (former.Except(service.Resolved).ToHashSet() is { Count: > 0 } gone)
+            OnGone(gone);
     }
 
     private sealed class Service
     {
+        public uint Turn;
+
         private readonly Lock _lock = new();
         private Task _look = Task.CompletedTask;
 
-        public IPAddress[] Tasks { get; set; } = [];
+        public IPAddress[] Resolved { get; set; } = [];
+
+        public SiteTasks Tasks { get; set; } = new([], []);
 
         /// <summary>A timestamp; 0 before the first answer.</summary>
         public long AnsweredAt { get; set; }

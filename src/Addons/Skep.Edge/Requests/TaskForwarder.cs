@@ -1,61 +1,81 @@
-using System.Net;
-using System.Net.Sockets;
+using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Skep.Routes;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Skep.Edge.Requests;
 
 /// <summary>Passes requests on to the tasks of their service.</summary>
-internal sealed class TaskForwarder(IHttpForwarder forwarder, TaskAddresses tasks) : IDisposable
+/// <param name="closing">Ends upgraded connections, for which a shutdown cannot wait.</param>
+internal sealed class TaskForwarder(
+    IHttpForwarder forwarder, TaskAddresses tasks, TaskConnections connections, UpstreamMetrics errors, CancellationToken closing) : IDisposable
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(1);
+    /// <summary>Further requests get 503 at once.</summary>
+    private const int MaxWaiting = 2_000;
 
-    private readonly HttpMessageInvoker _invoker = new(new SocketsHttpHandler
-    {
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        AutomaticDecompression = DecompressionMethods.None,
-        ActivityHeadersPropagator = null,
-        EnableMultipleHttp2Connections = true,
-        ConnectCallback = ConnectAsync,
-        SslOptions = TaskRequests.AnyCertificate,
-    });
+    /// <summary>How long a request waits for a task that accepts connections.</summary>
+    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(10);
 
-    /// <returns>False if no task could take it, and nothing has been answered.</returns>
-    public async Task<bool> SendAsync(HttpContext http, Route route)
+    private readonly HttpMessageInvoker _invoker = new(connections.NewHandler());
+    private int _waiting;
+
+    public async Task SendAsync(HttpContext http, Route route, RequestTarget target)
     {
-        foreach (var task in TaskSession.Order(http, route, await tasks.OfAsync(route.Service)))
+        var (began, isReported, isRetry) = (Stopwatch.GetTimestamp(), false, false);
+        var end = ForwardedRequest.IsUpgrade(http) || ForwardedRequest.IsExtendedConnect(http) ? closing : default;
+        do
         {
-            var error = await forwarder.SendAsync(http, $"{TaskRequests.SchemeOf(route)}://{task}:{route.Port.ToString(CultureInfo.InvariantCulture)}", _invoker, TaskRequests.SettingsOf(http, route), new ForwardedRequest(route));
-            if (error == ForwarderError.None || http.RequestAborted.IsCancellationRequested)
-                return true;
-            if (http.Response.HasStarted || !MayRepeat(http.Request, http.GetForwarderErrorFeature()?.Exception))
-                return true;
-            http.Response.Clear();
+            foreach (var task in connections.SilentLast(TaskSession.Order(http, route, await tasks.OfAsync(route))))
+            {
+                var address = string.Create(CultureInfo.InvariantCulture, $"{TaskRequests.SchemeOf(route)}://{task}:{route.Port}");
+                var error = await forwarder.SendAsync(
+                    http, address, _invoker, TaskRequests.SettingsOf(http, route), new ForwardedRequest(route, target), end);
+                if (error == ForwarderError.None || http.RequestAborted.IsCancellationRequested)
+                    return;
+                var failure = http.GetForwarderErrorFeature()?.Exception;
+                if (UpstreamMetrics.CauseOf(error, failure) is not { } cause)
+                    return;
+                var wasSent = !UpstreamMetrics.IsConnectFailure(failure);
+                if (wasSent || !isReported)
+                    errors.Add(route, task, cause);
+                isReported = true;
+                if (http.Response.HasStarted || (wasSent && (isRetry || !MayRetry(http, cause))))
+                    return;
+                isRetry |= wasSent;
+                http.Response.Clear();
+                if (Stopwatch.GetElapsedTime(began) > s_maxWait && !wasSent)
+                    break;
+            }
         }
-        return false;
+        while (!isRetry && await WaitAsync(Stopwatch.GetElapsedTime(began), http.RequestAborted));
+        if (!isReported)
+            errors.Add(route, null, ProbeFailure.NoTasks);
+        await http.Response.SendAsync(
+            isRetry ? StatusCodes.Status502BadGateway : StatusCodes.Status503ServiceUnavailable, "The service is unavailable.\n");
     }
 
     public void Dispose() => _invoker.Dispose();
 
-    /// <summary>What cannot have reached a task may go to another one, and so may what only reads, if a task ends before it answers.</summary>
-    private static bool MayRepeat(HttpRequest request, Exception? failure) => failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
-        || (failure is HttpRequestException && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) || HttpMethods.IsOptions(request.Method)));
+    /// <summary>A request that only reads may go to one other task, if its task ended before the response.</summary>
+    private static bool MayRetry(HttpContext http, string cause) =>
+        cause == UpstreamMetrics.ConnectionClosed && http.Request.Method is "GET" or "HEAD" or "OPTIONS"
+        && http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
 
-    /// <summary>A task that has just gone does not even refuse.</summary>
-    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    /// <returns>False if the request may not wait any longer.</returns>
+    private async Task<bool> WaitAsync(TimeSpan waited, CancellationToken aborted)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ConnectPatience);
         try
         {
-            return await SocketStream.OpenAsync(IPEndPoint.Parse($"{context.DnsEndPoint.Host}:{context.DnsEndPoint.Port}"), limit.Token);
+            if (Interlocked.Increment(ref _waiting) > MaxWaiting || waited >= s_maxWait)
+                return false;
+            var pause = TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 4, 50, 500));
+            await Task.Delay(pause, aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return !aborted.IsCancellationRequested;
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        finally
         {
-            throw new SocketException((int)SocketError.TimedOut);
+            Interlocked.Decrement(ref _waiting);
         }
     }
 }

@@ -9,6 +9,8 @@ namespace Skep.Edge.Requests;
 /// <summary>How tasks are asked.</summary>
 internal static class TaskRequests
 {
+    private const string GrpcType = "application/grpc";
+
     private static readonly ForwarderRequestConfig Usual = new() { ActivityTimeout = TimeSpan.FromHours(1), Version = HttpVersion.Version11 };
 
     /// <summary>Applications that speak gRPC speak HTTP/2, without TLS too.</summary>
@@ -22,8 +24,12 @@ internal static class TaskRequests
 
     public static ForwarderRequestConfig SettingsOf(HttpContext http, Route route)
     {
-        var isGrpc = HttpProtocol.IsHttp2(http.Request.Protocol) && http.Request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true;
+        var isGrpc = HttpProtocol.IsHttp2(http.Request.Protocol) && IsGrpc(http.Request.ContentType);
         var settings = isGrpc || route.Protocol == TaskProtocol.H2c ? Http2 : Usual;
         return route.TimeLimit is { } limit ? settings with { ActivityTimeout = limit } : settings;
     }
+
+    /// <summary>gRPC-Web is plain HTTP.</summary>
+    private static bool IsGrpc(string? type) =>
+        type?.StartsWith(GrpcType, StringComparison.OrdinalIgnoreCase) == true && type.AsSpan(GrpcType.Length) is [] or ['+' or ';', ..];
 }

@@ -26,6 +26,11 @@ internal static partial class RouteChecks
         var deployed = ProblemsOf([.. cluster.Services.Select(service => service.Spec)], others)
             .Select(problem => problem.Text).ToHashSet();
         var inactive = cluster.Services.Select(service => service.Spec).Where(spec => plan.Release.Inactive.Contains(spec.Name));
+        foreach (var (service, text) in isServed ? TableOf([.. plan.FinalSpecs, .. inactive, .. others]).Notes : [])
+        {
+            if (plan.Services.FirstOrDefault(step => step.Name == service) is { IsChange: true } step)
+                yield return new($"services.{step.Wanted.Key}", text, IsRefusal: false);
+        }
         foreach (var (service, text) in ProblemsOf([.. plan.FinalSpecs, .. inactive], others))
         {
             if (plan.Services.FirstOrDefault(step => step.Name == service) is { } step)

@@ -51,7 +51,7 @@ internal sealed class VolumeAffinity(Deployment deployment, ClusterFacts cluster
     private static string? SiteOf(NodeTraits node) => node.Labels?.GetValueOrDefault(AffinityRule.SiteLabel);
 
     private static IEnumerable<string> NetworksOf(WantedService service) => (service.Spec.TaskTemplate.Networks ?? [])
-        .Select(network => network.Target).Where(name => name != Routes.EdgeNames.Network);
+        .Select(network => network.Target).Where(name => !Routes.EdgeNames.IsServiceNetwork(name));
 
     private HashSet<string> DataSitesOf(List<WantedService> group)
     {

@@ -197,6 +197,7 @@ internal sealed class DeployCommand
             {
                 await images.SweepAsync(cancellation);
                 await translator.CleanUpAsync(plan, cancellation);
+                await EdgeStart.ReportRoutesAsync(api, plan, output, cancellation);
                 printer.Report(FormattableString.Invariant(
                     $"Deployed {plan.Project} as release {plan.Number} in {clock.Elapsed.TotalSeconds:0} s"));
             }

@@ -15,6 +15,7 @@ internal static class PlanJson
         ["release"] = plan.Number > 0 ? plan.Number : null,
         ["restores"] = plan.Restores?.Number,
         ["startsEdges"] = plan.StartsEdges,
+        ["restartsEdges"] = plan.IsolatedNetwork is not null,
         ["services"] = Array([
             .. plan.Services.Where(step => listsUnchanged || step.IsChange).Select(Of),
             .. plan.Removed.Select(service => new JsonObject { ["name"] = service.Spec.Name, ["change"] = "remove" }),

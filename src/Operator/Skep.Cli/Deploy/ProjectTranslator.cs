@@ -100,6 +100,7 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
         RunsAsRoot: $"{config["User"]}".Split(':')[0] is "" or "0" or "root")
     {
         Entrypoint = Words(config["Entrypoint"]),
+        ExposedPorts = [.. (config["ExposedPorts"] as JsonObject ?? []).Select(port => port.Key)],
         SetsHostname = Words(config["Env"]).Exists(variable => variable.StartsWith("HOSTNAME=", StringComparison.Ordinal)),
     };
 

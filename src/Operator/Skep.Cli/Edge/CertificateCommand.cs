@@ -22,8 +22,48 @@ internal static class CertificateCommand
             """);
         command.Subcommands.Add(CreateAdd(host));
         command.Subcommands.Add(CreateOrder(host));
+        command.Subcommands.Add(CreateRemove(host));
         command.Subcommands.Add(CreateRoot(host));
         return command;
+    }
+
+    /// <summary>The name as certificates have it.</summary>
+    public static string HostnameOf(string text)
+    {
+        try
+        {
+            var name = Routes.Hostname.ToAscii(text).ToLowerInvariant().TrimEnd('.');
+            return Uri.CheckHostName(name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name) == UriHostNameType.Dns
+                ? name
+                : throw new FormatException();
+        }
+        catch (FormatException)
+        {
+            throw new CommandException($"invalid hostname '{text}'");
+        }
+    }
+
+    private static Command CreateRemove(Option<string?> host)
+    {
+        var name = new Argument<string>("NAME") { Description = "One of the certificate's hostnames, such as '*.example.com'" };
+        var (confirmation, json) = (new Confirmation(), CommonOptions.Json());
+        return new Command("rm", """
+            Remove a certificate with its key. Routes that it covered get a new one from the CA.
+            """) { name, confirmation.DryRun, confirmation.Yes, json }.Does(async (arguments, cancellation) =>
+        {
+            using var api = DockerApi.Connect(arguments.GetValue(host));
+            var (certificates, wanted) = (new OperatorCertificates(api), HostnameOf(arguments.GetRequiredValue(name)));
+            var found = await certificates.FindAsync(wanted, cancellation);
+            if (found.Count == 0)
+                throw new CommandException($"no certificate has the name {wanted}. See: skep edge routes");
+            var changes = found.Select(certificate => certificate.About)
+                .Select(about => $"remove the certificate for {string.Join(", ", about.Names)}, valid until {about.Until:yyyy-MM-dd}").ToList();
+            changes.ForEach(CommonOptions.TextOutput(arguments.GetValue(json)).WriteLine);
+            if (confirmation.Proceed(arguments))
+                await certificates.RemoveAsync(found.Select(certificate => certificate.Id), cancellation);
+            if (arguments.GetValue(json))
+                Console.WriteLine(ChangeList.ToJson(changes));
+        });
     }
 
     private static Command CreateAdd(Option<string?> host)
@@ -64,32 +104,34 @@ internal static class CertificateCommand
             HelpName = "command",
         };
         var wait = CommonOptions.Seconds("--dns-wait", "How long to wait for a new DNS record to propagate", 30);
-        var authority = new AuthorityOptions();
+        var (authority, account) = (new AuthorityOptions(), new ExternalAccountOptions());
+        var force = new Option<bool>("--force") { Description = "Replace a certificate that is not due for renewal" };
         return new Command("order", """
             Request a certificate now, without waiting for the next retry. With --dns, this machine answers a DNS-01
             challenge, which works for wildcards and for hostnames that are not public. Run that command daily from
-            cron: it renews after two thirds of the certificate's lifetime.
-            """) { names, dns, wait, authority.Directory, authority.IsStaging, authority.Email }.Does(async (arguments, cancellation) =>
+            cron: it renews the certificate when that is due.
+            """) { names, dns, wait, force, authority.Directory, authority.IsStaging, authority.Email, account.KeyId, account.KeyFile }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var (certificates, wanted) = (new OperatorCertificates(api), arguments.GetRequiredValue(names));
+            var (certificates, wanted) = (new OperatorCertificates(api), arguments.GetRequiredValue(names).Select(HostnameOf).Distinct().ToList());
             if (arguments.GetValue(dns) is { } command)
             {
-                var seconds = Math.Max(0, arguments.GetValue(wait));
-                Console.WriteLine(
-                    "Requesting a certificate for "
-                    + $"{string.Join(", ", wanted)}{(seconds > 0 ? $" (about {seconds} s per hostname)" : "")}");
-                if (await certificates.OrderAsync(wanted, authority.Of(arguments), command, TimeSpan.FromSeconds(seconds), Console.WriteLine, cancellation) is { } made)
+                var issuer = authority.Of(arguments) with { Account = account.Of(arguments) };
+                var order = new DnsOrder(wanted, issuer, command, TimeSpan.FromSeconds(Math.Max(0, arguments.GetValue(wait))),
+                    AccountFileOf(issuer), arguments.GetValue(force));
+                if (await certificates.OrderAsync(order, Console.WriteLine, cancellation) is { } made)
                     Tell(made.Certificate, made.IsTaken);
                 else
-                    Console.WriteLine("The current certificate is not due for renewal.");
+                    Console.WriteLine("The current certificate is not due for renewal. To replace it anyway, add --force.");
                 return;
             }
             if (wanted.FirstOrDefault(name => name.StartsWith('*')) is { } many)
                 throw new CommandException($"the wildcard {many} needs a DNS-01 challenge. Add --dns COMMAND");
             foreach (var name in wanted)
             {
-                Console.WriteLine(await certificates.RetryAsync(name, cancellation)
+                if (arguments.GetValue(force))
+                    await certificates.ForceAsync(name, cancellation);
+                Console.WriteLine(arguments.GetValue(force) || await certificates.RetryAsync(name, cancellation)
                     ? $"{name}: a certificate will be requested within seconds. See: skep edge routes"
                     : $"{name}: no failed request is waiting for a retry. See: skep edge routes");
             }
@@ -106,6 +148,10 @@ internal static class CertificateCommand
             Console.WriteLine((await new OperatorCertificates(api).FindRootAsync(cancellation))?.Trim() ?? throw new CommandException(
                 "the cluster has no internal CA yet. It is created for the first internal hostname, such as app.internal"));
         });
+
+    private static string AccountFileOf(Authority authority) => Path.Combine(
+        Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify),
+        "skep", "acme", $"{authority.Directory.IdnHost}.pem");
 
     private static string ReadPem(string path)
     {

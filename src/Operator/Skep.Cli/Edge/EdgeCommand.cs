@@ -20,13 +20,14 @@ internal static class EdgeCommand
               docker service update --label-add skep.ports=app.example.com:8000/https --network-add skep-edge_services web
               skep edge ls
             """);
-        command.Subcommands.Add(EdgeUpCommand.Create(host, AccessLogOption()));
+        command.Subcommands.Add(EdgeUpCommand.Create(host));
         command.Subcommands.Add(RoutesCommand.Create(host));
         command.Subcommands.Add(CreateList(host));
         command.Subcommands.Add(CertificateCommand.Create(host));
         command.Subcommands.Add(CreateDown(host));
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateControl());
+        command.Subcommands.Add(CreateCheck());
         return command;
     }
 
@@ -78,17 +79,24 @@ internal static class EdgeCommand
     {
         var control = new Option<string>("--control") { Description = "URL of the edge controller", Required = true };
         var (http, https, key) = (Port("--http-port", 8080), Port("--https-port", 8443), Key());
-        var (metrics, isLogged) = (Port("--metrics-port", RequestMetrics.Port), AccessLogOption());
-        var command = new Command("serve", "Run the reverse proxy. Used inside its containers.") { control, http, https, metrics, key, isLogged };
+        var (metrics, isLogged) = (Port("--metrics-port", RequestMetrics.Port), new ProxyOptions().AccessLog);
+        var state = new Option<string>("--state") { DefaultValueFactory = _ => EdgeStack.StatePath };
+        var command = new Command("serve", "Run the reverse proxy. Used inside its containers.") { control, http, https, metrics, key, isLogged, state };
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             EdgeServer.PrepareProcess();
-            var log = arguments.GetValue(isLogged) ? new AccessLog(Console.Out) : null;
-            var figures = new RequestMetrics(log);
-            await using var server = new EdgeServer(arguments.GetValue(http), arguments.GetValue(https), await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), AuthorityOptions.UriOf(arguments.GetRequiredValue(control)), Console.WriteLine, metrics: figures);
-            // None of them ends by itself. If one fails, the service starts the program anew.
-            await ServiceProgram.RunAsync(async stop => await await Task.WhenAny(server.RunAsync(stop), figures.ServeAsync(arguments.GetValue(metrics), stop), log?.RunAsync(stop) ?? Task.Delay(Timeout.Infinite, stop)), cancellation);
+            var log = new AccessLog(Console.Out);
+            var figures = new RequestMetrics(log) { AlwaysLogs = arguments.GetValue(isLogged) };
+            await using var server = new EdgeServer(arguments.GetValue(http), arguments.GetValue(https), await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), AuthorityOptions.UriOf(arguments.GetRequiredValue(control)), Console.WriteLine, metrics: figures)
+            {
+                StateFolder = Directory.Exists(arguments.GetValue(state)) ? arguments.GetValue(state) : null,
+                Gateways = EdgeHealth.Gateways(),
+                Node = Environment.GetEnvironmentVariable(EdgeStack.NodeVariable),
+            };
+            // None of them ends by itself. If one fails, the service starts the program anew. The log goes on while requests drain.
+            await ServiceProgram.RunAsync(async stop => await await Task.WhenAny(
+                server.RunAsync(stop), figures.ServeAsync(arguments.GetValue(metrics), server, stop), log.RunAsync(CancellationToken.None)), cancellation);
         }));
         return command;
     }
@@ -96,24 +104,31 @@ internal static class EdgeCommand
     private static Command CreateControl()
     {
         var (authority, port, key) = (new AuthorityOptions(), Port("--port", EdgeControl.Port), Key());
+        var (account, proxy) = (new ExternalAccountOptions(), new ProxyOptions());
         var socket = new Option<string>("--docker-socket") { Description = "Path of the manager's Docker socket", DefaultValueFactory = _ => "/var/run/docker.sock" };
         var command = new Command("control",
-            "Distribute routes and obtain certificates. Used inside the edge controller's container.") { authority.Directory, authority.IsStaging, authority.Email, port, key, socket };
+            "Distribute routes and obtain certificates. Used inside the edge controller's container.") { authority.Directory, authority.IsStaging, authority.Email, account.KeyId, account.KeyFile, port, key, socket };
+        proxy.AddTo(command);
         command.Hidden = true;
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect($"unix://{arguments.GetValue(socket)}");
-            using var control = new EdgeControl(api, await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), authority.Of(arguments), Console.WriteLine);
+            using var control = new EdgeControl(api, await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), authority.Of(arguments) with { Account = account.Of(arguments) }, Console.WriteLine)
+            {
+                Settings = proxy.Of(arguments, new()),
+            };
             await ServiceProgram.RunAsync(async stop => await await Task.WhenAny(control.RunAsync(arguments.GetValue(port), stop), RequestRates.RunAsync(api, Console.Out, stop)), cancellation);
         }));
         return command;
     }
 
-    private static Option<bool> AccessLogOption() => new("--access-log")
+    private static Command CreateCheck()
     {
-        Description =
-            $"Log each request, without its query string. Read the log with: docker service logs {EdgeStack.Name}_edge",
-    };
+        var http = Port("--http-port", 8080);
+        var command = new Command("check", "Check that the reverse proxy answers. Used as the health check of its containers.") { http };
+        command.Hidden = true;
+        return command.Does((arguments, cancellation) => EdgeHealth.CheckAsync(arguments.GetValue(http), cancellation));
+    }
 
     private static Option<int> Port(string name, int usual) => new(name) { DefaultValueFactory = _ => usual };
 

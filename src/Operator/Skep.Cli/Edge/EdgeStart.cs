@@ -33,13 +33,38 @@ internal sealed class EdgeStart
         if (plan.StartsEdges)
             yield return $"start   {EdgeStack.Name}  reverse proxy on ports 80 and 443 of every node, with certificates from "
                 + $"{(authority == Authority.Inside ? "the cluster's internal CA" : $"{authority.Host}, whose terms of service you accept")}";
+        if (plan.IsolatedNetwork is { } network)
+            yield return $"restart {Routes.EdgeNames.Edge}  to join {network}. This closes ports 80 and 443 for some seconds, one node at a time";
     }
 
     public async Task RunAsync(DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)
     {
-        if (!plan.StartsEdges)
+        if (plan is { StartsEdges: false, IsolatedNetwork: null })
             return;
         await new EdgeStack(api).NamespaceAsync(cancellation);
+        if (plan.StartsEdges)
+            await StartAsync(api, store, arguments, output, cancellation);
+        if (plan.IsolatedNetwork is { } network)
+            await new ServiceNetworks(api).AttachAsync(network, output.WriteLine, cancellation);
+    }
+
+    /// <summary>The project is deployed by now, so a failure here is only a warning.</summary>
+    public static async Task ReportRoutesAsync(DockerApi api, DeployPlan plan, TextWriter output, CancellationToken cancellation)
+    {
+        var routed = plan.Services.Where(step => Routes.RouteLabels.IsRouted(step.Spec.Labels)).Select(step => step.Name).ToHashSet();
+        try
+        {
+            if (routed.Count > 0)
+                await new RouteReadiness(api, output.WriteLine).ReportAsync(routed, plan.StartsEdges, cancellation);
+        }
+        catch (CommandException e)
+        {
+            output.WriteLine($"warning: cannot check the routes: {e.Message}");
+        }
+    }
+
+    private async Task StartAsync(DockerApi api, StoreService store, ParseResult arguments, TextWriter output, CancellationToken cancellation)
+    {
         var image = await store.EnsureImageAsync(given: null, cancellation);
         var options = new EdgeOptions { Authority = _authority.Of(arguments), Roots = TrustedAuthorities.Read() };
         try

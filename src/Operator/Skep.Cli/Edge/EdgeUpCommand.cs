@@ -4,6 +4,7 @@ using Skep.Cli.Deploy;
 using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Edge;
+using Skep.Edge.Certificates;
 using Skep.Images;
 
 namespace Skep.Cli.Edge;
@@ -11,7 +12,7 @@ namespace Skep.Cli.Edge;
 /// <summary>skep edge up deploys the reverse proxy. Options that are left out keep their values.</summary>
 internal static class EdgeUpCommand
 {
-    public static Command Create(Option<string?> host, Option<bool> accessLog)
+    public static Command Create(Option<string?> host)
     {
         var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
         var socket =
@@ -23,10 +24,13 @@ internal static class EdgeUpCommand
             Description = "Run only on nodes that match, such as node.labels.edge==true. Pass '' for all nodes (default: all)",
         };
         var (authority, dryRun, json) = (new AuthorityOptions(), CommonOptions.DryRun(), CommonOptions.Json());
-        return new Command("up", """
+        var (account, proxy) = (new ExternalAccountOptions(), new ProxyOptions());
+        var command = new Command("up", """
             Start, reconfigure or upgrade the reverse proxy, and wait until it runs. Options that you leave out keep their
             values. By running it, you accept the CA's terms of service.
-            """) { image, authority.Directory, authority.IsStaging, authority.Email, constraints, accessLog, socket, dryRun, json }.Does(async (arguments, cancellation) =>
+            """) { image, authority.Directory, authority.IsStaging, authority.Email, account.KeyId, account.KeyFile, constraints, socket, dryRun, json };
+        proxy.AddTo(command);
+        return command.Does(async (arguments, cancellation) =>
         {
             var (given, isDryRun, output) =
                 (authority.Of(arguments), arguments.GetValue(dryRun), CommonOptions.TextOutput(arguments.GetValue(json)));
@@ -34,18 +38,20 @@ internal static class EdgeUpCommand
             using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
             var edges = new EdgeStack(api, cluster);
             var former = await edges.OptionsAsync(cancellation);
+            var directory = (arguments.IsGiven(authority.Directory) || arguments.IsGiven(authority.IsStaging) ? given : former.Authority).Directory;
             var options = new EdgeOptions
             {
-                Authority = new(
-                    (arguments.IsGiven(authority.Directory) || arguments.IsGiven(authority.IsStaging) ? given : former.Authority).Directory,
-                    (arguments.IsGiven(authority.Email) ? given : former.Authority).Email),
+                Authority = new(directory, (arguments.IsGiven(authority.Email) ? given : former.Authority).Email) { Account = account.Of(arguments) },
+                StoredAccount = directory == former.Authority.Directory ? former.StoredAccount : null,
                 Roots = TrustedAuthorities.Read(),
                 Socket = arguments.GetValue(socket) ?? former.Socket,
-                HasAccessLog = arguments.IsGiven(accessLog) ? arguments.GetValue(accessLog) : former.HasAccessLog,
+                Settings = proxy.Of(arguments, former.Settings),
                 Constraints = arguments.IsGiven(constraints)
                     ? [.. arguments.GetValue(constraints)!.Where(text => text.Length > 0)]
                     : former.Constraints,
             };
+            if (arguments.IsGiven(authority.Directory) && directory != Authority.Inside && options is { Authority.Account: null, StoredAccount: null })
+                await ExternalAccount.RequireIfNeededAsync(directory, cancellation);
             var store = new StoreService(cluster, arguments.GetValue(host), output.WriteLine);
             var program = await store.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun);
             var plans = await edges.UpAsync(program, options, isDryRun, output.WriteLine, cancellation);

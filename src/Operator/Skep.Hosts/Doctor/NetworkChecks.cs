@@ -107,7 +107,10 @@ internal static class NetworkChecks
                 yield return new Finding(Severity.Trouble, network.Name,
                     $"{Math.Min(taken, addresses)} of this network's {addresses} addresses are in use. When none are "
                     + "left, new tasks cannot start",
-                        "create a network with a larger subnet (docker network create -d overlay --subnet "
+                    network.Name.StartsWith($"{Routes.EdgeNames.Stack}_", StringComparison.Ordinal)
+                        ? "each node with a reverse proxy takes two. Run it on fewer: skep edge up --constraint "
+                        + "node.labels.edge==true. Or recreate the network, as the ingress guide describes"
+                        : "create a network with a larger subnet (docker network create -d overlay --subnet "
                         + "10.20.0.0/20 NAME), and move the services to it");
         }
     }

@@ -27,10 +27,10 @@ public static class StockAddresses
 
     internal static Addresses Of(IEnumerable<Types.Service> services, IEnumerable<Types.NetworkResource> networks, IEnumerable<Types.Config> configs, DateTimeOffset now)
     {
-        var network = networks.FirstOrDefault(network => network.Name == EdgeNames.Network)?.Id;
+        var reached = networks.Where(network => EdgeNames.IsServiceNetwork(network.Name)).Select(network => network.Id).ToHashSet();
         return new(
             services.Where(service => Addresses.AreIn(service.Spec.Labels)).Select(service => new EdgeService(service.ID, service.Spec.Name, service.Spec.Labels!,
-                service.Spec.TaskTemplate.Networks?.Any(other => other.Target == network || other.Target == EdgeNames.Network) == true, (long)(service.ServiceStatus?.RunningTasks ?? 0), (long)(service.ServiceStatus?.DesiredTasks ?? 0))),
+                service.Spec.TaskTemplate.Networks?.Any(other => reached.Contains(other.Target) || EdgeNames.IsServiceNetwork(other.Target)) == true, (long)(service.ServiceStatus?.RunningTasks ?? 0), (long)(service.ServiceStatus?.DesiredTasks ?? 0))),
             configs.Select(config => config.Spec.Labels), now);
     }
 }

@@ -130,13 +130,14 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override Addresses ReadAddresses()
     {
-        var network = _state.Networks.Values.FirstOrDefault(network => network.Spec.Annotations?.Name == EdgeNames.Network)?.Id;
+        var reached = _state.Networks.Values.Where(network => EdgeNames.IsServiceNetwork(network.Spec.Annotations?.Name))
+            .Select(network => network.Id).ToHashSet();
         return new(
             from service in _state.Services.Values
             let labels = service.Spec.Annotations?.Labels
             where Addresses.AreIn(labels)
             let row = Row(service)
-            select new EdgeService(service.Id, row.Name, labels, service.Spec.Task?.Networks.Any(other => other.Target == network) == true, row.Running, row.Wanted),
+            select new EdgeService(service.Id, row.Name, labels, service.Spec.Task?.Networks.Any(other => reached.Contains(other.Target)) == true, row.Running, row.Wanted),
             _state.Configs.Values.Select(config => config.Spec.Annotations).Where(config => config.Namespace.Length == 0).Select(config => config.Labels), Time);
     }
 

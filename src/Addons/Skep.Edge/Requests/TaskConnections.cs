@@ -1,0 +1,136 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Skep.Edge.Requests;
+
+/// <summary>Opens connections to tasks, and sees that those to a lost node end.</summary>
+internal sealed class TaskConnections(TimeProvider time)
+{
+    // TCP_USER_TIMEOUT of tcp(7).
+    private const int TcpLevel = 6;
+    private const int UserTimeoutOption = 18;
+
+    /// <summary>A task that has just gone does not even refuse.</summary>
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long other tasks are tried first after one did not answer at all.</summary>
+    private static readonly TimeSpan s_avoidance = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<TaskStream, IPAddress> _open = new();
+    private readonly ConcurrentDictionary<IPAddress, long> _silentSince = new();
+
+    public SocketsHttpHandler NewHandler() => new()
+    {
+        UseProxy = false,
+        UseCookies = false,
+        AllowAutoRedirect = false,
+        ActivityHeadersPropagator = null,
+        EnableMultipleHttp2Connections = true,
+#pragma warning disable CA2262 // 10 MiB is meant, as in Traefik.
+        MaxResponseHeadersLength = 10 * 1024,
+#pragma warning restore CA2262
+        RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+        ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+        SslOptions = TaskRequests.AnyCertificate,
+        ConnectCallback = (context, cancellation) =>
+            OpenAsync(new(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port), cancellation),
+    };
+
+    /// <exception cref="SocketException">The task does not accept the connection.</exception>
+    public async ValueTask<Stream> OpenAsync(IPEndPoint task, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(s_connectTimeout);
+        var socket = new Socket(task.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(task, limit.Token);
+            // This timeout also ends a connection whose application reads nothing, so it is long.
+            SetTimeouts(socket, probeSeconds: 15, timeoutSeconds: 120);
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            socket.Dispose();
+            if (cancellation.IsCancellationRequested || e is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+                throw;
+            _silentSince[task.Address] = time.GetTimestamp();
+            throw e as SocketException ?? new SocketException((int)SocketError.TimedOut);
+        }
+        var stream = new TaskStream(socket, _open);
+        _open[stream] = task.Address;
+        return stream;
+    }
+
+    public IEnumerable<IPAddress> SilentLast(IEnumerable<IPAddress> tasks)
+    {
+        if (_silentSince.IsEmpty)
+            return tasks;
+        foreach (var silent in _silentSince.Where(silent => time.GetElapsedTime(silent.Value) > s_avoidance))
+            _silentSince.TryRemove(silent);
+        return tasks.OrderBy(_silentSince.ContainsKey);
+    }
+
+    public HashSet<IPAddress> Connected() => [.. _open.Select(open => open.Value)];
+
+    /// <summary>These tasks have left DNS. One that is shutting down may finish its requests, as long as its node answers.</summary>
+    public void NoteGone(IReadOnlySet<IPAddress> tasks)
+    {
+        foreach (var (stream, _) in _open.Where(open => tasks.Contains(open.Value)))
+        {
+            try
+            {
+                SetTimeouts(stream.Socket, probeSeconds: 1, timeoutSeconds: 3);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                // It is closed already.
+            }
+        }
+    }
+
+    private static void SetTimeouts(Socket socket, int probeSeconds, int timeoutSeconds)
+    {
+        socket.SetRawSocketOption(TcpLevel, UserTimeoutOption, BitConverter.GetBytes(timeoutSeconds * 1000));
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, probeSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, probeSeconds);
+    }
+
+    private sealed class TaskStream(Socket socket, ConcurrentDictionary<TaskStream, IPAddress> open) : NetworkStream(socket, ownsSocket: true)
+    {
+        private bool _hasAnswered;
+        private bool _isClosed;
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            _hasAnswered || buffer.IsEmpty ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+
+        /// <summary>.NET reads the response only after the whole request is sent. A task that has closed may have answered first.</summary>
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            try
+            {
+                if (!_isClosed)
+                    await base.WriteAsync(buffer, cancellationToken);
+            }
+            catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.Shutdown or SocketError.ConnectionReset })
+            {
+                _isClosed = true;
+            }
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            open.TryRemove(this, out _);
+            base.Dispose(disposing);
+        }
+
+        /// <summary>.NET takes a plain end of the stream for an idle timeout, and would repeat the request three times.</summary>
+        private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            var count = await base.ReadAsync(buffer, cancellation);
+            _hasAnswered = count > 0;
+            return _hasAnswered ? count : throw new IOException("the task closed the connection without a response");
+        }
+    }
+}

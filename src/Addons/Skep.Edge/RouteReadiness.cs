@@ -1,0 +1,82 @@
+using System.Net;
+using System.Net.Sockets;
+using Skep.Client.View;
+using Skep.Routes;
+using Skep.View;
+
+namespace Skep.Edge;
+
+/// <summary>After a deployment, waits a limited time until its routes work, and reports them.</summary>
+public sealed class RouteReadiness(DockerApi api, Action<string> report)
+{
+    private const int MaxLookups = 20;
+
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_portTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_certificateTimeout = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan s_dnsTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Problems are warnings: an application may still be starting, and DNS may come later.</summary>
+    /// <param name="isNewProxy">Whether the deployment has started the reverse proxy, which has probed nothing yet.</param>
+    public async Task ReportAsync(IReadOnlySet<string> deployed, bool isNewProxy, CancellationToken cancellation)
+    {
+        var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
+        if (!StockAddresses.HasEdges(services))
+            return;
+        var addresses = await StockAddresses.ReadAsync(api, services, cancellation);
+        var rows = addresses.Rows.Where(row => deployed.Contains(row.Service)).ToList();
+        var probed = rows.FindAll(row => row is { Port: > 0, Wanted: > 0 });
+        var version = services.Where(service => probed.Exists(row => row.ServiceId == service.ID))
+            .Select(service => service.Version.Index).DefaultIfEmpty().Max();
+        var unresolved = UnresolvedAsync(rows, cancellation);
+
+        // A controller of 0.2.0 probes nothing.
+        bool IsProbing() => addresses.Probes is { } probes
+            ? probes.Version < version || probed.Exists(row => addresses.FailureOf(row) is not null)
+            : isNewProxy;
+        var began = TimeProvider.System.GetTimestamp();
+        for (var isReported = false; ; addresses = await StockAddresses.ReadAsync(api, services, cancellation))
+        {
+            rows = [.. addresses.Rows.Where(row => deployed.Contains(row.Service))];
+            var elapsed = TimeProvider.System.GetElapsedTime(began);
+            if (!(elapsed < s_portTimeout && probed.Count > 0 && IsProbing()) && !(elapsed < s_certificateTimeout && rows.Exists(IsOrdered)))
+                break;
+            if (elapsed > s_silence && !isReported)
+                report("Waiting for the routes and their certificates");
+            isReported |= elapsed > s_silence;
+            await Task.Delay(s_poll, cancellation);
+        }
+
+        foreach (var address in rows.Select(row => row.Address).Distinct())
+            report($"Route: {address}");
+        var warnings = rows.Select(row => row.Wanted > 0 && addresses.FailureOf(row) is { } failure
+                ? $"the reverse proxy cannot reach {row.Service}: {failure.Text}. Check that it listens on 0.0.0.0:{row.Port}"
+                : IsOrdered(row) ? $"{row.Address} has no certificate yet. See: skep edge routes"
+                : row.Wanted > 0 ? row.Trouble : "")
+            .Concat((await unresolved).Select(host => $"{host} has no DNS record yet. Point it at your nodes"));
+        if (probed.Count > 0 && addresses.Probes?.Version < version)
+            warnings = warnings.Append($"the routes were not probed. See: docker service ps {EdgeNames.Control}");
+        foreach (var warning in warnings.Where(text => text.Length > 0).Distinct())
+            report($"warning: {warning}");
+    }
+
+    private static bool IsOrdered(AddressRow row) => row.Trouble.Length == 0 && row.Certificate.Contains(Addresses.Ordered, StringComparison.Ordinal);
+
+    private static async Task<IEnumerable<string>> UnresolvedAsync(List<AddressRow> rows, CancellationToken cancellation)
+    {
+        var hosts = rows.SelectMany(row => row.Hosts).Where(host => Uri.CheckHostName(host) == UriHostNameType.Dns).Distinct().Take(MaxLookups);
+        return (await Task.WhenAll(hosts.Select(async host =>
+        {
+            try
+            {
+                await Dns.GetHostAddressesAsync(host, cancellation).WaitAsync(s_dnsTimeout, cancellation);
+                return null;
+            }
+            catch (Exception e) when (e is SocketException or TimeoutException)
+            {
+                return e is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData } ? host : null;
+            }
+        }))).OfType<string>();
+    }
+}

@@ -1,0 +1,139 @@
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>Several projects behind the reverse proxy on real engines, through mistakes, changes and outages.</summary>
+[Trait("Category", "slow")]
+[Trait("Category", "long")]
+public sealed class EdgeOperationsTests : IAsyncDisposable
+{
+    /// <summary>Answers /who with the variable NAME, and /cgi-bin/slow too, but after a minute if it is "far".</summary>
+    private const string Server = "mkdir -p /www/cgi-bin; echo $NAME >/www/who; echo '#!/bin/sh' >/www/cgi-bin/slow; "
+        + "echo '[ $NAME = far ] && sleep 60; echo; echo $NAME' >>/www/cgi-bin/slow; chmod +x /www/cgi-bin/slow; "
+        + "trap exit TERM; httpd -p 8000 -h /www; while :; do sleep 0.2; done";
+
+    private readonly Cluster _cluster = new();
+    private readonly HttpClient _client = new() { Timeout = TimeSpan.FromSeconds(50) };
+    private string _image = "";
+
+    private string Socket => _cluster.Peer.Socket(_cluster.Hosts);
+
+    public async ValueTask DisposeAsync()
+    {
+        _client.Dispose();
+        await _cluster.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Projects_are_kept_apart_and_told_why_a_route_fails()
+    {
+        await StartAsync();
+        Assert.EndsWith("/16", (await _cluster.Docker("network inspect skep-edge_services --format '{{(index .IPAM.Config 0).Subnet}}'")).Out.Trim());
+        await CreateAsync("api", "foreign", "--label skep.ports=api.test:8000/http");
+        using var folder = new ComposeFolder(_cluster);
+        var edges = await EdgeTasksAsync();
+
+        var wrong = (await folder.DeployAsync(Wiki(port: 8080))).OrFail().Out;
+        Assert.Contains("warning: the reverse proxy cannot reach wiki_web: connection refused on port 8080", wrong, StringComparison.Ordinal);
+        await Eventually.SeeAsync("the cause", 20, () => SkepTool.Try("-H", Socket, "why", "wiki_web"),
+            why => why.Out.Contains("connection refused on port 8080", StringComparison.Ordinal));
+
+        var right = (await folder.DeployAsync(Wiki(port: 8000))).OrFail().Out;
+        Assert.Contains("Route: https://wiki.test", right, StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot reach", right, StringComparison.Ordinal);
+        Assert.Equal("own", await FromWikiAsync("api"));
+        await EdgeAsync("up", "--image", _image, "--access-log", "--trusted-proxy", "192.0.2.0/24");
+        Assert.Equal(edges, await EdgeTasksAsync());
+
+        await CreateAsync("stack_api", "namesake", network: "name=skep-edge_services,alias=api");
+        await Eventually.SeeAsync("only the service's own task", 20,
+            () => Task.WhenAll(Enumerable.Range(0, 10).Select(_ => GetAsync("api.test"))), answers => answers.All(answer => answer == "foreign"));
+        Assert.Equal("namesake", await FromWikiAsync("stack_api"));
+
+        var isolated = $"x-isolate-routes: true\n{Wiki(port: 8000, scheme: "http")}";
+        Assert.Contains("restart skep-edge_edge", (await folder.DeployAsync(isolated)).OrFail().Out, StringComparison.Ordinal);
+        Assert.Equal(("web", ""), (await GetAsync("wiki.test"), await FromWikiAsync("stack_api")));
+        edges = await EdgeTasksAsync();
+        Assert.Contains("up to date", (await folder.DeployAsync(isolated)).OrFail().Out, StringComparison.Ordinal);
+        await EdgeAsync("up", "--image", _image);
+        Assert.Equal(edges, await EdgeTasksAsync());
+    }
+
+    [Fact]
+    public async Task Edges_prefer_their_site_and_survive_the_loss_of_the_controller_and_of_a_node()
+    {
+        await StartAsync();
+        await _cluster.Docker("node update --label-add site=a h1");
+        await _cluster.Docker("node update --label-add site=b h2");
+        await CreateAsync("web", "{{.Node.Hostname}}", "--mode global --label skep.ports=web.test:8000/http");
+        foreach (var host in (string[])["h1", "h2"])
+        {
+            await Eventually.SeeAsync($"the task in the site of {host}", 30,
+                () => Task.WhenAll(Enumerable.Range(0, 6).Select(_ => GetAsync("web.test", edge: host))), answers => answers.All(answer => answer == host));
+        }
+        const string Pool = "--label 'traefik.http.routers.pool.rule=Host(`pool.test`)' --label traefik.http.services.pool.loadbalancer.server.port=8000";
+        await _cluster.Docker("node update --label-rm site h1");
+        await CreateAsync("near", "near", $"--constraint node.hostname==h1 {Pool}");
+        await CreateAsync("far", "far", $"--constraint node.hostname==h2 {Pool}");
+        await Eventually.SeeAsync("both services", 40, () => GetAsync("pool.test"), answer => answer == "far");
+
+        await _cluster.Docker("service scale -d skep-edge_control=0");
+        await _cluster.WaitForReplicas("skep-edge_control", "0/0");
+        await _cluster.Docker("service update -q --force skep-edge_edge", limit: TimeSpan.FromMinutes(3));
+        Assert.StartsWith("h", await GetAsync("web.test", edge: "h2"), StringComparison.Ordinal);
+
+        await Eventually.SeeAsync("the far task", 20, () => GetAsync("pool.test"), answer => answer == "far");
+        var open = Task.WhenAll(GetAsync("pool.test", "/cgi-bin/slow"), GetAsync("pool.test", "/cgi-bin/slow"));
+        await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+        await _cluster.Hosts.Unplug("h2");
+        Assert.Equal(["near", "near"], await open);
+    }
+
+    private static string Wiki(int port, string scheme = "https") => $$"""
+        name: wiki
+        x-box: &box
+          image: box:1
+          command: [sh, -c, "{{Server.Replace("$", "$$", StringComparison.Ordinal)}}"]
+          deploy: { endpoint_mode: dnsrr, update_config: { monitor: 1s }, placement: { constraints: [node.hostname==h1] } }
+        services:
+          web: { <<: *box, environment: { NAME: web }, x-ports: ["wiki.test:{{port}}/{{scheme}}"] }
+          api: { <<: *box, environment: { NAME: own } }
+        """;
+
+    private async Task StartAsync()
+    {
+        Assert.SkipWhen(_cluster.Unavailable is not null, _cluster.Unavailable ?? "");
+        await _cluster.NeedAsync();
+        _image = await Monitoring.LoadAgentAsync(_cluster.Hosts, "h1", "h2");
+        await EdgeAsync("up", "--image", _image, "--authority", "internal", "--docker-socket", Socket["unix://".Length..]);
+    }
+
+    private async Task CreateAsync(string service, string name, string options = "", string network = "skep-edge_services")
+    {
+        var script = Convert.ToBase64String(System.Text.Encoding.ASCII.GetBytes(Server));
+        await _cluster.Docker($"{Cluster.Create} --name {service} --env NAME={name} --endpoint-mode dnsrr --network {network} {options} "
+            + $"box:1 sh -c 'echo {script} | base64 -d | sh'");
+        await _cluster.WaitForReplicas(service, options.Contains("global", StringComparison.Ordinal) ? "2/2" : "1/1");
+    }
+
+    private async Task EdgeAsync(params string[] arguments) =>
+        (await Command.Run(SkepTool.Program, ["-H", Socket, "edge", .. arguments], TimeSpan.FromMinutes(4))).OrFail();
+
+    private async Task<string[]> EdgeTasksAsync() =>
+        [.. (await _cluster.Docker("service ps -q --filter desired-state=running skep-edge_edge")).Lines.Order(StringComparer.Ordinal)];
+
+    /// <summary>What a name answers inside the wiki's web container; empty if it cannot be reached.</summary>
+    private async Task<string> FromWikiAsync(string name)
+    {
+        var containers = await Eventually.SeeAsync("one web container", 30, () => _cluster.Containers("h1", "wiki_web"), found => found.Length == 1);
+        return (await _cluster.TryEngine("h1", $"exec {containers[0]} timeout 10 wget -qO- http://{name}:8000/who")).Out.Trim();
+    }
+
+    private async Task<string> GetAsync(string host, string path = "/who", string edge = "h1")
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{_cluster.Hosts.Address(edge)}{path}") { Headers = { Host = host } };
+        using var answer = await _client.SendAsync(request);
+        return (await answer.Content.ReadAsStringAsync()).Trim();
+    }
+}
