@@ -175,9 +175,9 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
             && _state.IsNodeFor(service.Spec.Annotations, node) && Eligibility.Match(_global[service.Id], node, NodeRoles.Of(_state, node));
         if (!isWanted)
             return;
-        // A task that was shut down went with its node. One that failed and was not replaced had its chance.
+        // A task that was shut down went with its node, even if it failed while it stopped.
         var last = _state.Tasks.InSlot(service.Id, new SlotKey(0, node.Id)).Where(IsOfLastExecution).MaxBy(task => task.CreatedAt);
-        if (last is null || !(last.IsWanted || last.State is Wire.TaskState.Failed or Wire.TaskState.Rejected))
+        if (last is null || !(last.IsWanted || restarts.HasFailedForGood(last)))
             restarts.CreateReplacement(batch, service.Id, new SlotKey(0, node.Id), TimeSpan.Zero);
     }
 }

@@ -108,6 +108,10 @@ public sealed class RestartSupervisor : IRule
         CreateReplacement(batch, service.Id, task.SlotKey, delay);
     }
 
+    /// <summary>Whether a task has failed, and its restart policy allows no replacement.</summary>
+    internal bool HasFailedForGood(TaskRecord task) =>
+        task.State is Wire.TaskState.Failed or Wire.TaskState.Rejected && !_history.Allows(task);
+
     /// <summary>Creates a task that starts after a delay, and not before the stopping tasks in its slot have stopped (for at most a minute). Returns its id.</summary>
     internal string CreateReplacement(TaskBatch batch, string serviceId, SlotKey slot, TimeSpan delay)
     {

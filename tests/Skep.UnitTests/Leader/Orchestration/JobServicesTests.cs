@@ -166,6 +166,27 @@ public sealed class JobServicesTests
         Assert.Single(harness.RunningTasksOf(job));
     }
 
+    [Theory]
+    [InlineData(Wire.RestartPolicy.Types.RestartCondition.OnFailure, 1)]
+    [InlineData(Wire.RestartPolicy.Types.RestartCondition.None, 0)]
+    public void A_task_that_fails_while_its_node_is_drained_is_restarted_as_its_policy_says(
+        Wire.RestartPolicy.Types.RestartCondition condition, int running)
+    {
+        var harness = NewHarness(nodes: 1);
+        var job = harness.CreateService(Specs.GlobalJob("job", spec => spec.Task.Restart = new() { Condition = condition }));
+        harness.Advance(TimeSpan.FromSeconds(1));
+        var task = harness.RunningTasksOf(job)[0].Id;
+        harness.SetAvailability("node0001", Availability.Drain);
+        harness.Engines.End(task, Wire.TaskState.Failed);
+        harness.Settle();
+        Assert.Equal(Wire.TaskState.Failed, Assert.Single(harness.TasksOf(job)).State);
+
+        harness.SetAvailability("node0001", Availability.Active);
+        harness.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(running, harness.RunningTasksOf(job).Count);
+    }
+
     [Fact]
     public void A_node_that_returns_does_what_it_had_not_finished()
     {
