@@ -42,17 +42,19 @@ public sealed partial class Addresses
     private readonly DateTimeOffset _now;
 
     /// <param name="configs">The labels of all configs.</param>
-    public Addresses(IEnumerable<EdgeService> services, IEnumerable<IReadOnlyDictionary<string, string>?> configs, DateTimeOffset now)
+    public Addresses(IEnumerable<EdgeService> services, IEnumerable<IReadOnlyDictionary<string, string>?> configs, DateTimeOffset now,
+        IEnumerable<Trouble>? namesakes = null)
     {
         _now = now;
         var labels = configs.ToList();
-        _certificates = new(labels.Select(KeptCertificate.Read).OfType<KeptCertificate>());
+        var certificates = labels.Select(KeptCertificate.Read).OfType<KeptCertificate>().ToList();
+        _certificates = new(certificates);
         _orders = labels.Select(CertificateOrder.Read).OfType<CertificateOrder>().GroupBy(order => order.Host).ToDictionary(orders => orders.Key, orders => orders.MaxBy(order => order.Next)!);
         Probes = labels.Select(RouteProbes.Read).OfType<RouteProbes>().FirstOrDefault();
         var (all, rows, troubles) = (services.OrderBy(service => service.Name, StringComparer.Ordinal).ToList(), new List<AddressRow>(), new List<Trouble>());
         var table = new RouteTable(all.Select(service => RoutedService.Of(service.Name, service.Labels)).OfType<RoutedService>());
         var (routesOf, faultsOf) = (table.Routes.ToLookup(route => route.Service), table.Faults.Select(fault => fault.Split(": ", 2)).ToLookup(fault => fault[0], fault => fault[^1]));
-        var hasWildcard = labels.Select(KeptCertificate.Read).Any(certificate => certificate?.Host.Contains('*', StringComparison.Ordinal) == true);
+        var hasWildcard = certificates.Exists(certificate => certificate.Host.Contains('*', StringComparison.Ordinal));
         foreach (var service in all)
         {
             var routes = routesOf[service.Name].ToList();
@@ -104,7 +106,7 @@ public sealed partial class Addresses
                 + "Clients with the old root reject new certificates.";
             troubles.Add(About(affected, "warning", text, "add the new root on your clients: `skep edge certificate root`"));
         }
-        (Rows, Troubles) = (rows, troubles);
+        (Rows, Troubles) = (rows, [.. troubles, .. namesakes ?? []]);
     }
 
     public IReadOnlyList<AddressRow> Rows { get; }

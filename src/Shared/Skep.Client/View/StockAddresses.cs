@@ -10,7 +10,7 @@ public static class StockAddresses
     public static async Task<Addresses> ReadAsync(DockerApi api, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return Of(services, await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Network)), await ConfigsAsync(api, cancellation), DateTimeOffset.UtcNow);
+        return Of(services, await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("driver", "overlay")), await ConfigsAsync(api, cancellation), DateTimeOffset.UtcNow);
     }
 
     /// <summary>Whether there are edges. Without them, labels of routes are for somebody else.</summary>
@@ -31,6 +31,19 @@ public static class StockAddresses
         return new(
             services.Where(service => Addresses.AreIn(service.Spec.Labels)).Select(service => new EdgeService(service.ID, service.Spec.Name, service.Spec.Labels!,
                 service.Spec.TaskTemplate.Networks?.Any(other => reached.Contains(other.Target) || EdgeNames.IsServiceNetwork(other.Target)) == true, (long)(service.ServiceStatus?.RunningTasks ?? 0), (long)(service.ServiceStatus?.DesiredTasks ?? 0))),
-            configs.Select(config => config.Spec.Labels), now);
+            configs.Select(config => config.Spec.Labels), now,
+            Namesakes.Of(NetworkUses(services, networks),
+                networks.Where(network => network.Name == EdgeNames.Network).Select(network => network.Id).ToHashSet()));
+    }
+
+    private static IEnumerable<NetworkUse> NetworkUses(IEnumerable<Types.Service> services, IEnumerable<Types.NetworkResource> networks)
+    {
+        var names = networks.ToLookup(network => network.Id, network => network.Name);
+        return
+            from service in services
+            let task = service.Spec.TaskTemplate
+            from attached in task.Networks ?? []
+            select new NetworkUse(service.ID, service.Spec.Name, service.Spec.Labels?.GetValueOrDefault(Docker.DockerLabels.Stack),
+                attached.Target, attached.Aliases ?? [], task.ContainerSpec?.DNSConfig?.Search?.Intersect(names[attached.Target]).Any() == true);
     }
 }

@@ -138,8 +138,17 @@ internal sealed class StatePicture : ClusterPicture
             where Addresses.AreIn(labels)
             let row = Row(service)
             select new EdgeService(service.Id, row.Name, labels, service.Spec.Task?.Networks.Any(other => reached.Contains(other.Target)) == true, row.Running, row.Wanted),
-            _state.Configs.Values.Select(config => config.Spec.Annotations).Where(config => config.Namespace.Length == 0).Select(config => config.Labels), Time);
+            _state.Configs.Values.Select(config => config.Spec.Annotations).Where(config => config.Namespace.Length == 0).Select(config => config.Labels), Time,
+            Namesakes.Of(NetworkUses(), reached.Where(id => _state.Networks[id].Spec.Annotations.Name == EdgeNames.Network).ToHashSet()));
     }
+
+    private IEnumerable<NetworkUse> NetworkUses() =>
+        from service in _state.Services.Values
+        let annotations = service.Spec.Annotations
+        from attached in service.Spec.Task?.Networks ?? []
+        let network = _state.Networks.GetValueOrDefault(attached.Target)?.Spec.Annotations.Name
+        select new NetworkUse(service.Id, annotations.Name, annotations.Labels.GetValueOrDefault(DockerLabels.Stack), attached.Target,
+            attached.Aliases, service.Spec.Task.Container?.DnsConfig?.Search.Contains(network) == true);
 
     protected override IReadOnlyList<string> UsersOf(string networkId) =>
         [.. _state.Services.Values.Where(service => service.Spec.Task?.Networks.Any(network => network.Target == networkId) == true).Select(service => service.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
