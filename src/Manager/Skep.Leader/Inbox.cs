@@ -17,6 +17,7 @@ internal sealed class Inbox
     private readonly Queue<WaitingInput>[] _lanes = [.. Enum.GetValues<InputLane>().Select(_ => new Queue<WaitingInput>())];
     private readonly int[] _inARow = new int[Enum.GetValues<InputLane>().Length];
     private volatile bool _isClosed;
+    private int _waiting;
 
     public bool IsClosed => _isClosed;
 
@@ -25,7 +26,7 @@ internal sealed class Inbox
         get
         {
             lock (_lock)
-                return Waiting();
+                return _waiting;
         }
     }
 
@@ -34,9 +35,10 @@ internal sealed class Inbox
     {
         lock (_lock)
         {
-            if (_isClosed || Waiting() >= MaxWaiting)
+            if (_isClosed || _waiting >= MaxWaiting)
                 return false;
             _lanes[(int)input.Input.Lane].Enqueue(input);
+            _waiting++;
         }
         _news.Set();
         return true;
@@ -46,13 +48,14 @@ internal sealed class Inbox
     {
         lock (_lock)
         {
-            var later = Waiting();
+            var later = _waiting;
             for (var lane = 0; lane < _lanes.Length; lane++)
             {
                 later -= _lanes[lane].Count;
                 if ((_inARow[lane] < MaxInARow || later == 0) && _lanes[lane].TryDequeue(out input))
                 {
                     _inARow[lane] = Math.Min(_inARow[lane] + 1, MaxInARow);
+                    _waiting--;
                     return true;
                 }
                 _inARow[lane] = 0;
@@ -75,6 +78,4 @@ internal sealed class Inbox
         lock (_lock)
             _isClosed = true;
     }
-
-    private int Waiting() => _lanes.Sum(lane => lane.Count);
 }

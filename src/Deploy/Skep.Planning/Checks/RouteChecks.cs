@@ -23,15 +23,16 @@ internal static partial class RouteChecks
             yield break;
 
         var others = cluster.Others.Select(service => service.Spec).ToList();
-        var deployed = ProblemsOf([.. cluster.Services.Select(service => service.Spec)], others)
-            .Select(problem => problem.Text).ToHashSet();
-        var inactive = cluster.Services.Select(service => service.Spec).Where(spec => plan.Release.Inactive.Contains(spec.Name));
-        foreach (var (service, text) in isServed ? TableOf([.. plan.FinalSpecs, .. inactive, .. others]).Notes : [])
+        var present = cluster.Services.Select(service => service.Spec).ToList();
+        var deployed = ProblemsOf(TableOf([.. present, .. others]), present, others).Select(problem => problem.Text).ToHashSet();
+        List<ServiceSpec> planned = [.. plan.FinalSpecs, .. present.Where(spec => plan.Release.Inactive.Contains(spec.Name))];
+        var table = TableOf([.. planned, .. others]);
+        foreach (var (service, text) in isServed ? table.Notes : [])
         {
             if (plan.Services.FirstOrDefault(step => step.Name == service) is { IsChange: true } step)
                 yield return new($"services.{step.Wanted.Key}", text, IsRefusal: false);
         }
-        foreach (var (service, text) in ProblemsOf([.. plan.FinalSpecs, .. inactive], others))
+        foreach (var (service, text) in ProblemsOf(table, planned, others))
         {
             if (plan.Services.FirstOrDefault(step => step.Name == service) is { } step)
                 yield return new($"services.{step.Wanted.Key}", text, IsRefusal: isServed && !deployed.Contains(text));
@@ -42,9 +43,8 @@ internal static partial class RouteChecks
     public static bool Overlap(ServiceSpec first, ServiceSpec second) =>
         TableOf([first]).Routes.SelectMany(KeysOf).Intersect(TableOf([second]).Routes.SelectMany(KeysOf)).Any();
 
-    private static IEnumerable<(string Service, string Text)> ProblemsOf(List<ServiceSpec> own, List<ServiceSpec> others)
+    private static IEnumerable<(string Service, string Text)> ProblemsOf(RouteTable table, List<ServiceSpec> own, List<ServiceSpec> others)
     {
-        var table = TableOf([.. own, .. others]);
         var foreign = table.Routes.Where(route => !own.Exists(spec => spec.Name == route.Service))
             .SelectMany(KeysOf, (route, key) => (Key: key, route.Service))
             .ToLookup(use => use.Key, use => others.Find(spec => spec.Name == use.Service));

@@ -31,8 +31,9 @@ internal static class EdgeNetworks
     /// An engine looks a name up in all networks of a container, so another project's service on the shared one can hide
     /// the project's own. As a search domain, the project's network comes first.
     /// </summary>
-    public static IEnumerable<Finding> PreferOwnNames(IReadOnlyList<WantedService> services, ClusterFacts cluster)
+    public static List<Finding> PreferOwnNames(IReadOnlyList<WantedService> services, ClusterFacts cluster)
     {
+        var findings = new List<Finding>();
         var foreign = (
             from other in cluster.Others.Select(service => service.Spec)
             from network in other.TaskTemplate.Networks ?? []
@@ -51,11 +52,12 @@ internal static class EdgeNetworks
             if (hidden is not [var first, ..] || service.Spec.TaskTemplate.ContainerSpec is not { } container)
                 continue;
             SearchFirstIn(service.Spec, container, [.. hidden.Select(name => name.Network).Distinct()]);
-            yield return new($"services.{service.Key}",
+            findings.Add(new($"services.{service.Key}",
                 $"the service {foreign[first.Name].First()} also has the name {first.Name} on the reverse proxy's network. This project's "
                 + "own comes first, but only while it has a task. To rule the other out, add at the top level: x-isolate-routes: true",
-                IsRefusal: false);
+                IsRefusal: false));
         }
+        return findings;
     }
 
     private static void SearchFirstIn(ServiceSpec service, ContainerSpec container, List<string> networks)
