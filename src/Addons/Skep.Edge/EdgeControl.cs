@@ -30,7 +30,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
     private readonly ServiceEvents _events = new(api);
     private readonly StartingEdges _edges = new(api);
     private readonly TaskDirectory _tasks = new(api, TimeProvider.System);
-    private readonly RouteProber _prober = new(api, TimeProvider.System);
+    private readonly RouteProber _prober = new(api, ProbeToken.Of(key), TimeProvider.System);
     private volatile Dictionary<string, string> _serviceIds = [];
     private RouteTable _routes = RouteTable.Empty;
     private volatile StoredCertificates _stored = new([], [], []);

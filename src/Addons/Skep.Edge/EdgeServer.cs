@@ -39,6 +39,8 @@ public sealed class EdgeServer : IAsyncDisposable
     private readonly CancellationTokenSource _closing = new();
     private readonly TaskConnections _connections = new(TimeProvider.System);
     private readonly Drain _drain = new();
+    private readonly MemoryGuard _memory = new();
+    private readonly byte[] _key;
     private readonly KnownRoutes _known;
     private readonly TaskAddresses _tasks;
     private readonly TaskForwarder _forwarder;
@@ -51,6 +53,7 @@ public sealed class EdgeServer : IAsyncDisposable
     /// <param name="metrics">Counts requests; null if nobody wants to know.</param>
     public EdgeServer(int httpPort, int httpsPort, byte[] key, Uri control, Action<string> say, Func<string, Task<IPAddress[]>>? resolve = null, RequestMetrics? metrics = null)
     {
+        _key = key;
         _known = new KnownRoutes(key, control, say) { OnSettings = settings => metrics?.Configure(settings) };
         var builder = WebServer.CreateBuilder(s_shutdown.Closed, kestrel =>
         {
@@ -67,6 +70,7 @@ public sealed class EdgeServer : IAsyncDisposable
         {
             Sites = new(_known.PlacesAsync, _known.IsShadowed, TimeProvider.System),
             OnGone = _connections.NoteGone,
+            OnBack = _connections.NoteBack,
         };
         var errors = new UpstreamMetrics(say, TimeProvider.System);
         metrics?.Errors = errors;
@@ -84,6 +88,9 @@ public sealed class EdgeServer : IAsyncDisposable
     /// <summary>The ID of this edge's node, by which the controller finds its site.</summary>
     public string? Node { init => _known.Node = value; }
 
+    /// <inheritdoc cref="MemoryGuard.MaxHeapBytes"/>
+    internal long MaxHeapBytes { set => _memory.MaxHeapBytes = value; }
+
     /// <summary>Makes a process that does nothing else answer more requests with the same CPU. For its very beginning.</summary>
     public static void PrepareProcess() => Environment.SetEnvironmentVariable(InlineCompletions, "1");
 
@@ -97,10 +104,10 @@ public sealed class EdgeServer : IAsyncDisposable
     }
 
     /// <summary>Connects to some tasks of a route.</summary>
-    /// <returns>The cause of a failure; empty if all accept; null if there is no such route.</returns>
-    public async Task<string?> ProbeAsync(string service, int port, CancellationToken cancellation)
+    /// <returns>The cause of a failure; empty if all accept; null if there is no such route, or the token is wrong.</returns>
+    public async Task<string?> ProbeAsync(string token, string service, int port, CancellationToken cancellation)
     {
-        if (!_known.Routes.Routes.Any(route => route.Service == service && route.Port == port))
+        if (!ProbeToken.IsValid(_key, token) || !_known.Routes.Routes.Any(route => route.Service == service && route.Port == port))
             return null;
         var tasks = (await _tasks.OfAsync(service)).Take(MaxProbedTasks).ToList();
         try
@@ -151,6 +158,7 @@ public sealed class EdgeServer : IAsyncDisposable
             listen.Protocols = protocols;
             listen.Use(next => ProxyProtocol.Accept(next, () => _known.Proxies));
             listen.Use(shares.Limit);
+            listen.Use(_memory.Watch);
         }
         kestrel.ListenAnyIP(httpPort, listen => Admit(listen, HttpProtocols.Http1));
         kestrel.ListenAnyIP(httpsPort, listen =>

@@ -33,8 +33,8 @@ public sealed class RequestMetrics(AccessLog? log)
         var text = path.Split('/') switch
         {
             ["", "metrics"] => Export(),
-            ["", "probe", var service, var number] when int.TryParse(number, CultureInfo.InvariantCulture, out var taskPort) =>
-                await edge.ProbeAsync(service, taskPort, cancellation),
+            ["", "probe", var token, var service, var number] when int.TryParse(number, CultureInfo.InvariantCulture, out var taskPort) =>
+                await edge.ProbeAsync(token, service, taskPort, cancellation),
             _ => null,
         };
         return text is null ? null : (MetricsText.Type, Encoding.UTF8.GetBytes(text));

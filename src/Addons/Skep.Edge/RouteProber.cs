@@ -4,7 +4,7 @@ using Skep.Routes;
 namespace Skep.Edge;
 
 /// <summary>Lets an edge connect to the tasks of each route, and stores the failures where every API client sees them.</summary>
-internal sealed class RouteProber(DockerApi api, TimeProvider time) : IDisposable
+internal sealed class RouteProber(DockerApi api, string token, TimeProvider time) : IDisposable
 {
     private const int MaxAtOnce = 16;
     private const int MaxStoredFailures = 500;
@@ -64,7 +64,8 @@ internal sealed class RouteProber(DockerApi api, TimeProvider time) : IDisposabl
     };
 
     private Task<string> AskAsync(IPAddress edge, Target target, CancellationToken cancellation) =>
-        _http.GetStringAsync(new Uri($"http://{new IPEndPoint(edge, RequestMetrics.Port)}/probe/{target.Service}/{target.Port}"), cancellation);
+        _http.GetStringAsync(new Uri($"http://{new IPEndPoint(edge, RequestMetrics.Port)}/probe/{token}/{target.Service}/{target.Port}"),
+            cancellation);
 
     private void Note(Target target, string cause)
     {

@@ -19,15 +19,7 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RecordsLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CopyLimit = TimeSpan.FromMinutes(30);
-
-    /// <summary>Linux' own numbers.</summary>
-    private const int TcpProtocol = 6;
-
-    /// <inheritdoc cref="TcpProtocol"/>
-    private const int TcpUserTimeout = 18;
-
-    /// <summary>In milliseconds.</summary>
-    private const int LostAfter = 10_000;
+    private static readonly TimeSpan LostAfter = TimeSpan.FromSeconds(10);
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly HttpClient _client = new(new SocketsHttpHandler { ConnectTimeout = ConnectLimit, PooledConnectionLifetime = Pause, ConnectCallback = ConnectAsync })
@@ -207,7 +199,7 @@ internal sealed class StorePeers(Func<CancellationToken, Task<IReadOnlyList<Uri>
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
             // Without this, what was sent to it is repeated for a quarter of an hour.
-            socket.SetRawSocketOption(TcpProtocol, TcpUserTimeout, BitConverter.GetBytes(LostAfter));
+            socket.SetUserTimeout(LostAfter);
             await socket.ConnectAsync(context.DnsEndPoint, cancellation);
             return new NetworkStream(socket, ownsSocket: true);
         }

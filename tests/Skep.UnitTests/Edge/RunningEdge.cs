@@ -36,9 +36,15 @@ public sealed class RunningEdge : IAsyncLifetime
     /// <summary>Trusts the application's certificate.</summary>
     public X509Certificate2 Certificate { get; } = Create();
 
+    internal EdgeServer Server => _edge!;
+
+    internal string ProbeToken => Skep.Edge.ProbeToken.Of(_key);
+
+    internal int ApplicationPort { get; } = TestPort.Take();
+
     public async ValueTask InitializeAsync()
     {
-        var (control, application, grpc) = (TestPort.Take(), TestPort.Take(), TestPort.Take());
+        var (control, application, grpc) = (TestPort.Take(), ApplicationPort, TestPort.Take());
         var pem = Certificate.ExportCertificatePem() + "\n" + Certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
         var news = new EdgeNews("1", [new RoutedService("web", new() { ["skep.ports"] = $"{Name}:{application}/http secure.{Name}:{application}/https grpc.{Name}:{grpc}/https" })],
             [.. new[] { $"secure.{Name}", $"grpc.{Name}" }.Select(host => new SealedCertificate(host, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1), SealedCertificate.Seal(_key, pem)))]);

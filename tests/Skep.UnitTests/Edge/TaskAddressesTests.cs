@@ -60,6 +60,29 @@ public sealed class TaskAddressesTests
         Assert.Equal([new IPAddress(1)], gone);
     }
 
+    [Fact]
+    public async Task A_connection_gets_its_long_timeout_back_when_dns_answers_again()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var connections = new TaskConnections(_time);
+        var tasks = new TaskAddresses(ResolveAsync, _time) { OnGone = connections.NoteGone, OnBack = connections.NoteBack };
+        await using var stream = (NetworkStream)await connections.OpenAsync((IPEndPoint)listener.LocalEndpoint, CancellationToken.None);
+        async Task<int> TimeoutAfterAsync(Func<IPAddress[]> dns)
+        {
+            _dns = dns;
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await tasks.OfAsync("web");
+            var userTimeout = new byte[4];
+            stream.Socket.GetRawSocketOption(optionLevel: 6, optionName: 18, userTimeout);
+            return BitConverter.ToInt32(userTimeout);
+        }
+
+        Assert.Equal(120_000, await TimeoutAfterAsync(() => [IPAddress.Loopback]));
+        Assert.Equal(3_000, await TimeoutAfterAsync(() => throw new SocketException((int)SocketError.TryAgain)));
+        Assert.Equal(120_000, await TimeoutAfterAsync(() => [IPAddress.Loopback]));
+    }
+
     private static async Task<IReadOnlyList<long>> FirstOf(TaskAddresses tasks, int times)
     {
         var first = new List<long>();

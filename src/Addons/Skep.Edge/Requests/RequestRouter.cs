@@ -12,6 +12,7 @@ internal sealed class RequestRouter(KnownRoutes known, RouteSteps steps, TaskFor
     {
         var began = Stopwatch.GetTimestamp();
         using var open = drain.Enter(http);
+        using var active = MemoryGuard.Enter(http);
         ForwardedHeaders.Apply(http, known.Proxies);
         var target = RequestTarget.Parse(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
         if (IsHealthCheck(http.Request, target))

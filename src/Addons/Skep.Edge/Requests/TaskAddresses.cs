@@ -28,6 +28,9 @@ internal sealed class TaskAddresses(Func<string, Task<IPAddress[]>> resolve, Tim
     /// <summary>Gets the addresses that DNS no longer confirms.</summary>
     public Action<IReadOnlySet<IPAddress>> OnGone { get; init; } = _ => { };
 
+    /// <summary>Gets the addresses of a service when DNS answers again after a failure.</summary>
+    public Action<IReadOnlySet<IPAddress>> OnBack { get; init; } = _ => { };
+
     /// <summary>The addresses of a service's tasks, those in this site first. Each call begins with another one.</summary>
     public async ValueTask<IEnumerable<IPAddress>> OfAsync(string name)
     {
@@ -81,7 +84,8 @@ internal sealed class TaskAddresses(Func<string, Task<IPAddress[]>> resolve, Tim
 
     private async Task LookAsync(string name, Service service)
     {
-        var former = service.Resolved;
+        var (former, hadFailed) = (service.Resolved, service.HasFailed);
+        service.HasFailed = false;
         try
         {
             // DNS shuffles its answers, which would spoil the turns.
@@ -90,12 +94,14 @@ internal sealed class TaskAddresses(Func<string, Task<IPAddress[]>> resolve, Tim
         catch (SocketException e)
         {
             // A DNS that is away says nothing of the tasks.
-            if (e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData)
-                service.Resolved = [];
-            // An engine forwards a name without tasks to the host's DNS servers, which may be unreachable.
-            else
-                OnGone(former.ToHashSet());
+            service.HasFailed = e.SocketErrorCode is not (SocketError.HostNotFound or SocketError.NoData);
+            service.Resolved = service.HasFailed ? former : [];
         }
+        // An engine forwards a name without tasks to the host's DNS servers, which may be unreachable.
+        if (service.HasFailed)
+            OnGone(former.ToHashSet());
+        else if (hadFailed)
+            OnBack(service.Resolved.ToHashSet());
         service.Tasks = Sites?.Sort(name, service.Resolved) ?? new([], service.Resolved);
         service.AnsweredAt = time.GetTimestamp();
         if (former.Except(service.Resolved).ToHashSet() is { Count: > 0 } gone)
@@ -112,6 +118,9 @@ internal sealed class TaskAddresses(Func<string, Task<IPAddress[]>> resolve, Tim
         public IPAddress[] Resolved { get; set; } = [];
 
         public SiteTasks Tasks { get; set; } = new([], []);
+
+        /// <summary>Whether the last lookup got no answer.</summary>
+        public bool HasFailed { get; set; }
 
         /// <summary>A timestamp; 0 before the first answer.</summary>
         public long AnsweredAt { get; set; }

@@ -7,9 +7,10 @@ namespace Skep.Edge.Requests;
 /// <summary>Opens connections to tasks, and sees that those to a lost node end.</summary>
 internal sealed class TaskConnections(TimeProvider time)
 {
-    // TCP_USER_TIMEOUT of tcp(7).
-    private const int TcpLevel = 6;
-    private const int UserTimeoutOption = 18;
+    /// <summary>The timeout also ends a connection whose application reads nothing, so it is long.</summary>
+    private static readonly Timeouts s_listed = new(ProbeSeconds: 15, TimeSpan.FromMinutes(2));
+
+    private static readonly Timeouts s_gone = new(ProbeSeconds: 1, TimeSpan.FromSeconds(3));
 
     /// <summary>A task that has just gone does not even refuse.</summary>
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
@@ -46,8 +47,7 @@ internal sealed class TaskConnections(TimeProvider time)
         try
         {
             await socket.ConnectAsync(task, limit.Token);
-            // This timeout also ends a connection whose application reads nothing, so it is long.
-            SetTimeouts(socket, probeSeconds: 15, timeoutSeconds: 120);
+            s_listed.Apply(socket);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
@@ -74,13 +74,17 @@ internal sealed class TaskConnections(TimeProvider time)
     public HashSet<IPAddress> Connected() => [.. _open.Select(open => open.Value)];
 
     /// <summary>These tasks have left DNS. One that is shutting down may finish its requests, as long as its node answers.</summary>
-    public void NoteGone(IReadOnlySet<IPAddress> tasks)
+    public void NoteGone(IReadOnlySet<IPAddress> tasks) => SetTimeouts(tasks, s_gone);
+
+    public void NoteBack(IReadOnlySet<IPAddress> tasks) => SetTimeouts(tasks, s_listed);
+
+    private void SetTimeouts(IReadOnlySet<IPAddress> tasks, Timeouts timeouts)
     {
         foreach (var (stream, _) in _open.Where(open => tasks.Contains(open.Value)))
         {
             try
             {
-                SetTimeouts(stream.Socket, probeSeconds: 1, timeoutSeconds: 3);
+                timeouts.Apply(stream.Socket);
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
@@ -89,12 +93,15 @@ internal sealed class TaskConnections(TimeProvider time)
         }
     }
 
-    private static void SetTimeouts(Socket socket, int probeSeconds, int timeoutSeconds)
+    private sealed record Timeouts(int ProbeSeconds, TimeSpan Unacknowledged)
     {
-        socket.SetRawSocketOption(TcpLevel, UserTimeoutOption, BitConverter.GetBytes(timeoutSeconds * 1000));
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, probeSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, probeSeconds);
+        public void Apply(Socket socket)
+        {
+            socket.SetUserTimeout(Unacknowledged);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, ProbeSeconds);
+        }
     }
 
     private sealed class TaskStream(Socket socket, ConcurrentDictionary<TaskStream, IPAddress> open) : NetworkStream(socket, ownsSocket: true)

@@ -1,0 +1,52 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+
+namespace Skep.Edge.Requests;
+
+/// <summary>
+/// Closes connections that have no open request while memory is short. Each may hold megabytes of a request head that
+/// its client never finishes.
+/// </summary>
+internal sealed class MemoryGuard
+{
+    /// <summary>The heap size from which memory is short. By default, half of what the container allows.</summary>
+    public long MaxHeapBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
+
+    /// <summary>Keeps the request's connection open until the result is disposed.</summary>
+    public static Activity? Enter(HttpContext http) => ((Activity?)http.Features[typeof(Activity)])?.Enter();
+
+    public ConnectionDelegate Watch(ConnectionDelegate next) => connection =>
+    {
+        var activity = new Activity();
+        connection.Features.Set(activity);
+        // Kestrel's heartbeat comes once a second.
+        connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(_ =>
+        {
+            if (activity.WasIdle() && GC.GetTotalMemory(forceFullCollection: false) > MaxHeapBytes)
+                connection.Abort();
+        }, activity);
+        return next(connection);
+    };
+
+    internal sealed class Activity : IDisposable
+    {
+        private int _open;
+        private int _wasActive = 1;
+
+        public Activity Enter()
+        {
+            Interlocked.Increment(ref _open);
+            return this;
+        }
+
+        public void Dispose()
+        {
+            Volatile.Write(ref _wasActive, 1);
+            Interlocked.Decrement(ref _open);
+        }
+
+        /// <summary>Whether no request was open since the last call.</summary>
+        public bool WasIdle() => Volatile.Read(ref _open) == 0 && Interlocked.Exchange(ref _wasActive, 0) == 0;
+    }
+}
