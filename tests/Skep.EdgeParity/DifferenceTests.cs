@@ -28,7 +28,7 @@ public sealed class DifferenceTests : IAsyncLifetime
             (new($"/?q={Message.Utf8("ä")}"), 400),
             (new("/a%00b"), 400),
             (new() { Method = "POST", Version = "HTTP/1.0" }, 400),
-            (new("/", "Connection: Upgrade", "Upgrade: tcp") { Method = "POST", Body = "{}" }, 200),
+            (new("/", "Connection: Upgrade", "Upgrade: h2c") { Method = "POST", Body = "{}" }, 200),
             (new("/", "Connection: Upgrade", "Upgrade: websocket"), 200),
             (new() { Response = "200 OK\nTransfer-Encoding: chunked\nTrailer: X-Sum\n\n2\r\nok\r\n0\r\nX-Sum: 1\r\n\r\n" }, 200),
             (new() { Response = "205 Reset Content\nContent-Length: 2\n\nok" }, 205),

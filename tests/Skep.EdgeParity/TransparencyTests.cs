@@ -133,7 +133,36 @@ public sealed class TransparencyTests : IAsyncLifetime
            },
         new("/", "Connection: keep-alive, Upgrade", "Upgrade: tcp") { IsHttp1Only = true },
         new("/", "Upgrade: tcp") { IsHttp1Only = true },
+        new("/", "Connection: Upgrade", "Upgrade: tcp") { Method = "POST", Body = "{}", IsHttp1Only = true },
     ]);
+
+    [Theory]
+    [InlineData(null, "Content-Length: 2\r\n\r\n{}")]
+    [InlineData("plain.test", "Content-Length: 2\r\n\r\n{}")]
+    [InlineData("plain.test", "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n")]
+    public async Task A_request_with_a_body_is_upgraded_until_the_backend_closes(string? serverName, string body)
+    {
+        foreach (var proxy in new Proxy[] { _cluster.Traefik, _cluster.Edge })
+        {
+            var script = _cluster.Backend.Expect(async (backend, request) =>
+            {
+                await backend.WriteAsync("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+                await backend.WriteAsync($"{request.Body} {await backend.ReadLineAsync()}");
+                return false;
+            });
+            using var client = await RawConnection.ConnectAsync(serverName is null ? proxy.HttpPort : proxy.HttpsPort, serverName);
+            await client.WriteAsync("POST /exec HTTP/1.1\r\nHost: plain.test\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n"
+                + $"{Backend.IdHeader}: {script.Id}\r\n{body}");
+            var head = await client.ReadHeadAsync();
+            Assert.Equal((101, "tcp"), (head!.Status, head["Upgrade"]));
+
+            await client.WriteAsync("GET / HTTP/1.1\n");
+
+            // Go gives the 101 for a POST a length of 0.
+            var rest = client.ReadBodyAsync(head with { Headers = [] }, endsWithConnection: true);
+            Assert.Equal("{} GET / HTTP/1.1", (await rest.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken)).Body);
+        }
+    }
 
     [Theory]
     [InlineData("Content-Type: text/event-stream\r\nTransfer-Encoding: chunked", "2\r\nok\r\n0\r\n\r\n")]

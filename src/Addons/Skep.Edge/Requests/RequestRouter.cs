@@ -11,6 +11,7 @@ internal sealed class RequestRouter(KnownRoutes known, RouteSteps steps, TaskFor
     public async Task AnswerAsync(HttpContext http)
     {
         var began = Stopwatch.GetTimestamp();
+        UpgradeAfterBody.Offer(http);
         using var open = drain.Enter(http);
         using var active = MemoryGuard.Enter(http);
         ForwardedHeaders.Apply(http, known.Proxies);
