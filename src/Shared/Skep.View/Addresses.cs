@@ -138,6 +138,9 @@ public sealed partial class Addresses
         var cause = order?.Failure.TrimEnd('.') ?? "";
         if (certificate is null)
             return name.StartsWith("*.", StringComparison.Ordinal) ? new(name, Standing.NeedsDns, cause, _now, _now) : cause.Length > 0 ? new(name, Standing.Missing, cause, _now, order!.Since) : null;
+        // A renewal has weeks to succeed. An order before it is due was asked for, or is for another CA.
+        if (cause.Length > 0 && _now < certificate.RenewedAt)
+            return new(name, Standing.NotReplaced, cause, certificate.Until, order!.Since);
         return _now < certificate.LateAt ? null
             : new(name, certificate.Until <= _now ? Standing.Ended : _now - certificate.LateAt > (certificate.Until - certificate.LateAt) / 2 ? Standing.EndsVerySoon : Standing.EndsSoon,
                 cause.Length > 0 || certificate.By != KeptCertificate.Own ? cause : KeptCertificate.Own, certificate.Until, order?.Since ?? _now);
@@ -157,6 +160,9 @@ public sealed partial class Addresses
         if (standing == Standing.Missing)
             return About(service, "warning",
                 $"{names} {(isOne ? "has" : "have")} no certificate, so HTTPS does not work: {cause}.", retry) with
+            { Since = since, Cause = $"certificate {findings[0].Name}" };
+        if (standing == Standing.NotReplaced)
+            return About(service, "warning", $"A new certificate for {names} cannot be obtained, so the old one stays in use: {cause}.", retry) with
             { Since = since, Cause = $"certificate {findings[0].Name}" };
         var end = standing == Standing.Ended ? isOne ? "has expired" : "have expired" : $"{(isOne ? "expires" : "expire")} in {Remaining(findings.Min(finding => finding.Until) - _now)}";
         var why = cause switch
@@ -195,6 +201,7 @@ public sealed partial class Addresses
     {
         Missing,
         NeedsDns,
+        NotReplaced,
         EndsSoon,
         EndsVerySoon,
         Ended,

@@ -24,6 +24,14 @@ public sealed class AddressesTests
         Assert.Contains("`skep edge certificate order app.example.com`", trouble.Remedy, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_failed_order_before_the_renewal_is_reported_at_once()
+    {
+        var addresses = Of("app.example.com:8000", Certificate("app.example.com", endsIn: 60), Order("app.example.com", "unauthorized"));
+
+        Assert.Equal("A new certificate for app.example.com cannot be obtained, so the old one stays in use: unauthorized.", addresses.Rows[0].Trouble);
+    }
+
     [Theory]
     [InlineData(29, null, null)]
     [InlineData(20, "warning", "The certificate for app.example.com expires in 20 days, and renewal has been failing since 2026-12-20: connection refused.")]

@@ -29,6 +29,12 @@ internal sealed class AcmeLink(HttpClient http, ECDsa key)
         DefaultRequestHeaders = { UserAgent = { new("skep", typeof(AcmeLink).Assembly.GetName().Version?.ToString(3)) } },
     };
 
+    /// <summary>.NET's message for a failed handshake only refers to the inner exception.</summary>
+    public static string CauseOf(Exception failure) => failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
+        ? $"the TLS handshake with the CA failed: {failure.GetBaseException().Message.TrimEnd('.')}. For a private CA, "
+            + "set SSL_CERT_FILE to its root certificate when you run skep edge up or order with --dns"
+        : failure.Message;
+
     /// <summary>Ties the account's key to an account at the CA (RFC 8555, section 7.3.4).</summary>
     public AcmeSignature Bind(ExternalAccount account, Uri newAccount)
     {

@@ -21,6 +21,9 @@ public sealed record Authority(Uri Directory, string? Email = null)
     /// <summary>Whether it serves just names that all the world knows.</summary>
     public bool IsPublic => Directory.Host.EndsWith(".letsencrypt.org", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Whether it is neither Let's Encrypt nor the cluster's own CA.</summary>
+    public bool IsCustom => !IsPublic && Directory != Inside;
+
     /// <summary>Who gives the certificate of a name, as certificates say it (<see cref="KeptCertificate.By"/>).</summary>
     public string Of(string host) => Directory == Inside || (IsPublic && InternalAuthority.IsInner(host)) ? KeptCertificate.Internal : Directory.AbsoluteUri;
 }

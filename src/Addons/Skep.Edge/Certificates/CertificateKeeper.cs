@@ -66,8 +66,11 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
             var issued = present.Certificates.Where(certificate => certificate.By == authority.Directory.AbsoluteUri);
             _askingForRenewals = _renewals.RefreshAsync([.. issued], store.RenewalIdOf, cancellation);
         }
-        // Nobody wants these names any more.
-        foreach (var order in present.Orders.Where(order => !hosts.Contains(order.Order.Host)))
+        // The name has no route any more, or the former CA was chosen again.
+        bool IsObsolete(CertificateOrder order) => !hosts.Contains(order.Host) || (order is { IsForced: false, Failure.Length: > 0 }
+            && !_running.ContainsKey(order.Host) && certificates.Find(order.Host, DateTimeOffset.UtcNow) is { } certificate
+            && !IsDue(certificate, order.Host, DateTimeOffset.UtcNow));
+        foreach (var order in present.Orders.Where(order => IsObsolete(order.Order)))
             await store.RemoveAsync(order.Id, cancellation);
         foreach (var host in Due(hosts, present, certificates).Take(MostAtOnce - _running.Count))
         {
@@ -129,7 +132,7 @@ internal sealed class CertificateKeeper(CertificateStore store, HttpClient http,
         {
             _client = null;
             var next = DateTimeOffset.UtcNow + OrderPause.After(tries + 1, e as AcmeException, left);
-            var message = e is TaskCanceledException ? $"{authority.Directory.Host} timed out" : string.Concat(e.Message.Where(character => !char.IsControl(character)).Take(LongestFailure));
+            var message = e is TaskCanceledException ? $"{authority.Directory.Host} timed out" : string.Concat(AcmeLink.CauseOf(e).Where(character => !char.IsControl(character)).Take(LongestFailure));
             say($"cannot obtain a certificate for {host}: {message}. Next attempt at {next:yyyy-MM-dd HH:mm} UTC");
             await store.PutAsync(claimed, claimed.Order with { Next = next, Failure = message }, cancellation);
         }

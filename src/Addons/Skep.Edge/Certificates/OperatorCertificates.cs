@@ -35,6 +35,13 @@ public sealed class OperatorCertificates(DockerApi api)
         return true;
     }
 
+    /// <summary>Ends the pauses of all failed orders.</summary>
+    public async Task RetryAllAsync(CancellationToken cancellation)
+    {
+        foreach (var order in (await _store.ReadAsync(cancellation)).Orders.Where(order => order.Order.Failure.Length > 0))
+            await _store.ClaimAsync(order, order.Order with { Tries = 0, Next = DateTimeOffset.UnixEpoch }, cancellation);
+    }
+
     /// <summary>Lets the controller replace a certificate that is not due.</summary>
     public async Task ForceAsync(string host, CancellationToken cancellation)
     {
@@ -96,7 +103,7 @@ public sealed class OperatorCertificates(DockerApi api)
         catch (Exception e) when (e is AcmeException or HttpRequestException or FormatException
             || (e is TaskCanceledException && !cancellation.IsCancellationRequested))
         {
-            throw new CommandException($"cannot obtain the certificate: {e.Message}");
+            throw new CommandException($"cannot obtain the certificate: {AcmeLink.CauseOf(e)}");
         }
     }
 
