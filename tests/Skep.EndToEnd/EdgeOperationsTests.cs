@@ -58,6 +58,50 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         Assert.Contains("up to date", (await folder.DeployAsync(isolated)).OrFail().Out, StringComparison.Ordinal);
         await EdgeAsync("up", "--image", _image);
         Assert.Equal(edges, await EdgeTasksAsync());
+        await _cluster.Docker("stack rm wiki");
+        await EdgeAsync("up", "--image", _image, "--access-log=false");
+        Assert.Equal(edges, await EdgeTasksAsync());
+        Assert.Contains("closes ports 80 and 443", await EdgeAsync("up", "--image", "box:1", "--dry-run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_private_CA_and_its_account_binding_are_kept_and_its_failures_reported()
+    {
+        await StartAsync();
+        await CreateAsync("web", "web", "--label skep.ports=web.example.org:8000");
+        Task<CommandResult> RoutesAsync() => SkepTool.Try("-H", Socket, "edge", "routes");
+        async Task<string> CertificatesAsync() => (await _cluster.Docker("config ls -q --filter label=skep.edge.host=web.example.org")).Out;
+        var inner = await Eventually.SeeAsync("the internal CA's certificate", 40, CertificatesAsync, ids => ids.Length > 0);
+        using var authority = new TestAuthority(_cluster.Hosts.Address("h254"), _cluster.Hosts.Address("h1")) { AccountKey = new('k', 40) }.Prepare();
+        await authority.StartAsync();
+        using var folder = new ComposeFolder(_cluster);
+        folder.Write("eab", authority.AccountKey!);
+
+        await EdgeAsync("up", "--image", _image, "--authority", authority.Acme, "--eab-key-id", "kid", "--eab-key-file", $"{folder.FullName}/eab");
+        await Eventually.SeeAsync("the failure", 60, RoutesAsync, routes => routes.Out.Contains("set SSL_CERT_FILE", StringComparison.Ordinal));
+
+        await EdgeAsync(authority.Trust, "up", "--image", _image);
+        await Eventually.SeeAsync("the private CA's certificate", 45, CertificatesAsync, ids => ids.Length > 0 && ids != inner);
+        Assert.Contains("up to date", await EdgeAsync("up", "--image", _image), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_admin_isolates_a_project_in_a_namespace()
+    {
+        Assert.SkipWhen(_cluster.Unavailable is not null, _cluster.Unavailable ?? "");
+        await _cluster.NeedAsync();
+        _image = await Monitoring.LoadAgentAsync(_cluster.Hosts, "h1", "h2");
+        await SkepTool.Run("-H", Socket, "namespace", "create", "team-a", "--nodes", "h2", "--yes");
+        var inside = new Dictionary<string, string> { ["SKEP_NAMESPACE"] = "team-a" };
+        await EdgeAsync(inside, "up", "--image", _image, "--authority", "internal", "--docker-socket", Socket["unix://".Length..]);
+        using var folder = new ComposeFolder(_cluster);
+        folder.Write("compose.yaml", $"x-isolate-routes: true\n{Wiki(port: 8000, scheme: "http").Replace("==h1", "==h2", StringComparison.Ordinal)}");
+
+        (await Command.Run(SkepTool.Program, ["-H", Socket, "deploy", "--yes", "-f", $"{folder.FullName}/compose.yaml"],
+            TimeSpan.FromMinutes(4), environment: inside)).OrFail();
+
+        Assert.Equal("web", await GetAsync("wiki.test", edge: "h2"));
+        Assert.Contains("up to date", await EdgeAsync(inside, "up", "--image", _image), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -117,8 +161,10 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         await _cluster.WaitForReplicas(service, options.Contains("global", StringComparison.Ordinal) ? "2/2" : "1/1");
     }
 
-    private async Task EdgeAsync(params string[] arguments) =>
-        (await Command.Run(SkepTool.Program, ["-H", Socket, "edge", .. arguments], TimeSpan.FromMinutes(4))).OrFail();
+    private Task<string> EdgeAsync(params string[] arguments) => EdgeAsync(new Dictionary<string, string>(), arguments);
+
+    private async Task<string> EdgeAsync(IReadOnlyDictionary<string, string> environment, params string[] arguments) =>
+        (await Command.Run(SkepTool.Program, ["-H", Socket, "edge", .. arguments], TimeSpan.FromMinutes(4), environment: environment)).OrFail().Out;
 
     private async Task<string[]> EdgeTasksAsync() =>
         [.. (await _cluster.Docker("service ps -q --filter desired-state=running skep-edge_edge")).Lines.Order(StringComparer.Ordinal)];

@@ -48,7 +48,7 @@ public sealed record EdgeOptions
             DefaultCertificate = AddonStack.ArgumentOf(control, "--default-certificate"),
         },
         StoredAccount = AddonStack.ArgumentOf(control, "--eab-key-id") is { } id
-            && control?.TaskTemplate.ContainerSpec?.Secrets?.Find(secret => secret.File?.Name == AccountKeyPath) is { } key
+            && control?.TaskTemplate.ContainerSpec?.Secrets?.Find(secret => secret.File?.Name == Path.GetFileName(AccountKeyPath)) is { } key
                 ? (id, key.SecretName)
                 : null,
         Constraints = edge?.TaskTemplate.Placement?.Constraints ?? [],

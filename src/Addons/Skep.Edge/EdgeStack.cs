@@ -43,8 +43,16 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
     /// <summary>The options that it runs with, or last ran with; the defaults if it never ran.</summary>
     public async Task<EdgeOptions> OptionsAsync(CancellationToken cancellation)
     {
-        var (edges, control) = StacksOf(await NamespaceAsync(cancellation), _ => { });
-        return EdgeOptions.Of(await edges.LastSpecAsync(Edge, cancellation), await control.LastSpecAsync(Control, cancellation));
+        var space = await NamespaceAsync(cancellation);
+        var (edges, control) = StacksOf(space, _ => { });
+        var controller = await control.LastSpecAsync(Control, cancellation);
+        var roots = controller?.TaskTemplate.ContainerSpec?.Configs?.Find(config => config.File?.Name == RootsPath) is { } file
+            ? await (space.Length == 0 ? api : cluster!).FindAsync<Types.Config>($"/configs/{file.ConfigName}", cancellation)
+            : null;
+        return EdgeOptions.Of(await edges.LastSpecAsync(Edge, cancellation), controller) with
+        {
+            Roots = roots?.Spec.Data is { } pem ? Encoding.UTF8.GetString(pem) : null,
+        };
     }
 
     /// <returns>The plan of the edges, and for a namespace also that of their controller.</returns>
@@ -72,7 +80,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         edges.AddKey(KeyName, SealedCertificate.NewKey());
         control.AddService(Control,
             ControlSpec(image, options, space, options.Roots is null ? null : control.AddConfig(RootsPath, options.Roots)));
-        edges.AddService(Edge, EdgeSpec(image, options, space, await networks.IsolatedAsync(cancellation)));
+        edges.AddService(Edge, EdgeSpec(image, options, space, await networks.IsolatedAsync(image.Name, cancellation)));
 
         // A team could read the registry's credentials. Its nodes get the image over ssh.
         var deploying = edges.DeployAsync(space.Length > 0 ? null : image.Credentials, isDryRun, cancellation);

@@ -40,12 +40,14 @@ public sealed class ServiceNetworks(DockerApi api)
         SubnetsAsync([EdgeNames.Network, EdgeNames.Control], SharedBits, cancellation);
 
     /// <summary>The networks of the isolated projects that still have a service. A rollback may need one that is not in use.</summary>
-    internal async Task<List<string>> IsolatedAsync(CancellationToken cancellation)
+    /// <param name="image">That of the edges. They leave the other networks only when a new image restarts them anyway.</param>
+    internal async Task<List<string>> IsolatedAsync(string image, CancellationToken cancellation)
     {
         var networks = (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Network)))
             .Where(network => EdgeNames.IsIsolatedNetwork(network.Name) && !network.Name.Contains('@', StringComparison.Ordinal)).ToList();
         var services = networks.Count == 0 ? [] : await api.ListAsync<Types.Service>("/services", cancellation);
-        bool IsFor(Types.NetworkResource network, Types.ServiceSpec spec) => spec.Name != EdgeNames.Edge
+        bool IsFor(Types.NetworkResource network, Types.ServiceSpec spec) =>
+            (spec.Name != EdgeNames.Edge || spec.TaskTemplate.ContainerSpec?.Image.Split('@')[0] == image.Split('@')[0])
             && (spec.TaskTemplate.Networks?.Exists(use => use.Target == network.Id) == true
                 || EdgeNames.NetworkOf(spec.Labels?.GetValueOrDefault(DockerLabels.Stack) ?? "") == network.Name);
         return [.. networks.Where(network => services.Any(service => IsFor(network, service.Spec)))

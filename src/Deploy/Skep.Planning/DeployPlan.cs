@@ -49,6 +49,9 @@ public sealed record DeployPlan
     /// <summary>The project's own network to the reverse proxy, if the edges must restart to join it.</summary>
     public string? IsolatedNetwork { get; init; }
 
+    /// <summary>Whether the reverse proxy runs already.</summary>
+    public bool HasEdges { get; init; }
+
     /// <summary>Managers that skep had drained, and that take tasks again.</summary>
     public IReadOnlyList<NodeTraits> Managers { get; init; } = [];
 

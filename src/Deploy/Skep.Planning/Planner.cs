@@ -55,6 +55,7 @@ public static class Planner
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
             IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),
+            HasEdges = cluster.Others.Any(service => service.Spec.Name == Routes.EdgeNames.Edge),
             Managers = NeededManagers(steps, startsEdges, cluster),
             Adopted = adopted,
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current

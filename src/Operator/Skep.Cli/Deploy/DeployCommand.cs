@@ -186,7 +186,7 @@ internal sealed class DeployCommand
                 await translator.PrepareAsync(plan, cancellation);
                 // Compose may have the ports that the reverse proxy needs.
                 await takeover.StopAsync(plan, cancellation);
-                await _edges.RunAsync(api, store, arguments, plan, output, cancellation);
+                await _edges.RunAsync(api, host, store, arguments, plan, output, cancellation);
             },
         };
         try

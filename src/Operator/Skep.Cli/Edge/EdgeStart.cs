@@ -33,19 +33,25 @@ internal sealed class EdgeStart
         if (plan.StartsEdges)
             yield return $"start   {EdgeStack.Name}  reverse proxy on ports 80 and 443 of every node, with certificates from "
                 + $"{(authority == Authority.Inside ? "the cluster's internal CA" : $"{authority.Host}, whose terms of service you accept")}";
-        if (plan.IsolatedNetwork is { } network)
+        if (plan is { IsolatedNetwork: { } network, HasEdges: true })
             yield return $"restart {Routes.EdgeNames.Edge}  to join {network}. This closes ports 80 and 443 for some seconds, one node at a time";
     }
 
-    public async Task RunAsync(DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)
+    public async Task RunAsync(
+        DockerApi api, string? host, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)
     {
-        if (plan is { StartsEdges: false, IsolatedNetwork: null })
-            return;
-        await new EdgeStack(api).NamespaceAsync(cancellation);
         if (plan.StartsEdges)
+        {
+            await new EdgeStack(api).NamespaceAsync(cancellation);
             await StartAsync(api, store, arguments, output, cancellation);
-        if (plan.IsolatedNetwork is { } network)
-            await new ServiceNetworks(api).AttachAsync(network, output.WriteLine, cancellation);
+        }
+        if (plan.IsolatedNetwork is not { } network)
+            return;
+        using var cluster = DockerApi.Connect(host, leavesNamespace: true);
+        if (await cluster.NamespaceAsync(cancellation) is { Length: > 0 } space)
+            throw new CommandException("x-isolate-routes changes the namespace's reverse proxy, so an admin must make the "
+                + $"first such deployment: SKEP_NAMESPACE={space} skep deploy");
+        await new ServiceNetworks(api).AttachAsync(network, output.WriteLine, cancellation);
     }
 
     /// <summary>The project is deployed by now, so a failure here is only a warning.</summary>

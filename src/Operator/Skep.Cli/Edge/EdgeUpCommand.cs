@@ -6,6 +6,7 @@ using Skep.Client;
 using Skep.Edge;
 using Skep.Edge.Certificates;
 using Skep.Images;
+using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Edge;
 
@@ -27,7 +28,8 @@ internal static class EdgeUpCommand
         var (account, proxy) = (new ExternalAccountOptions(), new ProxyOptions());
         var command = new Command("up", """
             Start, reconfigure or upgrade the reverse proxy, and wait until it runs. Options that you leave out keep their
-            values. By running it, you accept the CA's terms of service.
+            values, except --image: without it, the proxy is upgraded to this skep's version. By running it, you accept
+            the CA's terms of service.
             """) { image, authority.Directory, authority.IsStaging, authority.Email, account.KeyId, account.KeyFile, constraints, socket, dryRun, json };
         proxy.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
@@ -39,11 +41,13 @@ internal static class EdgeUpCommand
             var edges = new EdgeStack(api, cluster);
             var former = await edges.OptionsAsync(cancellation);
             var directory = (arguments.IsGiven(authority.Directory) || arguments.IsGiven(authority.IsStaging) ? given : former.Authority).Directory;
+            var isSameCa = directory == former.Authority.Directory;
             var options = new EdgeOptions
             {
                 Authority = new(directory, (arguments.IsGiven(authority.Email) ? given : former.Authority).Email) { Account = account.Of(arguments) },
-                StoredAccount = directory == former.Authority.Directory ? former.StoredAccount : null,
-                Roots = TrustedAuthorities.Read(),
+                StoredAccount = isSameCa ? former.StoredAccount : null,
+                // A colleague's machine may not trust a private CA.
+                Roots = CertificateBundle.Merge(isSameCa && former.Authority.IsCustom ? former.Roots : null, TrustedAuthorities.Read()),
                 Socket = arguments.GetValue(socket) ?? former.Socket,
                 Settings = proxy.Of(arguments, former.Settings),
                 Constraints = arguments.IsGiven(constraints)
@@ -55,6 +59,8 @@ internal static class EdgeUpCommand
             var store = new StoreService(cluster, arguments.GetValue(host), output.WriteLine);
             var program = await store.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun);
             var plans = await edges.UpAsync(program, options, isDryRun, output.WriteLine, cancellation);
+            if (!isDryRun && (options.Authority != former.Authority || options.Roots != former.Roots))
+                await new OperatorCertificates(api).RetryAllAsync(cancellation);
             if (isDryRun)
                 Confirmation.ReportDryRun();
             else
