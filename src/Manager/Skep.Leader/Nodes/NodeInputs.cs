@@ -82,8 +82,10 @@ internal static class NodeInputs
             || session.SessionId != held.SessionId || node.Status?.State == Wire.NodeStatus.Types.State.Ready)
             return;
         // The node's manager asks again later. If the node became READY now, it would be doubted again at once.
-        if (SessionHolder.Of(turn.State, session) is not { } holder || !SessionHolder.Lives(holder))
-            throw new ControlException(ControlError.Unavailable, $"the manager that holds the session of node {held.NodeId} is not reachable for the leader");
+        if (SessionHolder.Of(turn.State, session) is not { IsMember: true } holder)
+            throw new ControlException(ControlError.Unavailable, $"the manager that holds the session of node {held.NodeId} is not a member");
+        // The report shows that it lives. One that keeps stalling may be silent again before Raft has noticed that.
+        ManagerInputs.SetReachability(turn, new(holder.Id, IsReachable: true));
         turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = held.NodeId, State = Wire.NodeStatus.Types.State.Ready } });
         if (node.Status?.State == Wire.NodeStatus.Types.State.Down)
             ReturningTasks.Keep(turn, held.NodeId);

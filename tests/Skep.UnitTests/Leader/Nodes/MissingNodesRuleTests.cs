@@ -78,13 +78,28 @@ public sealed class MissingNodesRuleTests
     {
         var session = _harness.Arrive("there", "other-run");
         SetUnreachable("other", true);
-        var early = Assert.Throws<ControlException>(() => _harness.Call(new NodeHeld("there", session)));
-        Assert.Equal(ControlError.Unavailable, early.Error);
         SetUnreachable("other", false);
         Assert.Equal(NodeState.Unknown, StateOf("there"));
         _harness.Call(new NodeHeld("there", session));
         _harness.Advance(TimeSpan.FromMinutes(5));
         Assert.Equal(NodeState.Ready, StateOf("there"));
+    }
+
+    [Fact]
+    public void A_manager_that_keeps_stalling_keeps_its_nodes_until_it_stays_silent()
+    {
+        var session = _harness.Arrive("there", "other-run");
+        for (var stall = 0; stall < 200; stall++)
+        {
+            SetUnreachable("other", true);
+            _harness.Advance(TimeSpan.FromSeconds(6));
+            Assert.Equal(NodeState.Unknown, StateOf("there"));
+            _harness.Call(new NodeHeld("there", session));
+            Assert.Equal(NodeState.Ready, StateOf("there"));
+        }
+        SetUnreachable("other", true);
+        _harness.Advance(TimeSpan.FromSeconds(31));
+        Assert.Equal(NodeState.Down, StateOf("there"));
     }
 
     [Fact]
