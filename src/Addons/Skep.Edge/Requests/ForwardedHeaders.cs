@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Net;
+using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
@@ -21,7 +22,7 @@ internal static class ForwardedHeaders
         For, Proto, Host, Port, Server, RealIp, "Forwarded", "X-Forwarded-Prefix", "X-Forwarded-Uri", "X-Forwarded-Method",
         "X-Forwarded-Tls-Client-Cert", "X-Forwarded-Tls-Client-Cert-Info");
 
-    /// <summary>Afterwards, the request's remote address and scheme are the client's.</summary>
+    /// <summary>Removes what the peer may not say. Afterwards, the request's remote address and scheme are the client's.</summary>
     public static void Apply(HttpContext http, TrustedProxies proxies)
     {
         var (request, headers) = (http.Request, http.Request.Headers);
@@ -29,25 +30,29 @@ internal static class ForwardedHeaders
         var isTrusted = proxies.Trusts(peer);
         RemoveHopByHop(headers);
         RemoveForged(headers, isTrusted);
-        var address = peer.ToString();
-        if (isTrusted)
-        {
-            var chain = ValuesOf(headers[For]);
-            http.Connection.RemoteIpAddress = proxies.ClientOf(chain, peer) ?? IPAddress.None;
-            if (ValuesOf(headers[Proto]) is [.., var scheme])
-                request.Scheme = scheme.ToUpperInvariant() is "HTTPS" or "WSS" ? "https" : "http";
-            headers[For] = string.Join(", ", [.. chain, address]);
-            headers[RealIp] = http.Connection.RemoteIpAddress.ToString();
-        }
-        else
-        {
-            (headers[For], headers[RealIp]) = (address, address);
-        }
-        (headers[Proto], headers[Server]) = (request.Scheme, s_server);
-        var host = headers.Host.ToString();
-        if (host.Length > 0)
-            headers.TryAdd(Host, host);
-        headers.TryAdd(Port, new HostString(host).Port?.ToString(CultureInfo.InvariantCulture) ?? (request.IsHttps ? "443" : "80"));
+        if (!isTrusted)
+            return;
+        var chain = ValuesOf(headers[For]);
+        http.Connection.RemoteIpAddress = proxies.ClientOf(chain, peer) ?? IPAddress.None;
+        if (ValuesOf(headers[Proto]) is [.., var scheme])
+            request.Scheme = scheme.ToUpperInvariant() is "HTTPS" or "WSS" ? "https" : "http";
+        (headers[RealIp], headers[Proto], headers[Server]) = (default, default, default);
+        Write(http, headers, static (headers, name, value) => headers.TryAdd(name, value));
+        headers[For] = string.Join(", ", [.. chain, peer.ToString()]);
+    }
+
+    /// <summary>Adds them to the client's request, for the rules and steps that read or change them.</summary>
+    public static void Ensure(HttpContext http)
+    {
+        if (!http.Request.Headers.ContainsKey(For))
+            Write(http, http.Request.Headers, static (headers, name, value) => headers[name] = value);
+    }
+
+    /// <summary>Adds them to the backend's request, which costs less than copying them there from the client's.</summary>
+    public static void Ensure(HttpContext http, HttpRequestHeaders forwarded)
+    {
+        if (!http.Request.Headers.ContainsKey(For))
+            Write(http, forwarded, static (headers, name, value) => headers.TryAddWithoutValidation(name, value));
     }
 
     public static IPAddress ClientOf(HttpContext http) => TrustedProxies.Unmapped(http.Connection.RemoteIpAddress ?? IPAddress.None);
@@ -71,6 +76,19 @@ internal static class ForwardedHeaders
 
     public static string[] ValuesOf(StringValues header) =>
         header.ToString().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static void Write<T>(HttpContext http, T headers, Action<T, string, string> add)
+    {
+        var (request, client) = (http.Request, ClientOf(http).ToString());
+        var host = request.Headers.Host.ToString();
+        add(headers, For, client);
+        add(headers, RealIp, client);
+        add(headers, Proto, request.Scheme);
+        add(headers, Server, s_server);
+        if (host.Length > 0)
+            add(headers, Host, host);
+        add(headers, Port, new HostString(host).Port?.ToString(CultureInfo.InvariantCulture) ?? (request.IsHttps ? "443" : "80"));
+    }
 
     private static void RemoveHopByHop(IHeaderDictionary headers)
     {

@@ -27,6 +27,8 @@ internal sealed class ForwardedRequest(Route route, RequestTarget target) : Http
     {
         await base.TransformRequestAsync(http, request, destinationPrefix, cancellationToken);
         request.RequestUri = new Uri(destinationPrefix + target.ToString(), s_unchanged);
+        if (route.Steps.Count == 0)
+            ForwardedHeaders.Ensure(http, request.Headers);
         var headers = http.Request.Headers;
         if (headers.UpgradeInsecureRequests is [var wish])
             request.Headers.TryAddWithoutValidation(HeaderNames.UpgradeInsecureRequests, wish);

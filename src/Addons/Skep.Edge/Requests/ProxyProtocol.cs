@@ -19,6 +19,9 @@ internal static class ProxyProtocol
 
     public static ConnectionDelegate Accept(ConnectionDelegate next, Func<TrustedProxies> proxies) => async connection =>
     {
+        // Once for all its requests: an address remembers its text.
+        if (connection.RemoteEndPoint is IPEndPoint peer)
+            connection.RemoteEndPoint = new IPEndPoint(TrustedProxies.Unmapped(peer.Address), peer.Port);
         if (!proxies().Trusts((connection.RemoteEndPoint as IPEndPoint)?.Address) || await ReadAsync(connection))
             await next(connection);
     };

@@ -44,6 +44,8 @@ internal sealed class RequestRouter(KnownRoutes known, RouteSteps steps, TaskFor
     private Task RouteAsync(HttpContext http, RequestTarget target, out Route? route)
     {
         var (request, routes) = (http.Request, known.Routes);
+        if (routes.AsksDetails)
+            ForwardedHeaders.Ensure(http);
         // HttpRequest.Host would decode xn-- names.
         var host = new HostString(request.Headers.Host.ToString()).Host;
         var head = new RequestHead(host, target.Path, ForwardedRequest.IsExtendedConnect(http) ? HttpMethods.Get : request.Method)

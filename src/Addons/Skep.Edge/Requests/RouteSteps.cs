@@ -16,6 +16,7 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, Login
     /// <param name="forward">Asks the service.</param>
     public async Task RunAsync(HttpContext http, RequestHead head, RequestTarget target, Route route, Func<HttpContext, Route, RequestTarget, Task> forward)
     {
+        ForwardedHeaders.Ensure(http);
         Compression? compress = null;
         foreach (var step in route.Steps)
         {
