@@ -49,7 +49,7 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         await CreateAsync("stack_api", "namesake", network: "name=skep-edge_services,alias=api");
         await Eventually.SeeAsync("only the service's own task", 20,
             () => Task.WhenAll(Enumerable.Range(0, 10).Select(_ => GetAsync("api.test"))), answers => answers.All(answer => answer == "foreign"));
-        Assert.Equal("namesake", await FromWikiAsync("stack_api"));
+        await Eventually.SeeAsync("the other project's service", 40, () => FromWikiAsync("stack_api"), answer => answer == "namesake");
 
         var isolated = $"x-isolate-routes: true\n{Wiki(port: 8000, scheme: "http")}";
         Assert.Contains("restart skep-edge_edge", (await folder.DeployAsync(isolated)).OrFail().Out, StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         await _cluster.NeedAsync();
         _image = await Monitoring.LoadAgentAsync(_cluster.Hosts, "h1", "h2");
         await SkepTool.Run("-H", Socket, "namespace", "create", "team-a", "--nodes", "h2", "--yes");
-        var inside = new Dictionary<string, string> { ["SKEP_NAMESPACE"] = "team-a" };
+        var inside = new Dictionary<string, string> { ["SKEP_NAMESPACE"] = "team-a", ["PATH"] = await TestPrograms.PathWithComposeAsync() };
         await EdgeAsync(inside, "up", "--image", _image, "--authority", "internal", "--docker-socket", Socket["unix://".Length..]);
         using var folder = new ComposeFolder(_cluster);
         folder.Write("compose.yaml", $"x-isolate-routes: true\n{Wiki(port: 8000, scheme: "http").Replace("==h1", "==h2", StringComparison.Ordinal)}");

@@ -43,7 +43,8 @@ public sealed class EdgeProgramsTests : IAsyncDisposable
             git() { command git -c http.curloptResolve={{Host}}:443:{{address}} -c user.name=a -c user.email=a@example.test "$@"; }
             git init -q -b größe code; echo Frühling >code/März.txt; head -c 8000000 /dev/urandom >code/large
             git -C code add .; git -C code commit -qm first
-            git -C code push -q https://team:{{Password}}@{{Host}}/team/shop größe
+            # Debian 12's libcurl 7.88 corrupts large HTTP/2 uploads, to Traefik too. The browser makes one below.
+            git -C code -c http.version=HTTP/1.1 push -q https://team:{{Password}}@{{Host}}/team/shop größe
             git clone -q -b größe https://{{Host}}/team/shop copy; cmp code/large copy/large
             export DOCKER_HOST={{_cluster.Hosts.EngineSocket("h1")}} DOCKER_CONFIG=$PWD/docker
             echo {{Password}} | docker login -u team --password-stdin {{Host}}
@@ -66,6 +67,17 @@ public sealed class EdgeProgramsTests : IAsyncDisposable
             """);
         var result = await Eventually.SeeAsync("the downloads", 30, () => page.EvaluateAsync("window.result ?? ''"), text => text.Length > 0);
         Assert.Equal("200,200,200 Frühling\n", result);
+
+        await page.EvaluateAsync($$"""
+            const sent = new Uint8Array(8e6).map(() => Math.random() * 256), blob = '/api/packages/team/generic/shop/1/blob';
+            const headers = { Authorization: `Basic ${btoa('team:{{Password}}')}` };
+            const call = (options, tries = 5) => fetch(blob, { headers, ...options })
+                .catch(error => tries > 1 ? call(options, tries - 1) : Promise.reject(error));
+            call({ method: 'PUT', body: sent }).then(() => call({})).then(response => response.bytes())
+                .then(got => window.upload = `${sent.every((byte, at) => byte === got[at])}`, error => window.upload = `${error}`);
+            ''
+            """);
+        Assert.Equal("true", await Eventually.SeeAsync("the upload", 60, () => page.EvaluateAsync("window.upload ?? ''"), text => text.Length > 0));
     }
 
     [Fact]
