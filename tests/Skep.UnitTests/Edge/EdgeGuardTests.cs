@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Skep.Edge;
@@ -24,6 +25,7 @@ public sealed class EdgeGuardTests(RunningEdge edge) : IClassFixture<RunningEdge
     public async Task When_memory_is_short_an_unfinished_head_is_dropped_and_an_upload_goes_on()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        edge.Server.MaxHeapBytes = long.MaxValue;
         using var upload = await edge.ConnectAsync();
         using var reader = new StreamReader(upload.GetStream());
         await SendAsync(upload, $"POST / HTTP/1.1\r\n{Host}Expect: 100-continue\r\nContent-Length: 1\r\n\r\n");
@@ -39,5 +41,50 @@ public sealed class EdgeGuardTests(RunningEdge edge) : IClassFixture<RunningEdge
         Assert.Equal("HTTP/1.1 200 OK", await reader.ReadLineAsync(limit.Token));
     }
 
+    [Fact]
+    public async Task When_memory_is_very_short_an_open_request_does_not_protect_an_HTTP2_connection()
+    {
+        edge.Server.MaxHeapBytes = long.MaxValue;
+        using var client = new HttpClient(new SocketsHttpHandler
+        {
+            SslOptions = { RemoteCertificateValidationCallback = (_, certificate, _, _) => edge.Certificate.Equals(certificate) },
+        });
+        using var body = new EndlessContent();
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"https://127.0.0.1:{edge.HttpsPort}/")
+        {
+            Version = HttpVersion.Version20,
+            Headers = { Host = $"secure.{RunningEdge.Name}", ExpectContinue = true },
+            Content = body,
+        };
+        var response = client.SendAsync(request);
+        await body.Started.WaitAsync(TimeSpan.FromSeconds(30));
+
+        edge.Server.MaxHeapBytes = 0;
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => response.WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
     private static async Task SendAsync(TcpClient client, string text) => await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(text));
+
+    private sealed class EndlessContent : HttpContent
+    {
+        private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task Started => _started.Task;
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            _started.SetResult();
+            return Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 1;
+            return true;
+        }
+    }
 }

@@ -6,7 +6,7 @@ namespace Skep.Edge.Requests;
 
 /// <summary>
 /// Closes connections that have no open request while memory is short. Each may hold megabytes of a request head that
-/// its client never finishes.
+/// its client never finishes. An HTTP/2 connection can do so beside an open request, so those go when it gets worse.
 /// </summary>
 internal sealed class MemoryGuard
 {
@@ -14,7 +14,8 @@ internal sealed class MemoryGuard
     public long MaxHeapBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
 
     /// <summary>Keeps the request's connection open until the result is disposed.</summary>
-    public static Activity? Enter(HttpContext http) => ((Activity?)http.Features[typeof(Activity)])?.Enter();
+    public static Activity? Enter(HttpContext http) =>
+        ((Activity?)http.Features[typeof(Activity)])?.Enter(HttpProtocol.IsHttp2(http.Request.Protocol));
 
     public ConnectionDelegate Watch(ConnectionDelegate next) => connection =>
     {
@@ -23,19 +24,24 @@ internal sealed class MemoryGuard
         // Kestrel's heartbeat comes once a second.
         connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(_ =>
         {
-            if (activity.WasIdle() && GC.GetTotalMemory(forceFullCollection: false) > MaxHeapBytes)
+            if (activity.WasIdle() ? Excess() > 0 : activity.IsHttp2 && Excess() > MaxHeapBytes / 2)
                 connection.Abort();
         }, activity);
         return next(connection);
     };
+
+    private long Excess() => GC.GetTotalMemory(forceFullCollection: false) - MaxHeapBytes;
 
     internal sealed class Activity : IDisposable
     {
         private int _open;
         private int _wasActive = 1;
 
-        public Activity Enter()
+        public bool IsHttp2 { get; private set; }
+
+        public Activity Enter(bool isHttp2)
         {
+            IsHttp2 = isHttp2;
             Interlocked.Increment(ref _open);
             return this;
         }
