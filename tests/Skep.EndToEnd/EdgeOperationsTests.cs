@@ -44,6 +44,8 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         Assert.DoesNotContain("cannot reach", right, StringComparison.Ordinal);
         Assert.Equal("own", await FromWikiAsync("api"));
         await EdgeAsync("up", "--image", _image, "--access-log", "--trusted-proxy", "192.0.2.0/24");
+        Assert.Contains("wkii.test has no certificate", await EdgeAsync("up", "--image", _image, "--default-certificate", "wkii.test"));
+        Assert.DoesNotContain("no certificate", await EdgeAsync("up", "--image", _image, "--default-certificate", "wiki.test"));
         Assert.Equal(edges, await EdgeTasksAsync());
 
         await CreateAsync("stack_api", "namesake", network: "name=skep-edge_services,alias=api");
@@ -58,6 +60,13 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         Assert.Contains("up to date", (await folder.DeployAsync(isolated)).OrFail().Out, StringComparison.Ordinal);
         await EdgeAsync("up", "--image", _image);
         Assert.Equal(edges, await EdgeTasksAsync());
+
+        // As an interrupted deployment leaves the proxy.
+        await _cluster.Docker("service update -d --force --update-monitor 15s skep-edge_edge");
+        var resumed = (await folder.DeployAsync($"x-isolate-routes: true\n{Wiki(port: 8000)}")).OrFail().Out;
+        Assert.Contains("skep-edge_edge: restarting", resumed, StringComparison.Ordinal);
+        await EdgeAsync("up", "--image", _image);
+        edges = await EdgeTasksAsync();
         await _cluster.Docker("stack rm wiki");
         await EdgeAsync("up", "--image", _image, "--access-log=false");
         Assert.Equal(edges, await EdgeTasksAsync());

@@ -24,7 +24,8 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
         var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
         if (!StockAddresses.HasEdges(services))
             return;
-        var addresses = await StockAddresses.ReadAsync(api, services, cancellation);
+        var read = await StockAddresses.ReaderAsync(api, services, cancellation);
+        var addresses = await read();
         var rows = addresses.Rows.Where(row => deployed.Contains(row.Service)).ToList();
         var probed = rows.FindAll(row => row is { Port: > 0, Wanted: > 0 });
         var version = services.Where(service => probed.Exists(row => row.ServiceId == service.ID))
@@ -36,7 +37,7 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
             ? probes.Version < version || probed.Exists(row => addresses.FailureOf(row) is not null)
             : isNewProxy;
         var began = TimeProvider.System.GetTimestamp();
-        for (var isReported = false; ; addresses = await StockAddresses.ReadAsync(api, services, cancellation))
+        for (var isReported = false; ; addresses = await read())
         {
             rows = [.. addresses.Rows.Where(row => deployed.Contains(row.Service))];
             var elapsed = TimeProvider.System.GetElapsedTime(began);

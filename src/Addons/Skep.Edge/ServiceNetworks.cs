@@ -32,7 +32,15 @@ public sealed class ServiceNetworks(DockerApi api)
             return;
         await api.UpdateAsync<Types.ServiceSpec>($"/services/{edge.ID}",
             spec => spec.TaskTemplate.Networks = [.. spec.TaskTemplate.Networks ?? [], new() { Target = id }], cancellation);
-        await AwaitRestartAsync(edge, report, cancellation);
+        await AwaitRestartAsync(edge.ID, edge.UpdateStatus, report, cancellation);
+    }
+
+    /// <summary>An interrupted deployment may have left the edges restarting. Those that have not cannot reach its project.</summary>
+    /// <exception cref="CommandException">The restart failed.</exception>
+    public async Task AwaitRestartAsync(Action<string> report, CancellationToken cancellation)
+    {
+        if (await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is { UpdateStatus.State: "updating" } edge)
+            await AwaitRestartAsync(edge.ID, former: null, report, cancellation);
     }
 
     /// <summary>The subnets of the two networks that every edge has.</summary>
@@ -77,13 +85,13 @@ public sealed class ServiceNetworks(DockerApi api)
         });
     }
 
-    private async Task AwaitRestartAsync(Types.Service before, Action<string> report, CancellationToken cancellation)
+    private async Task AwaitRestartAsync(string id, Types.UpdateStatus? former, Action<string> report, CancellationToken cancellation)
     {
         var began = TimeProvider.System.GetTimestamp();
         for (var nextReport = TimeSpan.Zero; ; await Task.Delay(s_poll, cancellation))
         {
-            var status = (await api.ReadAsync<Types.Service>($"/services/{before.ID}", cancellation)).UpdateStatus;
-            var state = Equals(status?.StartedAt, before.UpdateStatus?.StartedAt) ? null : status?.State;
+            var status = (await api.ReadAsync<Types.Service>($"/services/{id}", cancellation)).UpdateStatus;
+            var state = Equals(status?.StartedAt, former?.StartedAt) ? null : status?.State;
             var elapsed = TimeProvider.System.GetElapsedTime(began);
             if (state == "completed")
                 return;

@@ -1,3 +1,5 @@
+using Skep.Volumes.Storage;
+
 namespace Skep.Cli;
 
 /// <summary>The CAs that this machine trusts. Skep's services get them, so that private CAs work there too.</summary>
@@ -13,6 +15,6 @@ internal static class TrustedAuthorities
             "/etc/pki/tls/certs/ca-bundle.crt",
             "/etc/ssl/cert.pem",
         ];
-        return bundles.FirstOrDefault(File.Exists) is { } bundle && File.ReadAllText(bundle) is { Length: > 0 } text ? text : null;
+        return bundles.FirstOrDefault(File.Exists) is { } bundle ? CertificateBundle.Merge(File.ReadAllText(bundle)) : null;
     }
 }

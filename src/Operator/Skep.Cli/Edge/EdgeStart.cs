@@ -46,7 +46,12 @@ internal sealed class EdgeStart
             await StartAsync(api, store, arguments, output, cancellation);
         }
         if (plan.IsolatedNetwork is not { } network)
+        {
+            var joined = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Spec.TaskTemplate.Networks ?? []);
+            if (joined.Any(use => Routes.EdgeNames.IsIsolatedNetwork(use.Target)))
+                await new ServiceNetworks(api).AwaitRestartAsync(output.WriteLine, cancellation);
             return;
+        }
         using var cluster = DockerApi.Connect(host, leavesNamespace: true);
         if (await cluster.NamespaceAsync(cancellation) is { Length: > 0 } space)
             throw new CommandException("x-isolate-routes changes the namespace's reverse proxy, so an admin must make the "

@@ -3,9 +3,11 @@ using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
 using Skep.Cli.Images;
 using Skep.Client;
+using Skep.Client.View;
 using Skep.Edge;
 using Skep.Edge.Certificates;
 using Skep.Images;
+using Skep.Routes;
 using Skep.Volumes.Storage;
 
 namespace Skep.Cli.Edge;
@@ -61,6 +63,8 @@ internal static class EdgeUpCommand
             var plans = await edges.UpAsync(program, options, isDryRun, output.WriteLine, cancellation);
             if (!isDryRun && (options.Authority != former.Authority || options.Roots != former.Roots))
                 await new OperatorCertificates(api).RetryAllAsync(cancellation);
+            if (options.Settings.DefaultCertificate is { } fallback && !await HasCertificateAsync(api, fallback, cancellation))
+                output.WriteLine($"warning: {fallback} has no certificate yet, so the default certificate is still self-signed");
             if (isDryRun)
                 Confirmation.ReportDryRun();
             else
@@ -69,5 +73,12 @@ internal static class EdgeUpCommand
             if (arguments.GetValue(json))
                 Console.WriteLine(new JsonArray([.. plans.Select(plan => PlanJson.Of(plan))]).ToJsonString());
         });
+    }
+
+    private static async Task<bool> HasCertificateAsync(DockerApi api, string host, CancellationToken cancellation)
+    {
+        var configs = await StockAddresses.ConfigsAsync(api, cancellation);
+        var certificates = configs.Select(config => KeptCertificate.Read(config.Spec.Labels)).OfType<KeptCertificate>();
+        return new CertificateTable<KeptCertificate>(certificates).Find(host, DateTimeOffset.UtcNow) is not null;
     }
 }

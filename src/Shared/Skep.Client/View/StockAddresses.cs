@@ -7,10 +7,16 @@ namespace Skep.Client.View;
 public static class StockAddresses
 {
     /// <param name="services">All of them, with their numbers of tasks.</param>
-    public static async Task<Addresses> ReadAsync(DockerApi api, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
+    public static async Task<Addresses> ReadAsync(DockerApi api, IReadOnlyList<Types.Service> services, CancellationToken cancellation) =>
+        await (await ReaderAsync(api, services, cancellation))();
+
+    /// <summary>For polling: each call of the result reads only the certificates and probes again.</summary>
+    public static async Task<Func<Task<Addresses>>> ReaderAsync(
+        DockerApi api, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return Of(services, await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("driver", "overlay")), await ConfigsAsync(api, cancellation), DateTimeOffset.UtcNow);
+        var networks = await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("driver", "overlay"));
+        return async () => Of(services, networks, await ConfigsAsync(api, cancellation), DateTimeOffset.UtcNow);
     }
 
     /// <summary>Whether there are edges. Without them, labels of routes are for somebody else.</summary>
