@@ -12,6 +12,12 @@ public static class DockerLabels
     /// <summary>Skep's own, on a node: where ssh reaches it.</summary>
     public const string Host = "skep.host";
 
+    /// <summary>Of the cluster: the MTU of the network between the nodes, for overlay networks that name none.</summary>
+    public const string NetworkMtu = "skep.network.mtu";
+
+    /// <summary>Of the cluster: "true" encrypts all new overlay networks.</summary>
+    public const string NetworkEncrypted = "skep.network.encrypted";
+
     /// <summary>
     /// Skep's own, on a node as long as it is drained by skep and not by somebody else. Its value is the availability that the node had before, and gets back: at the end of
     /// the work, or by the next run when that one was cut off.

@@ -27,7 +27,17 @@ internal static class NetworkAllocator
             throw new AllocationException($"another ingress network is already present: {ingress}");
         allocated.Ipam = ChooseSubnets(network, cluster, ledger);
         allocated.DriverState = ChooseVxlanIds(network, allocated.Ipam, ledger);
+        AddDefaults(allocated.DriverState, cluster?.Spec?.Annotations);
         return allocated;
+    }
+
+    /// <summary>Engines never change a network that they have, so the cluster's defaults count only at its creation.</summary>
+    private static void AddDefaults(Wire.Driver driver, Wire.Annotations? cluster)
+    {
+        if (int.TryParse(Wire.AutomationLabels.Label(cluster, Docker.DockerLabels.NetworkMtu), CultureInfo.InvariantCulture, out var mtu) && mtu > 0)
+            driver.Options.TryAdd("com.docker.network.driver.mtu", mtu.ToString(CultureInfo.InvariantCulture));
+        if (Wire.AutomationLabels.Flag(cluster, Docker.DockerLabels.NetworkEncrypted) == true)
+            driver.Options.TryAdd("encrypted", "");
     }
 
     private static Wire.IPAMOptions ChooseSubnets(Wire.Network network, Wire.Cluster? cluster, AllocationLedger ledger)

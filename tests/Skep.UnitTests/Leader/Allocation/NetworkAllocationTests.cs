@@ -21,6 +21,19 @@ public sealed class NetworkAllocationTests
     }
 
     [Fact]
+    public void The_defaults_of_the_cluster_count_for_new_networks_that_do_not_say_otherwise()
+    {
+        const string Mtu = "com.docker.network.driver.mtu";
+        var spec = new Wire.ClusterSpec { Annotations = new() { Labels = { ["skep.network.mtu"] = "1420", ["skep.network.encrypted"] = "true" } } };
+        Wire.Driver Allocate(Wire.ClusterSpec cluster, Wire.Driver driver) => NetworkAllocator.Allocate(
+            new() { Spec = new() { Annotations = new(), DriverConfig = driver } }, new(_cluster.State.Cluster) { Spec = cluster }, new(_ => { }, () => { })).DriverState;
+
+        Assert.Equal(("1420", ""), (Allocate(spec, new()).Options[Mtu], Allocate(spec, new()).Options["encrypted"]));
+        Assert.Equal("1300", Allocate(spec, new() { Options = { [Mtu] = "1300" } }).Options[Mtu]);
+        Assert.Equal([NetworkAllocator.VxlanIdsOption], Allocate(new(), new()).Options.Keys);
+    }
+
+    [Fact]
     public void A_removed_ingress_stays_removed_and_can_be_made_anew()
     {
         _cluster.AddNode("a");
