@@ -54,7 +54,7 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         };
         using var loads = new LoadSource(new(serviceLogs, TimeProvider.System));
         var repositories = new SkepRepositories(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString());
-        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults, Loads = loads, Repositories = repositories }, TimeProvider.System, logs);
+        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults, Loads = loads, Repositories = repositories, Requests = history.Copier }, TimeProvider.System, logs);
         manager = node;
         node.Failed += fault =>
         {

@@ -3,7 +3,7 @@ using System.Threading.Channels;
 namespace Skep.History;
 
 /// <summary>
-/// What happened in the cluster, and what people asked of this manager, kept in files for the last days. Changes are only noted by reference when they are committed. A task of its own
+/// What happened in the cluster, and what people asked of its managers, kept in files for the last days. Changes are only noted by reference when they are committed. A task of its own
 /// reads and writes them, so that neither the log nor a request waits.
 /// </summary>
 public sealed class ClusterHistory : IAsyncDisposable
@@ -33,7 +33,11 @@ public sealed class ClusterHistory : IAsyncDisposable
         _work = new BackgroundWork(time, logger);
         _work.Every(Interval, "looking after repeated events", () => Note(new News(time.GetUtcNow())));
         _work.Keep("writing the history", _ => WriteAsync());
+        Copier = new(directory, this);
+        _work.Every(Interval, "copying the other managers' requests", () => _work.Watch("copying the other managers' requests", Copier.CopyAsync()));
     }
+
+    public RequestCopier Copier { get; }
 
     /// <summary>Raised for each change that is worth telling, also for those that the history only counts. Handlers must not block.</summary>
     public event Action<HistoryEntry>? Happened;
@@ -71,7 +75,19 @@ public sealed class ClusterHistory : IAsyncDisposable
     public IReadOnlyList<HistoryEntry> Read(HistoryQuery query, Func<HistoryEntry, HistoryEntry?>? seen = null)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return query.Choose(seen is null ? _files.Read(query) : _files.Read(query).Select(seen).OfType<HistoryEntry>());
+        var entries = _files.Read(query).Select(entry => entry.IsCopy is null ? entry : entry with { IsCopy = null });
+        return query.Choose(seen is null ? entries : entries.Select(seen).OfType<HistoryEntry>());
+    }
+
+    /// <summary>What stands behind a position, newest first.</summary>
+    internal IEnumerable<HistoryEntry> ReadAfter(long position) => _files.Read(new() { After = position });
+
+    /// <summary>Writes entries, and waits until they and all earlier ones can be read.</summary>
+    /// <returns>False if the disk has not taken them.</returns>
+    internal Task<bool> AppendAsync(IReadOnlyList<HistoryEntry> entries)
+    {
+        var written = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _waiting.Writer.TryWrite(new News(_time.GetUtcNow()) { Copies = entries, Written = written }) ? written.Task : Task.FromResult(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -101,9 +117,9 @@ public sealed class ClusterHistory : IAsyncDisposable
     {
         try
         {
-            foreach (var entry in EntriesOf(news))
+            foreach (var entry in news.Copies ?? EntriesOf(news))
                 _files.Append(entry);
-            if (!_waiting.Reader.TryPeek(out _))
+            if (news.Written is not null || !_waiting.Reader.TryPeek(out _))
                 _files.Flush();
             _failed = false;
         }
@@ -113,6 +129,7 @@ public sealed class ClusterHistory : IAsyncDisposable
                 _logger.HistoryNotWritten(e.Message);
             _failed = true;
         }
+        news.Written?.SetResult(!_failed);
     }
 
     private IEnumerable<HistoryEntry> EntriesOf(News news)
@@ -146,5 +163,9 @@ public sealed class ClusterHistory : IAsyncDisposable
         public IReadOnlyList<Wire.Node>? Nodes { get; init; }
 
         public HistoryEntry? Entry { get; init; }
+
+        public IReadOnlyList<HistoryEntry>? Copies { get; init; }
+
+        public TaskCompletionSource<bool>? Written { get; init; }
     }
 }

@@ -50,6 +50,9 @@ public sealed record HistoryEntry
     /// <summary>Where it stands in the history of the manager that told it (<see cref="HistoryQuery.Before"/>). It grows with time, and browsers can count so far.</summary>
     public long? Position { get; init; }
 
+    /// <summary>True for a request that another manager received.</summary>
+    public bool? IsCopy { get; init; }
+
     /// <summary>critical or warning for what went wrong; empty for the rest.</summary>
     [JsonIgnore]
     public string Severity => What switch
@@ -81,4 +84,5 @@ public sealed record HistoryEntry
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(IReadOnlyList<HistoryEntry>))]
+[JsonSerializable(typeof(Dictionary<string, long>))]
 public sealed partial class HistoryJson : JsonSerializerContext;

@@ -13,13 +13,16 @@ public sealed record HistoryQuery
     public const string Requests = "request";
 
     /// <summary>What <see cref="Kind"/> may be.</summary>
-    public static readonly IReadOnlyList<string> Kinds = [Requests, "service", "task", "node", "manager", "network", "secret", "config", "namespace", "swarm", "repository"];
+    public static readonly IReadOnlyList<string> Kinds = [Requests, "service", "task", "node", "manager", "network", "secret", "config", "namespace", "user", "swarm", "repository"];
 
     /// <summary>Words that must all stand in the entry's sentence; a word with a "-" in front must not. Empty for every entry.</summary>
     public string Filter { get; init; } = "";
 
     /// <summary>The name of the service that it concerns; empty for all.</summary>
     public string Service { get; init; } = "";
+
+    /// <summary>The project whose services, networks, secrets and configs it concerns; empty for all.</summary>
+    public string Project { get; init; } = "";
 
     /// <summary>The name of the node where it happened, or that it is about; empty for all.</summary>
     public string Node { get; init; } = "";
@@ -54,7 +57,7 @@ public sealed record HistoryQuery
     {
         (string Name, string Value)[] parts =
         [
-            ("filter", Filter), ("service", Service), ("node", Node), ("by", By), ("kind", Kind),
+            ("filter", Filter), ("service", Service), ("project", Project), ("node", Node), ("by", By), ("kind", Kind),
             ("since", Since == DateTimeOffset.MinValue ? "" : Number(Since.ToUnixTimeSeconds())), ("until", Until == DateTimeOffset.MaxValue ? "" : Number(Until.ToUnixTimeSeconds())),
             ("before", Before == 0 ? "" : Number(Before)), ("after", After == 0 ? "" : Number(After)),
         ];
@@ -67,6 +70,7 @@ public sealed record HistoryQuery
         && (Before == 0 || entry.Position < Before)
         && (After == 0 || entry.Position > After)
         && (Service.Length == 0 || entry.Service == Service)
+        && (Project.Length == 0 || (entry.Service ?? entry.Name).StartsWith($"{Project}_", StringComparison.Ordinal))
         && (Node.Length == 0 || entry.Node == Node || entry.To == Node || (entry.Kind is "node" or "manager" && entry.Name == Node))
         && (By.Length == 0 || string.Equals(entry.By, By, StringComparison.OrdinalIgnoreCase))
         && (Kind.Length == 0 || (Kind == Requests ? entry.By is not null : entry.Kind == Kind || (Kind == "service" && entry.Kind == HistoryEntry.UpdateOf)));

@@ -27,7 +27,8 @@ internal sealed class ClusterServer : IAsyncDisposable
     private readonly ManagerCertificateRenewal _renewal;
     private readonly BackgroundWork _work;
 
-    public ClusterServer(SwarmFile file, ClusterMember member, ManagerPeers peers, Replica replica, ManagerCertificate certificate, DispatchOptions options, TimeProvider time, ILoggerFactory loggers)
+    public ClusterServer(SwarmFile file, ClusterMember member, ManagerPeers peers, Replica replica, ManagerCertificate certificate, DispatchOptions options,
+        History.RequestCopier? requests, TimeProvider time, ILoggerFactory loggers)
     {
         var manager = member.Service;
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
@@ -45,6 +46,8 @@ internal sealed class ClusterServer : IAsyncDisposable
             .Add(binder => Wire.Control.BindService(binder, new ControlService()), MaxMessageBytes)
             .Add(binder => Log.Transport.Raft.BindService(binder, new RaftService(replica, file.RaftId, RefuseSender, loggers.CreateLogger<RaftService>())), RaftService.MaxMessageBytes)
             .Add(binder => Dispatch.Leader.Leader.BindService(binder, new LeaderService(manager)), MaxMessageBytes);
+        if (requests is not null)
+            methods.Add(binder => Dispatch.HistorySharing.ManagerHistory.BindService(binder, new ManagerHistoryService(requests)), MaxMessageBytes);
         _server = _security.Serve(IPEndPoint.Parse(file.ListenAddr), methods);
         _work = new BackgroundWork(time, loggers.CreateLogger<ClusterServer>());
         _renewal = new ManagerCertificateRenewal(certificate, file.RaftId, manager, _security.Signer, time, new Random(random.Next()), loggers.CreateLogger<ManagerCertificateRenewal>());

@@ -19,4 +19,7 @@ internal sealed record ManagerOptions
 
     /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
     public IRepositories? Repositories { get; init; }
+
+    /// <summary>Shares the audit log with the other managers; null: there is none.</summary>
+    public History.RequestCopier? Requests { get; init; }
 }

@@ -92,7 +92,8 @@ internal sealed class RunningManager : IOpenMember
             await Guest.SendAwayAsync().ConfigureAwait(false);
         _rootChange = new RootChange(_certificate, _time, _loggers.CreateLogger<RootChange>());
         Manager = new RootPreparation(Member.Service, _rootChange);
-        _server = new ClusterServer(_notes.Present, Member, Peers, _replica!, _certificate, _options.Dispatch, _time, _loggers);
+        _server = new ClusterServer(_notes.Present, Member, Peers, _replica!, _certificate, _options.Dispatch, _options.Requests, _time, _loggers);
+        _options.Requests?.Sources = () => Peers.Others.Select(peer => ManagerHistoryService.SourceAt(peer.Channel));
         _server.Start();
         _logger.ClusterPortOpen(_notes.Present.ListenAddr);
     }
@@ -126,6 +127,7 @@ internal sealed class RunningManager : IOpenMember
     public async ValueTask DisposeAsync()
     {
         _settings?.Dispose();
+        _options.Requests?.Sources = () => [];
         await Member.StopAsync(async () =>
         {
             if (_server is not null)

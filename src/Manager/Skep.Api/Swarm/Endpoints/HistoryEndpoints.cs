@@ -4,7 +4,7 @@ using Skep.History;
 
 namespace Skep.Api.Swarm.Endpoints;
 
-/// <summary>/skep/history, which stock does not have: what happened in the cluster, as this manager saw it.</summary>
+/// <summary>/skep/history, which stock does not have: what happened in the cluster, and who asked for it.</summary>
 internal sealed class HistoryEndpoints(SwarmAccess swarm, ClusterHistory history)
 {
     public void Map(ApiRoutes routes) => routes.Map("GET", "/skep/history", ReadAsync);
@@ -15,6 +15,7 @@ internal sealed class HistoryEndpoints(SwarmAccess swarm, ClusterHistory history
         {
             Filter = context.Query("filter") ?? "",
             Service = context.Query("service") ?? "",
+            Project = context.Query("project") ?? "",
             Node = context.Query("node") ?? "",
             By = context.Query("by") ?? "",
             Kind = context.Query("kind") ?? "",
@@ -25,6 +26,7 @@ internal sealed class HistoryEndpoints(SwarmAccess swarm, ClusterHistory history
         };
         if (Number(context, "limit", HistoryQuery.MostEntries) is { } limit)
             query = query with { Limit = (int)limit };
+        await history.Copier.CopyAsync().WaitAsync(context.Aborted);
         var seen = context.Namespace.Length == 0 ? null : swarm.Read(context, part => NamespacePast.Of(part, context.Namespace));
         await context.WriteJsonAsync(await Task.Run(() => history.Read(query, seen), context.Aborted), HistoryJson.Default.IReadOnlyListHistoryEntry);
     }
