@@ -53,6 +53,12 @@ internal sealed class Run(RunOptions options)
             _world.Loop.Start(new AffinityClient(_world).RunAsync);
         if (options.HasVolumeRecords)
             _world.Loop.Start(new VolumeClient(_world).RunAsync);
+        if (options.HasUsers)
+        {
+            var access = new AccessClient(_world);
+            _world.Loop.Start(access.GrantAsync);
+            _world.Loop.Start(access.TryRevokedAsync);
+        }
         if (options.IsAutomated)
             _world.Loop.Start(new AutomationClient(_world).RunAsync);
         _stacks = new StackClient(_world);

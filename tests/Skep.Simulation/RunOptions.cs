@@ -18,6 +18,9 @@ internal sealed record RunOptions
     /// <summary>Two seeds in three have a service whose volume has a record.</summary>
     public bool HasVolumeRecords => Seams == Seams.None && Seed % 3 != 0;
 
+    /// <summary>One seed in four has a TLS user whose credential keeps changing.</summary>
+    public bool HasUsers => Seams is Mutants.TrustsOwnUsers || (Seams == Seams.None && Seed % 4 == 1);
+
     /// <summary>One seed in three has two services that must not share a node.</summary>
     public bool HasAffinity => Seams == Seams.None && Seed % 3 == 0;
 

@@ -23,6 +23,9 @@ internal class Seams
     /// <summary>The manager as those parts see it that serve nodes.</summary>
     public virtual IManager SeenByNodes(IManager manager) => manager;
 
+    /// <summary>The manager as the check of TLS users sees it.</summary>
+    public virtual IManager SeenByUsers(IManager manager) => manager;
+
     /// <summary>What a member is about to send.</summary>
     public virtual Message Outgoing(Message message) => message;
 

@@ -22,6 +22,9 @@ public interface ISwarmInfo
     /// <summary>Whether those who live in a namespace may use this host's engine.</summary>
     bool AllowsEngine(string space) => false;
 
+    /// <summary>Whether a namespace allows any kind of host access.</summary>
+    bool AllowsHostAccess(string space) => false;
+
     /// <summary>Tells that somebody's role did not allow a change.</summary>
     /// <param name="endpoint">The method and the route's template.</param>
     /// <param name="term">The value of the template's parameter; null if it has none.</param>

@@ -67,6 +67,7 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         await node.StartAsync(CancellationToken.None);
         var routes = new ApiRoutes();
         var tls = options.Tls?.Load();
+        tls?.Users = new(() => node.Manager, TimeProvider.System);
         using var swarm = new SwarmApi(node, routes, serviceLogs, TimeProvider.System, new StateBackups(node, TimeProvider.System), history, node.Exchange);
         await using var api = new ApiHost(
             new ApiHostOptions

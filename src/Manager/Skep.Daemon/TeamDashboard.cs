@@ -29,7 +29,7 @@ internal sealed class TeamDashboard : IAsyncDisposable
             Token = settings.TokenFile is { } file ? ReadToken(file) : null,
             Tls = tls is null ? null : listen => tls.Configure(listen, asksForCertificate: settings.TokenFile is null),
             CanWrite = settings.CanWrite,
-            PersonOf = tls is null ? null : tls.Admit,
+            Admit = tls is null ? null : tls.AdmitAsync,
             OpenFor = Open,
         };
         var all = Open(Permit.All);

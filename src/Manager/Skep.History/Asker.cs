@@ -4,6 +4,18 @@ using Skep.Docker.Access;
 
 namespace Skep.History;
 
+/// <summary>How sure a manager is that a user has not been revoked.</summary>
+public enum Standing
+{
+    Confirmed,
+
+    /// <summary>The manager has no quorum, so it may have missed a revocation. Its state is no newer than its list of users.</summary>
+    Unconfirmed,
+
+    /// <summary>The host has only an old copy of the list: it is locked, starting, or no manager any more.</summary>
+    Unknown,
+}
+
 /// <summary>Who asked for a change.</summary>
 /// <param name="By">The name of the person, or "somebody".</param>
 /// <param name="From">The address from which the request came; null for this host.</param>
@@ -15,6 +27,11 @@ public sealed record Asker(string By, string? From)
     public static Asker Somebody { get; } = new("somebody", null);
 
     public Permit Permit { get; init; } = Permit.All;
+
+    public Standing Standing { get; init; }
+
+    /// <summary>The same with the least role.</summary>
+    public Asker AsViewer() => this with { Permit = Permit.Of(Permit.NameOf(Role.Viewer), Permit.Namespace is "" ? null : Permit.Namespace) };
 
     /// <summary>Whoever is at the other end of a network connection.</summary>
     /// <param name="certificate">The client's certificate, whose subject is a person.</param>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Skep.Docker.Access;
@@ -19,8 +18,8 @@ public sealed record DashboardOptions
     /// <summary>Adds TLS to the connections; null for none.</summary>
     public Action<ListenOptions>? Tls { get; init; }
 
-    /// <summary>Finds the person for whom a token stands; null where people have no tokens of their own.</summary>
-    public Func<HttpContext, string, X509Certificate2?>? PersonOf { get; init; }
+    /// <summary>Finds the user of a request, by its certificate or a token; null where there are no users.</summary>
+    public Func<HttpContext, string, Task<History.Asker?>>? Admit { get; init; }
 
     /// <summary>Opens the cluster as it is for those with a permit. It is called once for each; null where only admins may come in.</summary>
     public Func<Permit, (IClusterView View, IUsageView Usage, IClusterApi Cluster)>? OpenFor { get; init; }

@@ -118,13 +118,13 @@ public sealed class DashboardServer : IAsyncDisposable
             return;
         }
         var token = request.Query["token"].ToString();
-        var mayEnter = _door.AskerOf(http) is not null || (token.Length > 0 && await _door.EnterAsync(http, token));
+        var mayEnter = await _door.AskerOfAsync(http) is not null || (token.Length > 0 && await _door.EnterAsync(http, token));
         await (mayEnter ? PageFiles.Index : PageFiles.Refused).SendAsync(http, mayEnter ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden);
     }
 
     private async Task DataAsync(HttpContext http, PathString what)
     {
-        if (!Door.IsOwnPage(http.Request) || _door.AskerOf(http) is not { } asker || DataFor(asker.Permit) is not { } data)
+        if (!Door.IsOwnPage(http.Request) || await _door.AskerOfAsync(http) is not { } asker || DataFor(asker.Permit) is not { } data)
             await PageData.RefuseAsync(http, StatusCodes.Status403Forbidden,
                 "this session is no longer authorized: open the dashboard's URL again");
         else

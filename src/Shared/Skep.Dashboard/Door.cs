@@ -48,26 +48,17 @@ internal sealed class Door(DashboardOptions options)
     }
 
     /// <summary>Who sends a request, by the certificate or the cookie; null for a stranger.</summary>
-    public Asker? AskerOf(HttpContext http)
+    public async Task<Asker?> AskerOfAsync(HttpContext http)
     {
         var pass = http.Request.Cookies[NameOf(http.Request)] ?? "";
-        var person = http.Connection.ClientCertificate ?? options.PersonOf?.Invoke(http, pass);
-        try
-        {
-            return person is not null || (_pass is not null && AreEqual(pass, _pass)) ? Asker.Of(person, http.Connection.RemoteIpAddress) : null;
-        }
-        catch (FormatException)
-        {
-            // A certificate with a role that there is not permits nothing.
-            return null;
-        }
+        return _pass is not null && AreEqual(pass, _pass) ? Asker.Of(certificate: null, http.Connection.RemoteIpAddress) : await UserOfAsync(http, pass);
     }
 
     /// <summary>Takes a token, and gives a cookie for it that later requests show.</summary>
     public async Task<bool> EnterAsync(HttpContext http, string token)
     {
         // A person's own token is looked up with each request, so that it ends when it is revoked.
-        var pass = options.Token is not null && AreEqual(token, options.Token) ? _pass : options.PersonOf?.Invoke(http, token) is null ? null : token;
+        var pass = options.Token is not null && AreEqual(token, options.Token) ? _pass : await UserOfAsync(http, token) is null ? null : token;
         if (pass is null)
         {
             await Task.Delay(WrongTokenPause, http.RequestAborted);
@@ -77,6 +68,24 @@ internal sealed class Door(DashboardOptions options)
         var cookie = new SetCookieHeaderValue(NameOf(http.Request), pass) { Path = "/", HttpOnly = true, SameSite = Microsoft.Net.Http.Headers.SameSiteMode.Lax, Secure = http.Request.IsHttps };
         http.Response.Headers.Append(HeaderNames.SetCookie, cookie.ToString());
         return true;
+    }
+
+    private async Task<Asker?> UserOfAsync(HttpContext http, string token)
+    {
+        try
+        {
+            return (options.Admit is null ? null : await options.Admit(http, token)) switch
+            {
+                { Standing: Standing.Confirmed } user => user,
+                { Standing: Standing.Unconfirmed } user => user.AsViewer(),
+                _ => null,
+            };
+        }
+        catch (FormatException)
+        {
+            // A certificate with a role that there is not permits nothing.
+            return null;
+        }
     }
 
     /// <summary>Cookies are shared by all ports of a machine, so each has a name of its own.</summary>

@@ -63,6 +63,8 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
         }));
     }
 
+    public TimeProvider Time => _skepd.Time;
+
     public ClusterMember Member { get; }
 
     public ulong RaftId { get; }

@@ -15,6 +15,7 @@ internal static class Hunt
         () => new ForgetsStatuses(),
         () => new SendsStaleAssignments(),
         () => new ReadsStaleState(),
+        () => new TrustsOwnUsers(),
         () => new RetriesWhatMayBeDone(),
         () => new GivesAddressesTwice(),
         () => new PublishesPortsTwice(),

@@ -55,6 +55,17 @@ internal sealed class ReadsStaleState : Seams
     public override bool ReadsAreFresh => false;
 }
 
+/// <summary>A manager believes its own list of users without asking the leader.</summary>
+internal sealed class TrustsOwnUsers : Seams
+{
+    public override IManager SeenByUsers(IManager manager) => new Trusting(manager);
+
+    private sealed class Trusting(IManager manager) : ManagerWrapper(manager)
+    {
+        public override Task ReadBarrierAsync(CancellationToken cancellation = default) => Task.CompletedTask;
+    }
+}
+
 /// <summary>An input is sent to the next leader although the last one may have done it.</summary>
 internal sealed class RetriesWhatMayBeDone : Seams
 {

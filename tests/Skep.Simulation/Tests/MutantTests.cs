@@ -21,6 +21,7 @@ public sealed class MutantTests(ITestOutputHelper output)
     [InlineData("ForgetsStatuses", 20)]
     [InlineData("SendsStaleAssignments", 60)]
     [InlineData("ReadsStaleState", 20)]
+    [InlineData("TrustsOwnUsers", 10)]
     [InlineData("RetriesWhatMayBeDone", 60)]
     [InlineData("PublishesPortsTwice", 20)]
     [InlineData("FillsSlotsTwice", 10)]

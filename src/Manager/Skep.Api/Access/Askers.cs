@@ -10,18 +10,18 @@ namespace Skep.Api.Access;
 
 /// <summary>Works out who sends a request.</summary>
 /// <param name="tls">That of the TCP addresses; null if they have none.</param>
-internal sealed class Askers(ServerTls? tls)
+internal sealed class Askers(ServerTls? tls, ISwarmInfo swarm)
 {
     /// <summary>What a process has that nobody's login began: (uint)-1.</summary>
     private const string NoLogin = "4294967295";
 
     /// <summary>The person of a certificate or token, with the address; or the user at the other end of a unix socket, with what that socket permits.</summary>
     /// <exception cref="ApiException">401: nobody known. 403: the role or the namespace cannot be had.</exception>
-    public Asker Of(HttpContext http)
+    public async ValueTask<Asker> OfAsync(HttpContext http)
     {
         try
         {
-            var asker = http.Features.Get<ListenAddress.Unix>() is { } socket ? OfSocket(http) with { Permit = socket.Permit } : OfNetwork(http);
+            var asker = http.Features.Get<ListenAddress.Unix>() is { } socket ? OfSocket(http) with { Permit = socket.Permit } : await OfNetworkAsync(http);
             return Narrowed(asker, http.Request.Headers[Permit.RoleHeader], http.Request.Headers[Permit.NamespaceHeader]);
         }
         catch (FormatException e)
@@ -30,26 +30,30 @@ internal sealed class Askers(ServerTls? tls)
         }
     }
 
-    private static Asker Narrowed(Asker asker, string? role, string? space)
+    private Asker Narrowed(Asker asker, string? role, string? space)
     {
         if (role is null && (space is null || space == asker.Permit.Namespace))
             return asker;
+        // Host access, which a namespace may allow, would make an operator root.
+        if (role is null && asker.Permit is { Role: not (Role.Admin or Role.Developer), Namespace: "" } && !swarm.AllowsHostAccess(space!))
+            return asker with { Permit = Permit.Of(Permit.NameOf(asker.Permit.Role), space) };
         return asker.Permit == Permit.All
             ? asker with { Permit = Permit.Of(role ?? Permit.NameOf(Role.Admin), space) }
             : throw new ApiException(403,
-                $"{asker.By} has the role {asker.Permit}, and only admins can choose a namespace or a role");
+                $"{asker.By} has the role {asker.Permit}, and only admins can choose that namespace or a role");
     }
 
-    private Asker OfNetwork(HttpContext http)
+    private async Task<Asker> OfNetworkAsync(HttpContext http)
     {
         var address = http.Connection.RemoteIpAddress ?? throw new InvalidOperationException("the connection came by no known address");
-        if (tls is null || http.Connection.ClientCertificate is not null)
-            return Asker.Of(http.Connection.ClientCertificate, address);
-        if (http.Request.Headers.Authorization.ToString().Split(' ', 2) is ["Bearer" or "bearer", var token] && tls.Admit(http, token.Trim()) is { } person)
-            return Asker.Of(person, address);
+        var token = http.Request.Headers.Authorization.ToString().Split(' ', 2) is ["Bearer" or "bearer", var given] ? given.Trim() : "";
+        if ((tls is null ? Asker.Of(certificate: null, address) : await tls.AdmitAsync(http, token)) is { } asker)
+            return asker;
         http.Response.Headers.Connection = "close";
-        throw new ApiException(401,
-            "this manager requires a client certificate or a valid token. An admin can issue one: skep access grant NAME");
+        throw new ApiException(401, http.Connection.ClientCertificate is null && token.Length == 0
+            ? "this manager requires a client certificate or a valid token. An admin can issue one: skep access grant NAME"
+            : "this credential was revoked or replaced, has expired, or is for another cluster. An admin can issue a new one: "
+                + "skep access grant NAME");
     }
 
     private static Asker OfSocket(HttpContext http)

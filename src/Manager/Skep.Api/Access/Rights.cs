@@ -35,6 +35,22 @@ internal static partial class Rights
         ? null
         : Refusal(asker, $"this needs the role {Permit.NameOf(Grantable(least, asker))}");
 
+    /// <summary>What a user may do who may have been revoked: read what a viewer can, and unlock with the unlock key.</summary>
+    /// <param name="call">The method, and the template or path.</param>
+    /// <exception cref="ApiException">503: the call must wait for a quorum.</exception>
+    public static Asker LimitUnconfirmed(Asker asker, string call)
+    {
+        if (asker.Standing == Standing.Confirmed || call == "POST /swarm/unlock")
+            return asker;
+        var mayRead = asker.Standing == Standing.Unconfirmed
+            ? s_least.GetValueOrDefault(call, Role.Admin) == Role.Viewer
+            : call is "GET /_ping" or "HEAD /_ping" or "GET /version" or "GET /info";
+        return mayRead ? asker.AsViewer() : throw new ApiException(503, asker.Standing == Standing.Unconfirmed
+            ? $"{Leader.ManagerService.NoLeader().Message} Until then, this manager cannot confirm users, and lets them only read. "
+                + "Use another manager, or ssh."
+            : "This node is not a swarm manager, or is locked, so it cannot confirm users. Use another manager, or ssh.");
+    }
+
     /// <summary>Developers exist only in namespaces.</summary>
     private static Role Grantable(Role least, Asker asker) =>
         least == Role.Developer && asker.Permit.Namespace.Length == 0 ? Role.Operator : least;
@@ -57,6 +73,9 @@ internal static partial class Rights
             "that role has read-only access to the manager's engine");
     }
 
+    /// <summary>Whether the call is one of those with which docker inspect looks for a name in the engine.</summary>
+    public static bool IsInspection(string method, string path) => method == "GET" && Inspections().IsMatch(path);
+
     public static ApiException Refusal(Asker asker, string why) =>
         new(403, $"{asker.By} is {Permit.NameOf(asker.Permit.Role)} {(asker.Permit.Namespace.Length > 0 ? $"in namespace {asker.Permit.Namespace}" : "of this cluster")}, and {why}");
 
@@ -65,4 +84,7 @@ internal static partial class Rights
 
     [GeneratedRegex(@"^/containers/[^/]+/logs\z")]
     private static partial Regex Logs();
+
+    [GeneratedRegex(@"^/((containers|images|plugins)/.+/json|volumes/[^/]+)\z")]
+    private static partial Regex Inspections();
 }

@@ -4,54 +4,64 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Skep.Api.Access;
+using Skep.History;
 
 namespace Skep.Api.Hosting;
 
 /// <summary>
 /// The TLS settings of the API's TCP addresses, as with dockerd's --tlsverify: TLS 1.2 or newer, and only clients with a valid client certificate from the given CA.
-/// Whoever is to lose access is taken out of the CA file, which may also name clients one by one. While it names people with tokens, clients may also connect
-/// without a certificate, and each of their requests must pass <see cref="Admit"/>.
+/// The users of skep access have a certificate without a CA, or a token. Each of their requests must pass <see cref="AdmitAsync"/>.
 /// </summary>
 public sealed class ServerTls
 {
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
-    private readonly ConcurrentDictionary<string, (ConnectionContext Connection, X509Certificate2? Client)> _open = new();
+    private readonly ConcurrentDictionary<string, OpenConnection> _open = new();
     private volatile Files _files;
 
-    private ServerTls(Files files) => _files = files;
+    private ServerTls(string caFile, string certFile, string keyFile) => _files = Read(caFile, certFile, keyFile);
+
+    /// <summary>If the state lists users, those in the CA file do not count.</summary>
+    public ReplicatedUsers? Users { get; set; }
 
     /// <param name="caFile">The CA certificates that sign client certificates, in PEM.</param>
     /// <param name="certFile">The server's certificate, followed by its intermediates, in PEM.</param>
     /// <param name="keyFile">The unencrypted private key of the certificate, in PEM.</param>
     /// <exception cref="ListenException">A file is missing or has the wrong content. The message names it.</exception>
-    public static ServerTls Load(string caFile, string certFile, string keyFile) => new(Read(caFile, certFile, keyFile));
+    public static ServerTls Load(string caFile, string certFile, string keyFile) => new(caFile, certFile, keyFile);
 
     /// <summary>Reads files that may have changed. New connections use them. Those that are open go on, except for clients that are no longer trusted.</summary>
     /// <exception cref="ListenException">A file is missing or has the wrong content. Then nothing changes.</exception>
     public void Reload(string caFile, string certFile, string keyFile)
     {
         _files = Read(caFile, certFile, keyFile);
-        foreach (var (connection, client) in _open.Values)
-        {
-            if (client is not null && !IsTrusted(client, _files.Authorities, intermediates: null))
-                connection.Abort(new ConnectionAbortedException("the client's certificate is no longer trusted"));
-        }
+        foreach (var open in _open.Values)
+            CloseIfRevoked(open);
     }
 
-    /// <summary>The person for whom a token stands; null if there is none. The request's connection ends when that person loses access.</summary>
-    public X509Certificate2? Admit(HttpContext http, string token)
+    /// <summary>Who sends a request, by the connection's certificate or else by a token; null for a stranger.</summary>
+    /// <remarks>The connection ends when that user loses access.</remarks>
+    /// <exception cref="FormatException">The certificate names no valid role.</exception>
+    public async Task<Asker?> AdmitAsync(HttpContext http, string token)
     {
-        if (!_files.ByToken.TryGetValue(PersonCertificate.UnitOfToken(token), out var person) || person.NotAfter.ToUniversalTime() < DateTime.UtcNow)
+        var (client, address) = (http.Connection.ClientCertificate, http.Connection.RemoteIpAddress);
+        if (client is not null && !TlsUsers.IsPersonal(client))
+            return Asker.Of(client, address);
+        if (client is null && token.Length == 0)
+            return null;
+        var users = ListedUsers(isConfirmed: Users is not null && await Users.ConfirmAsync(http.RequestAborted));
+        if ((client is null ? users.Find(token, DateTimeOffset.UtcNow) : users.Find(client, DateTimeOffset.UtcNow)) is not { } user)
             return null;
         if (_open.TryGetValue(http.Connection.Id, out var open))
-            _open.TryUpdate(http.Connection.Id, (open.Connection, person), open);
-        return person;
+            open.Client = user;
+        return Asker.Of(user, address) with { Standing = users.Standing };
     }
 
     /// <param name="asksForCertificate">False where a token says who may come in.</param>
@@ -64,7 +74,16 @@ public sealed class ServerTls
         });
         listen.Use(next => async connection =>
         {
-            _open[connection.ConnectionId] = (connection, connection.Features.Get<ITlsConnectionFeature>()!.ClientCertificate);
+            var client = connection.Features.Get<ITlsConnectionFeature>()!.ClientCertificate;
+            // One that is not listed yet, or no longer, gets its answer from AdmitAsync.
+            var isKnown = client is not null && (!TlsUsers.IsPersonal(client) || IsListed(client));
+            var open = _open[connection.ConnectionId] = new(connection) { Client = isKnown ? client : null };
+            // Kestrel's heartbeat comes once a second.
+            connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(_ =>
+            {
+                if (Users?.List is not null && open.Client is { } user && TlsUsers.IsPersonal(user))
+                    CloseIfRevoked(open);
+            }, open);
             try
             {
                 await next(connection);
@@ -76,17 +95,39 @@ public sealed class ServerTls
         });
     }
 
-    private static Files Read(string caFile, string certFile, string keyFile)
+    private TlsUsers ListedUsers(bool isConfirmed) => Users?.List is { } list
+        ? new(list.Users.Select(user => user.Certificate), isConfirmed ? Standing.Confirmed : Standing.Unconfirmed)
+        : new(_files.Authorities, _files.IsCopy ? Standing.Unknown : Standing.Confirmed);
+
+    private bool IsListed(X509Certificate2 user) => ListedUsers(isConfirmed: false).Find(user, DateTimeOffset.UtcNow) is not null;
+
+    private void CloseIfRevoked(OpenConnection open)
+    {
+        if (open.Client is { } client && !(TlsUsers.IsPersonal(client) ? IsListed(client) : IsTrusted(client, _files.Authorities, intermediates: null)))
+            open.Connection.Abort(new ConnectionAbortedException("the client's certificate is no longer trusted"));
+    }
+
+    /// <summary>This manager may not have heard of a new user yet, so the state's users are checked with each request instead.</summary>
+    private bool MayConnect(X509Certificate2? client, X509Certificate2Collection? intermediates)
+    {
+        var files = _files;
+        if (client is not null && !TlsUsers.IsPersonal(client))
+            return IsTrusted(client, files.Authorities, intermediates);
+        return files.IsCopy || Users?.List is not null
+            || (client is null ? files.Authorities.Any(user => PersonCertificate.TokenUnitOf(user) is not null) : IsListed(client));
+    }
+
+    private Files Read(string caFile, string certFile, string keyFile)
     {
         var cas = Read(caFile, "CA certificates", () => Certificates(caFile));
+        var isCopy = Read(caFile, "CA certificates", () => File.ReadAllText(caFile).StartsWith(UserList.CopyHeader, StringComparison.Ordinal));
         var chain = Read(certFile, "server certificate", () => Certificates(certFile));
         var certificate = Read(keyFile, "private key", () => X509Certificate2.CreateFromPemFile(certFile, keyFile));
         var server = SslStreamCertificateContext.Create(certificate, chain, offline: true);
         var settings = Settings(server);
-        var byToken = cas.Where(person => PersonCertificate.TokenUnitOf(person) is not null).DistinctBy(PersonCertificate.TokenUnitOf).ToDictionary(person => PersonCertificate.TokenUnitOf(person)!);
         settings.ClientCertificateRequired = true;
-        settings.RemoteCertificateValidationCallback = (_, client, sent, _) => client is null ? byToken.Count > 0 : client is X509Certificate2 known && IsTrusted(known, cas, sent?.ChainPolicy.ExtraStore);
-        return new Files(cas, byToken, settings, Settings(server));
+        settings.RemoteCertificateValidationCallback = (_, client, sent, _) => MayConnect((X509Certificate2?)client, sent?.ChainPolicy.ExtraStore);
+        return new Files(cas, isCopy, settings, Settings(server));
     }
 
     private static SslServerAuthenticationOptions Settings(SslStreamCertificateContext server) => new()
@@ -128,5 +169,11 @@ public sealed class ServerTls
         }
     }
 
-    private sealed record Files(X509Certificate2Collection Authorities, Dictionary<string, X509Certificate2> ByToken, SslServerAuthenticationOptions Settings, SslServerAuthenticationOptions ForAll);
+    private sealed record OpenConnection(ConnectionContext Connection)
+    {
+        public X509Certificate2? Client { get; set; }
+    }
+
+    /// <param name="IsCopy">See <see cref="UserList.CopyHeader"/>.</param>
+    private sealed record Files(X509Certificate2Collection Authorities, bool IsCopy, SslServerAuthenticationOptions Settings, SslServerAuthenticationOptions ForAll);
 }

@@ -11,7 +11,7 @@ internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo 
 {
     public async Task InvokeAsync(HttpContext http)
     {
-        var asker = askers.Of(http);
+        var asker = await askers.OfAsync(http);
         var space = asker.Permit.Namespace;
         var target = RequestTarget.Of(http);
         if (target.CleanPathAndQuery is { } clean)
@@ -25,6 +25,7 @@ internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo 
 
         var match = routes.Find(http.Request.Method, target.Path);
         CallTrace.Of(http).Endpoint = match?.Template ?? PassedEndpoint.Of(target.Path);
+        asker = Rights.LimitUnconfirmed(asker, $"{http.Request.Method} {match?.Template ?? target.Path}");
         if (match is not null) ThrowIfRefused(Rights.RefusalOf(asker, $"{http.Request.Method} {match.Template}"));
         var engineRefusal = Rights.RefusalOfEngine(asker, space.Length > 0 && swarm.AllowsEngine(space), http.Request.Method, target.Path);
         // Whoever asks for the swarm just after the engine became its manager is not told that there is none.
@@ -36,6 +37,9 @@ internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo 
         if (match is null || isEngines)
         {
             if (!isEngines && routes.Owns(target.Path)) throw NotFound();
+            // docker inspect asks for a container first, and goes on to the swarm's objects only after a 404.
+            if (engineRefusal is not null && space.Length > 0 && Rights.IsInspection(http.Request.Method, target.Path))
+                throw new ApiException(404, $"No such object in namespace {space}");
             ThrowIfRefused(engineRefusal);
             await forwarder.ForwardAsync(http);
             return;

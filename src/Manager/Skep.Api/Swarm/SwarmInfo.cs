@@ -28,6 +28,8 @@ internal sealed class SwarmInfo(SwarmAccess swarm) : ISwarmInfo
 
     public bool AllowsEngine(string space) => swarm.Store?.Read(state => state.Namespaces.GetValueOrDefault(space))?.Spec.Allow.Contains(Wire.Reach.Engine) == true;
 
+    public bool AllowsHostAccess(string space) => swarm.Store?.Read(state => state.Namespaces.GetValueOrDefault(space))?.Spec.Allow.Count > 0;
+
     public void NoteRefusal(History.Asker asker, string endpoint, string? term) =>
         swarm.Requests.KeepRefusal(asker, () => Requests.RefusedCall.Describe(swarm, asker.Permit.Namespace, endpoint, term));
 

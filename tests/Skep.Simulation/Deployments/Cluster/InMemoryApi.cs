@@ -64,7 +64,7 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         var routes = new ApiRoutes();
         var swarm = new SwarmApi(this, routes, time: cluster.Clock.ForProcess(() => true));
         new SystemEndpoints(s_noEngine, swarm.Info, ApiHost.ProductVersion).Map(routes);
-        _dispatcher = new ApiDispatcher(routes, new Askers(null), swarm.Info, s_noEngine, s_noForwarder,
+        _dispatcher = new ApiDispatcher(routes, new Askers(null, swarm.Info), swarm.Info, s_noEngine, s_noForwarder,
             ApiHost.ProductVersion);
         _pipeline = new ErrorAnswers(DispatchAsync, NullLogger<ErrorAnswers>.Instance);
     }

@@ -5,7 +5,8 @@ using Xunit;
 namespace Skep.UnitTests.Api.Access;
 
 /// <summary>
-/// Every route, called as each role from each namespace. A: allowed. N: narrowed, so that the answer has nothing of others and their objects are not found. -: refused. The columns are
+/// Every route, called as each role from each namespace. A: allowed. N: narrowed, so that the answer has nothing of others and their objects are not found. -: refused. ?: 404, so that docker inspect goes on.
+/// The columns are
 /// admin, operator, log-viewer and viewer of the cluster; then operator, developer, log-viewer and viewer of a namespace.
 /// </summary>
 public sealed class RouteTableTests
@@ -80,7 +81,7 @@ public sealed class RouteTableTests
 
     private const string OfEngine = """
         GET /containers/json                A  A  A  A     -  -  -  -
-        GET /containers/c/json              A  A  A  A     -  -  -  -
+        GET /containers/c/json              A  A  A  A     ?  ?  ?  ?
         GET /images/json                    A  A  A  A     -  -  -  -
         GET /volumes                        A  A  A  A     -  -  -  -
         GET /containers/c/logs              A  A  A  -     -  -  -  -
@@ -133,6 +134,7 @@ public sealed class RouteTableTests
             var seen = $"{method} {route}: {(int)code} {answer}";
             Assert.True(code == HttpStatusCode.Forbidden == (wanted == "-"), seen);
             Assert.False(permit != "admin" && answer.Contains("SWM", StringComparison.Ordinal), seen);
+            Assert.True(wanted != "?" || code == HttpStatusCode.NotFound, seen);
             if (wanted != "N")
                 continue;
             Assert.False(foreign.Any(answer.Contains), seen);

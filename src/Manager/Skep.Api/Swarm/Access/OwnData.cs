@@ -15,13 +15,15 @@ internal static class OwnData
 
     private static readonly string[] s_keyPrefixes =
     [
-        .. s_controllerKeys, $"{EdgeNames.Stack}_key", "skep-images_key",
+        .. s_controllerKeys, $"{EdgeNames.Stack}_key", "skep-images_key", UserList.ConfigName, UserList.KeyConfigName,
         "skep-backup_", "skep-volumes_backup-", "skep-volumes_key",
     ];
 
-    /// <summary>Refuses, for every role, to remove what the proxy's controller uses.</summary>
+    /// <summary>Refuses, for every role, to remove what the managers or the proxy's controller use.</summary>
     public static ApiException? InUse(ClusterState state, RemoveConfigRequest request)
     {
+        if (TargetOf(state, request) is { Name: UserList.ConfigName or UserList.KeyConfigName } access)
+            return new(400, $"config '{access.Name}' is in use by the managers, for TLS access. To remove a user: skep access revoke NAME");
         if (TargetOf(state, request) is not { } config || !s_controllerKeys.Contains(FullName.Short(config.Name)))
             return null;
         return state.ServiceByName(EdgeNames.ControlOf(config.Namespace)) is null ? null : new(400,

@@ -62,7 +62,7 @@ internal static class WriteGuard
             return "users of a namespace cannot change the common nodes";
         if (state.Managers.Values.Any(manager => manager.IsMember && manager.HostNodeId == node.Id) != (update.Spec.DesiredRole == NodeRole.Manager))
             return "only admins can promote and demote nodes";
-        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel], name => node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name)) is { } label
+        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host], name => node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name)) is { } label
             ? $"only admins can change the label {label}"
             : null;
     }

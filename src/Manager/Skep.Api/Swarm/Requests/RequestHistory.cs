@@ -64,6 +64,7 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             Wire.RemoveSecretRequest remove => new("secret", NameOf(state => state.Secrets.GetValueOrDefault(remove.SecretId)?.Spec?.Annotations), "remove"),
             Wire.CreateConfigRequest create =>
                 new("config", NameIn(create.Spec?.Annotations), "create", Leases.IsLease(create.Spec)),
+            Wire.UpdateConfigRequest update when UserChangeIn(update) is { } change => change,
             Wire.UpdateConfigRequest update => new("config", NameIn(update.Spec?.Annotations), "update",
                 Leases.IsRenewal(store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId)?.Spec), update.Spec)),
             Wire.RemoveConfigRequest remove => new("config", NameOf(state => state.Configs.GetValueOrDefault(remove.ConfigId)?.Spec?.Annotations), "remove"),
@@ -75,6 +76,16 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
             Wire.UpdateClusterRequest { Rotation.ManagerUnlockKey: true } => new("swarm", "", "rotate the unlock key of"),
             _ => new("swarm", "", "update"),
         };
+
+        Subject? UserChangeIn(Wire.UpdateConfigRequest update)
+        {
+            if (store?.Read(state => state.Configs.GetValueOrDefault(update.ConfigId))?.Spec.Annotations is not { Name: UserList.ConfigName } present)
+                return null;
+            var (old, now) = (new UserList(present.Labels), new UserList(update.Spec?.Annotations?.Labels));
+            if (now.Credentials.Except(old.Credentials).FirstOrDefault().Key is { } granted)
+                return new("user", NameIn(new() { Name = granted }), $"grant {now.Find(granted)?.Permit} to");
+            return old.Credentials.Keys.Except(now.Credentials.Keys).FirstOrDefault() is { } revoked ? new("user", revoked, "revoke") : null;
+        }
 
         static string NameIn(Wire.Annotations? annotations) => annotations?.Name is not { } name ? "" : name.Length > MaxWords ? name[^MaxWords..] : name;
         string NameOf(Func<ClusterState, Wire.Annotations?> find) => NameIn(store?.Read(find));
