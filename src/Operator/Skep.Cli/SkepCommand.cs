@@ -51,7 +51,7 @@ internal static class SkepCommand
                 DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),
             ("Cluster", [
                 UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(), Cluster(host),
-                NodeCommand.Create(host), Machine(), AccessCommand.Create(), NamespaceCommand.Create(host)]),
+                NodeCommand.Create(host), Machine(), Access.AccessCommand.Create(host), NamespaceCommand.Create(host)]),
             ("Add-ons", [
                 EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host),
                 MonitorCommand.Create(host)]),

@@ -13,7 +13,8 @@ public static partial class ClusterFile
     private const int Version = 1;
 
     private const string SiteLabel = Docker.AffinityRule.SiteLabel;
-    private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost", "managers", "workers", "machines", "namespaces", "hosts"];
+    private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost",
+        "wireguard", "firewall", "allow", "encrypt-overlays", "private-network", "managers", "workers", "machines", "namespaces", "hosts"];
     private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels"];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
@@ -63,6 +64,7 @@ public static partial class ClusterFile
             Groups = [.. Groups("managers", HostRole.Manager), .. Groups("workers", HostRole.Worker)],
             Hosts = root.GetValueOrDefault("hosts") is { } hosts ? [.. reader.List(hosts).SelectMany(host => HostsOf(host, reader))] : [],
         };
+        spec = WithNetwork(spec, root, Flag, reader);
         if (ValidateName(spec.Name) is { } error)
             throw reader.Wrong(root["name"], error);
         if (spec is { Rebalances: true, HasStockManagers: true })

@@ -19,6 +19,7 @@ public sealed class ClusterMachines : IDisposable
     private static readonly TimeSpan FirstPatience = TimeSpan.FromMinutes(5);
 
     private readonly string _tag;
+    private readonly bool _usesPrivateNetwork;
     private readonly List<(MachineGroup Group, IMachineDriver Driver)> _groups;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly HashSet<string> _ordered = [];
@@ -35,8 +36,13 @@ public sealed class ClusterMachines : IDisposable
     {
         ArgumentNullException.ThrowIfNull(spec);
         _tag = spec.MachineTag ?? throw new InvalidOperationException("Machines without a tag could not be told from others.");
+        _usesPrivateNetwork = spec.UsesPrivateNetwork == true;
         _groups = [.. spec.Groups.Select(group => (group, (open ?? MachineDrivers.Open)(group.Driver, group.Settings)))];
     }
+
+    /// <summary>Whether the machines of a new cluster are at one provider and in one region, where they can share a private network.</summary>
+    public static bool MayShareNetwork(ClusterSpec spec) => spec is { ClusterId: null, Hosts: [], UsesPrivateNetwork: null }
+        && spec.Groups.DistinctBy(group => (group.Driver, group.Settings.Settings.GetValueOrDefault("region"))).Count() == 1;
 
     /// <summary>The machines that are wanted and do not exist.</summary>
     public IEnumerable<(MachineGroup Group, string Name)> Missing => _groups.SelectMany(pair => pair.Group.MissingBeside(Names).Select(name => (pair.Group, name)));
@@ -194,6 +200,7 @@ public sealed class ClusterMachines : IDisposable
     public IReadOnlyList<HostSpec> Hosts => [.. Active.DistinctBy(pair => pair.Machine.Name).Select(pair =>
         new HostSpec(TargetOf(pair.Group, pair.Machine), pair.Group.Role)
         {
+            Address = _usesPrivateNetwork ? pair.Machine.PrivateAddress : null,
             Machine = pair.Machine.Name,
             IsNew = _ordered.Contains(pair.Machine.Name) || IsNew(pair.Machine),
             Availability = pair.Group.Availability,

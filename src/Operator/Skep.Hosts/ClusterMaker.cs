@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Skep.Hosts.Access;
 using Skep.Hosts.Namespaces;
 using Skep.Hosts.Nodes;
 using Skep.Planning.Nodes;
@@ -34,7 +35,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
 
     private readonly ConcurrentDictionary<SshTarget, HostFacts> _facts = new();
     private readonly ConcurrentDictionary<SshTarget, string> _failures = new();
-    private readonly Dictionary<(SshTarget, Type), int> _made = [];
+    private readonly Dictionary<(SshTarget, Type, string), int> _made = [];
     private readonly Dictionary<SshTarget, Stopwatch> _booting = spec.Hosts.Where(host => host.IsNew).ToDictionary(host => host.Target, _ => Stopwatch.StartNew());
     /// <summary>Hosts that are no longer what <see cref="_facts"/> says.</summary>
     private readonly ConcurrentDictionary<SshTarget, bool> _changed = new();
@@ -48,6 +49,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <summary>A service can wait for one of its nodes at a time.</summary>
     private readonly SemaphoreSlim _dataTurn = new(1);
     private volatile bool _isStopped;
+    private bool _hasSeenAll;
     private ManagerLink? _managers;
 
     /// <summary>The hosts on which a change failed, with the reasons.</summary>
@@ -80,18 +82,33 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <summary>By name: the machines that leave. Their nodes are found by hostname if they never got their labels.</summary>
     public IReadOnlyDictionary<string, SshTarget> LeavingMachines { get; init; } = new Dictionary<string, SshTarget>();
 
+    /// <summary>What the last plan compared.</summary>
+    internal Observation Seen { get; private set; } = new(new Dictionary<SshTarget, HostFacts>(), [], null);
+
+    /// <inheritdoc cref="Seen"/>
+    internal ClusterSpec Spec => spec;
+
     private ChangePlanner Planner => field ??= new(guard) { MissingMachines = MissingMachines };
 
     /// <summary>Returns the changes that would be made, and makes none.</summary>
     public async Task<IReadOnlyList<HostChange>> PlanAsync(IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
     {
         await LookAsync(spec.Hosts.Select(host => host.Target), cancellation);
-        var (_, changes, later, _, _) = await AssessAsync(await SeeClusterAsync(cancellation), scope, cancellation);
+        var (_, changes, later, _, _) = await AssessAsync(await SeeClusterAsync(isDryRun: true, cancellation), scope, cancellation);
         CheckPackages(changes);
         await PrepareAsync(changes, isDryRun: true, cancellation);
         await HostLoop.AskAsync(changes.Where(change => change is HostChange.Configure && _facts[change.Host.Target].SkepVersion is not null), change => change.Host.Target,
             (change, stop) => new HostWork(spec, ssh, packages).CheckSettingsAsync(change.Host, _facts[change.Host.Target], stop), Fail, cancellation);
         return [.. changes.Concat(later).Where(change => !_failures.ContainsKey(change.Host.Target))];
+    }
+
+    /// <summary>Reads the cluster's users. Unless it is a dry run, the cluster keeps them from now on.</summary>
+    /// <returns>Null if no manager answers.</returns>
+    internal async Task<HostAccess?> ReadAccessAsync(bool isDryRun, CancellationToken cancellation)
+    {
+        await LookAsync(spec.Hosts.Select(host => host.Target), cancellation);
+        await SeeClusterAsync(isDryRun, cancellation);
+        return spec.Access;
     }
 
     /// <summary>After <see cref="PlanAsync"/>: what would change of the namespaces.</summary>
@@ -112,11 +129,18 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
                 continue;
             }
-            var seen = await SeeClusterAsync(cancellation);
+            var seen = await SeeClusterAsync(isDryRun: false, cancellation);
             // The reasons why the managers failed say more than that there is none.
             if (ClusterId is null && spec.Managers.Any() && spec.Managers.All(host => _failures.ContainsKey(host.Target)))
                 return [];
             (seen, var plan, var later, _, _) = await AssessAsync(seen, scope, cancellation);
+            // All hosts must hear of one that comes or goes, whatever the scope.
+            if (scope is not null && !_hasSeenAll && plan.Any(ConcernsAll))
+            {
+                _hasSeenAll = true;
+                await LookAsync(spec.Hosts.Select(host => host.Target).Where(host => !_facts.ContainsKey(host) && !_failures.ContainsKey(host)), cancellation);
+                continue;
+            }
             CheckPackages(plan);
             guard.Check(Costs);
             AskFor(plan.Concat(later).Where(change => ClusterPlan.IsLoss(spec, change)));
@@ -135,7 +159,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             }
             if (changes.Count == 0 && isComplete)
             {
-                foreach (var waiting in ClusterPlan.Waiting(spec, seen, scope))
+                foreach (var waiting in spec.ChangesOnlyAccess ? [] : ClusterPlan.Waiting(spec, seen, scope))
                     tell(waiting.Host.Target,
                         "is no longer in cluster.yaml; it stays in the cluster until all listed hosts have joined");
                 return seen.Nodes;
@@ -149,6 +173,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         }
     }
 
+    private bool ConcernsAll(HostChange change) =>
+        change is HostChange.SetPeers or HostChange.SetFirewall || (change is HostChange.Join && (spec.Mesh is not null || spec.HasFirewall));
+
     private async Task<AssessedPlan> AssessAsync(Observation seen, IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
     {
         NodeFacts Labelled(NodeFacts node) => node.Host is null && LeavingMachines.TryGetValue(node.Hostname, out var target)
@@ -156,7 +183,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             : node;
         seen = seen with { Nodes = [.. seen.Nodes.Select(Labelled)] };
         var plan = await Planner.PlanAsync(spec, _managers?.Api, seen, scope, _failures.Keys.ToHashSet(), cancellation);
-        (Nodes, Costs) = (plan.Seen.Nodes, plan.Costs);
+        (Seen, Nodes, Costs) = (plan.Seen, plan.Seen.Nodes, plan.Costs);
         foreach (var note in plan.Notes.Where(_noted.Add))
             tell(null, $"note: {note}");
         return plan;
@@ -245,7 +272,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         Times[phase] = Times.GetValueOrDefault(phase) + clock.Elapsed;
         foreach (var change in changes)
         {
-            var key = (change.Host.Target, change.GetType());
+            var key = (change.Host.Target, change.GetType(), change.Goal);
             if ((_made[key] = _made.GetValueOrDefault(key) + 1) > MostRepeats)
                 _failures.TryAdd(change.Host.Target,
                     "this step keeps repeating without effect: "
@@ -278,7 +305,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             if (ClusterPlan.Danger(spec, change, seen.Nodes) is { } danger)
                 throw new CommandException(danger);
             var managers = spec.Managers.Where(manager => seen.NodeOf(manager.Target) is { Role: HostRole.Manager } && _facts.ContainsKey(manager.Target))
-                .Select(manager => HostWork.AddressOf(manager, _facts[manager.Target])).ToList();
+                .Select(manager => HostWork.AdvertisedBy(spec, manager, _facts[manager.Target])).ToList();
             var drain = _managers is null ? null : new NodeDrain(_managers.Api, guard, TimeProvider.System, text => tell(host, text)) { Turn = _moveTurn };
             var work = new HostWork(spec, ssh, packages) { Drain = drain, AllHosts = _facts.Select(host => host.Value) }
                 .DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
@@ -351,7 +378,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         _facts[host] = facts;
         lock (_booting)
             _booting.Remove(host);
-        if (isNew)
+        if (isNew && !spec.ChangesOnlyAccess)
             tell(host, $"{facts.Hostname}: {facts.System}, {(facts.EngineVersion is { } engine ? $"engine {engine}" : "no engine")}{(facts.SkepVersion is { } skepd ? $", skepd {skepd}" : "")}");
         if (isNew && facts.SystemImages is [] && spec.SystemImage is { } image && image.For(facts.Architecture) is null)
             tell(host, $"warning: cannot install the system image: {SystemImage.Missing(facts.Architecture)}");
@@ -368,7 +395,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         Fail(host, reason);
     }
 
-    private async Task<Observation> SeeClusterAsync(CancellationToken cancellation)
+    private async Task<Observation> SeeClusterAsync(bool isDryRun, CancellationToken cancellation)
     {
         for (var tries = 0; ; tries++)
         {
@@ -377,7 +404,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 if (_managers is null && await ManagerLink.FindAsync(spec, ssh, _facts, cancellation) is { } found)
                     (_managers, ClusterId) = found;
                 if (_managers is not null)
-                    return new Observation(_facts, NodeFacts.From(await _managers.Api.ListAsync<Types.Node>("/nodes", cancellation), await _managers.Api.ListAsync<Types.Service>("/services", cancellation)), ClusterId);
+                    return await ReadClusterAsync(_managers.Api, isDryRun, cancellation);
                 if (ClusterId is null)
                     return new Observation(_facts, [], null);
                 throw new CommandException(
@@ -391,6 +418,17 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
             }
         }
+    }
+
+    /// <summary>The users are read each time, so that a long run does not bring back one who is revoked meanwhile.</summary>
+    private async Task<Observation> ReadClusterAsync(DockerApi api, bool isDryRun, CancellationToken cancellation)
+    {
+        var nodes = NodeFacts.From(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation));
+        var seen = new Observation(_facts, nodes, ClusterId);
+        if (spec.HasFirewall && (await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).DataPathPort is > 0 and var port)
+            seen = seen with { DataPort = port };
+        spec = spec with { Access = await new AccessSetup(api, ssh, isDryRun, text => tell(null, text)).ReadAsync(spec, seen, cancellation) };
+        return seen;
     }
 
     private void Fail(SshTarget host, string reason)

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Hosts.Access;
+using Skep.Hosts.Network;
 using Skep.Hosts.Nodes;
 
 namespace Skep.Hosts;
@@ -27,6 +28,8 @@ public static class ClusterPlan
     {
         ArgumentNullException.ThrowIfNull(spec);
         ArgumentNullException.ThrowIfNull(seen);
+        if (spec.ChangesOnlyAccess)
+            return [.. AccessPlan.Changes(spec, seen).OrderBy(change => change.Phase)];
         CheckManagers(spec);
         CheckNames(spec, seen);
         if (seen.ClusterId is null && spec.ClusterId is not null && StoppedManagers(spec, seen) is { Count: > 0 } stopped)
@@ -35,6 +38,7 @@ public static class ClusterPlan
         var changes = present.SelectMany(host => OfHost(spec, host, seen.Hosts[host.Target], seen)).ToList();
         if (seen.ClusterId is null)
             changes.AddRange(FirstManager(spec, seen));
+        changes.AddRange(NetworkPlan.Changes(spec, seen, scope));
         changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
         changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
         CheckAccessIsKept(spec, seen, changes);
@@ -44,7 +48,7 @@ public static class ClusterPlan
     /// <summary>A new cluster.yaml for an existing cluster knows nothing of its users, and must not lock them out.</summary>
     private static void CheckAccessIsKept(ClusterSpec spec, Observation seen, List<HostChange> changes)
     {
-        if (spec.ClusterId is not null || spec.Access is not null || seen.ClusterId is null)
+        if (spec.ClusterId is not null || spec.Tls != TlsPlaces.None || seen.ClusterId is null)
             return;
         var closing = changes.Find(change => change is HostChange.ChangeEngineTls { IsServed: false }
             || (change is HostChange.Configure && seen.Hosts[change.Host.Target].SkepdTls is not null));
@@ -123,6 +127,9 @@ public static class ClusterPlan
     /// <summary>The settings that a manager's skepd is to have; null to leave its file alone.</summary>
     internal static IReadOnlyDictionary<string, string>? SettingsFor(ClusterSpec spec, HostFacts facts)
     {
+        // The certificates come from the cluster, so they follow when it exists.
+        if (spec is { Access: null, Tls: not TlsPlaces.None })
+            return facts.SkepdTls is null ? spec.Settings : null;
         if (spec.Access is null)
             return spec.Settings ?? (facts.SkepdTls is null ? null : new Dictionary<string, string>());
         var settings = new Dictionary<string, string>(spec.Settings ?? new Dictionary<string, string>())
@@ -135,6 +142,9 @@ public static class ClusterPlan
         settings["hosts"] = $"{settings.GetValueOrDefault("hosts", $"unix://{HostFacts.SkepSocket}")},tcp://0.0.0.0:{HostAccess.Port}";
         return settings;
     }
+
+    internal static bool HasSettings(HostFacts facts, IReadOnlyDictionary<string, string> settings) =>
+        facts.SettingsHash == Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(SettingsText(settings))));
 
     /// <summary>The text of skepd's settings file.</summary>
     public static string SettingsText(IReadOnlyDictionary<string, string> settings)
@@ -168,9 +178,9 @@ public static class ClusterPlan
         var isManager = seen.NodeOf(host.Target) is { Role: HostRole.Manager };
         if (facts.SkepVersion is null)
             yield return new HostChange.InstallSkepd(host);
-        if (spec.Access?.IsCurrent(facts.SkepdTls) == false)
-            yield return new HostChange.CertifySkepd(host);
-        if (SettingsFor(spec, facts) is { } settings && facts.SettingsHash != Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(SettingsText(settings)))))
+        if (AccessPlan.Certify(spec, host, facts) is { } certify)
+            yield return certify;
+        if (SettingsFor(spec, facts) is { } settings && !HasSettings(facts, settings))
             yield return new HostChange.Configure(host, isManager ? Phase.Manager : Phase.Settings);
     }
 
@@ -242,10 +252,8 @@ public static class ClusterPlan
 
     private static HostChange.ChangeEngineTls? EngineTls(ClusterSpec spec, HostSpec host, HostFacts facts, NodeFacts? node)
     {
-        // Beside skepd the engine needs no port of its own: skepd passes its API on.
-        var isServed = spec.HasStockManagers ? spec.Tls == TlsPlaces.All || (spec.Tls == TlsPlaces.Managers && host.Role == HostRole.Manager)
-            : spec.Tls == TlsPlaces.All && host.Role == HostRole.Worker && facts.SkepdTls is null;
-        return (isServed ? spec.Access?.IsCurrent(facts.EngineTls) == true : facts.EngineTls is null) ? null : new HostChange.ChangeEngineTls(host, node, isServed);
+        var isServed = AccessPlan.EngineServes(spec, host, facts);
+        return (isServed ? spec.Access?.IsCurrent(facts.EngineTls, CaFile.Admins) != false : facts.EngineTls is null) ? null : new HostChange.ChangeEngineTls(host, node, isServed);
     }
 
     /// <summary>Whether a removal takes a host from the cluster. Former nodes of hosts that joined anew, and those of machines that are gone, are only names.</summary>

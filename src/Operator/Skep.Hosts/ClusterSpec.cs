@@ -45,8 +45,25 @@ public sealed record ClusterSpec
 
     public TlsPlaces Tls { get; init; }
 
-    /// <summary>The certificates for <see cref="Tls"/>, which are not in the file; null without TLS.</summary>
+    /// <summary>The certificates for <see cref="Tls"/>, which are not in the file; null without TLS, and until the cluster exists.</summary>
     public HostAccess? Access { get; init; }
+
+    /// <summary>Whether the run is one of skep access, which leaves all else as it is.</summary>
+    public bool ChangesOnlyAccess { get; init; }
+
+    /// <summary>The subnet of the WireGuard mesh; null for none.</summary>
+    public System.Net.IPNetwork? Mesh { get; init; }
+
+    /// <summary>Whether the cluster's own ports accept only its hosts and <see cref="Allow"/>.</summary>
+    public bool HasFirewall { get; init; }
+
+    public IReadOnlyList<System.Net.IPNetwork> Allow { get; init; } = [];
+
+    /// <summary>Whether new overlay networks are encrypted; null leaves that as it is.</summary>
+    public bool? EncryptsOverlays { get; init; }
+
+    /// <summary>Whether new machines use their provider's private network; null if the file does not say.</summary>
+    public bool? UsesPrivateNetwork { get; init; }
 
     /// <summary>The system image that hosts are to keep, which is not in the file; null to leave theirs alone.</summary>
     public SystemImage? SystemImage { get; init; }

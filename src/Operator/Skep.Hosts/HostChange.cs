@@ -1,3 +1,6 @@
+using System.Net;
+using Skep.Hosts.Access;
+using Skep.Hosts.Network;
 using Skep.Stacks;
 
 namespace Skep.Hosts;
@@ -6,6 +9,9 @@ namespace Skep.Hosts;
 public enum Phase
 {
     Engine,
+    WireGuard,
+    Peers,
+    Firewall,
     Skepd,
     SystemImage,
     Certificates,
@@ -36,6 +42,9 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     /// <summary>The text that users see. Empty for changes that concern only skep.</summary>
     public abstract string Text { get; }
 
+    /// <summary>Tells apart steps of one kind that a run rightly makes again, as hosts arrive.</summary>
+    public virtual string Goal => "";
+
     /// <summary>The host is in a state that only its operator can repair.</summary>
     public sealed record Stuck(HostSpec Host, string Reason) : HostChange(Phase.Engine, Host)
     {
@@ -58,6 +67,27 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
             $"raise the kernel's neighbour table limit to {Limit.ToString(CultureInfo.InvariantCulture)}";
     }
 
+    public sealed record InstallWireGuard(HostSpec Host) : HostChange(Phase.WireGuard, Host)
+    {
+        public override string Text => "install WireGuard and create its key";
+    }
+
+    /// <param name="Address">The host's own in the mesh; null until it has a key.</param>
+    public sealed record SetPeers(HostSpec Host, Mesh Mesh, IPAddress? Address) : HostChange(Phase.Peers, Host)
+    {
+        public override string Text => "update the WireGuard peers";
+
+        public override string Goal => Mesh.Mark;
+    }
+
+    /// <param name="Rules">Null to remove them.</param>
+    public sealed record SetFirewall(HostSpec Host, Firewall? Rules) : HostChange(Phase.Firewall, Host)
+    {
+        public override string Text => Rules is null ? "remove Skep's firewall rules" : "load Skep's firewall rules";
+
+        public override string Goal => Rules?.Mark ?? "";
+    }
+
     public sealed record InstallSkepd(HostSpec Host) : HostChange(Phase.Skepd, Host)
     {
         public override string Text => "install skepd";
@@ -74,9 +104,12 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     }
 
     /// <summary>Gives skepd the certificates for its API with TLS.</summary>
-    public sealed record CertifySkepd(HostSpec Host) : HostChange(Phase.Certificates, Host)
+    public sealed record CertifySkepd(HostSpec Host, CaFile File) : HostChange(Phase.Certificates, Host)
     {
-        public override string Text => "install the TLS certificate and user list for skepd";
+        /// <summary>Whether only its copy of the users is old, which it needs just to be unlocked.</summary>
+        public bool IsRefresh { get; init; }
+
+        public override string Text => IsRefresh ? "" : "install the TLS certificate and user list for skepd";
     }
 
     /// <summary>Serves the engine's API with TLS, or no longer. The engine restarts for it.</summary>

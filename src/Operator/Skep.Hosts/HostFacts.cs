@@ -1,3 +1,5 @@
+using Skep.Hosts.Network;
+
 namespace Skep.Hosts;
 
 /// <summary>The facts about a host. One script finds them all, so that even thousands of hosts are asked quickly.</summary>
@@ -25,14 +27,16 @@ public sealed record HostFacts
             # Beside a stock manager, skepd passes on to it.
             timeout 10 docker -H unix://{{{SkepSocket}}} version --format '{{range .Server.Components}}{{.Details}}{{end}}' 2>/dev/null | grep -q SwarmManager:engine || echo "manager=$(swarm {{{SkepSocket}}})"
             echo "settings=$(sha256sum /etc/skep/skepd.json 2>/dev/null | cut -d' ' -f1)"
+            ! grep -qs /etc/skep/tls/people.pem /etc/skep/skepd.json || echo "manager-serves=true"
             echo "manager-tls=$(cat /etc/skep/tls/mark 2>/dev/null)"
         fi
         echo "system-images=$(ls /var/lib/skep-system-image 2>/dev/null | sed -n 's/\.tar$//p' | tr '\n' ' ' | grep . || echo none)"
         echo "engine-tls=$(cat /etc/docker/tls/mark 2>/dev/null)"
-        echo "addresses=$(ip -o -4 addr show scope global 2>/dev/null | awk '$2 !~ /^(docker|veth|br-)/ { sub("/.*", "", $4); print $4 }' | tr '\n' ' ')"
+        echo "addresses=$(ip -o -4 addr show scope global 2>/dev/null | awk '$2 !~ /^(docker|veth|br-|{{{Mesh.Device}}}$)/ { sub("/.*", "", $4); print $4 }' | tr '\n' ' ')"
         echo "routes=$(ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | tr '\n' ' ')"
         PATH=$PATH:/usr/sbin:/sbin command -v iptables >/dev/null || echo "iptables=none"
         echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
+        {{{HostNetwork.Script}}}
         """;
 
     /// <summary>The distribution, in its own words.</summary>
@@ -91,6 +95,11 @@ public sealed record HostFacts
 
     public bool LacksIptables { get; init; }
 
+    /// <summary>Whether skepd's settings name the certificates of <see cref="SkepdTls"/>.</summary>
+    public bool SkepdServesTls { get; init; }
+
+    public HostNetwork Network { get; init; } = new();
+
     /// <summary>Reads what <see cref="Script"/> printed.</summary>
     public static HostFacts Parse(string output)
     {
@@ -110,6 +119,8 @@ public sealed record HostFacts
             Skepd = SwarmPart.Parse(Value("manager")),
             SettingsHash = Value("settings") ?? "",
             SkepdTls = Value("manager-tls"),
+            SkepdServesTls = Value("manager-serves") is not null,
+            Network = HostNetwork.Parse(Value),
             EngineTls = Value("engine-tls"),
             SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
             Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],

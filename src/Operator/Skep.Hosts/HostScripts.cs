@@ -60,6 +60,26 @@ internal static class HostScripts
         fail "Docker Engine was installed but is not responding. See: journalctl -u docker"
         """;
 
+    /// <summary>Begins a script, and defines fail and install_package.</summary>
+    public const string InstallPackage = """
+        set -e
+        PATH=$PATH:/usr/sbin:/sbin
+        fail() { echo "$*" >&2; exit 1; }
+        install_package() {
+            if command -v apt-get >/dev/null; then
+                export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+                dpkg --configure -a >/dev/null 2>&1 || true
+                # The recommended packages of wireguard-tools include a kernel.
+                apt() { timeout 900 apt-get -q -y -o DPkg::Lock::Timeout=300 --no-install-recommends "$@" 2>&1 </dev/null; }
+                log=$(apt install "$1") || log=$(apt update; apt install "$1")
+            elif command -v dnf >/dev/null; then
+                log=$(dnf install -y -q "$1" 2>&1)
+            else
+                log=$(zypper -n -q install "$1" 2>&1)
+            fi || fail "cannot install $1: $(echo "$log" | tail -n 1). Install it by hand"
+        }
+        """;
+
     public const string StartEngine = """
         systemctl start docker 2>/dev/null || service docker start >/dev/null
         for i in $(seq 60); do docker -H unix:///var/run/docker.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
@@ -172,9 +192,10 @@ internal static class HostScripts
     public const string Leave = """
         engine=/run/docker-engine.sock; [ -S $engine ] || engine=/var/run/docker.sock
         [ "$(docker -H unix://$engine info --format '{{.Swarm.NodeID}}' 2>/dev/null)" = "$1" ] || exit 0
-        [ ! -S /run/skep.sock ] || ! docker -H unix:///run/skep.sock swarm leave --force >/dev/null 2>&1 || exit 0
-        docker -H unix://$engine swarm leave --force >/dev/null
-        """;
+        { [ -S /run/skep.sock ] && docker -H unix:///run/skep.sock swarm leave --force >/dev/null 2>&1; } ||
+            docker -H unix://$engine swarm leave --force >/dev/null || exit
+
+        """ + Network.MeshScripts.Remove + "\n" + Network.FirewallScripts.Remove;
 
     /// <summary>
     /// Makes the docker command of the user who logs in talk to the managers ($1 is their socket), so that a docker context of the form ssh://USER@HOST reaches them. That

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Skep.Hosts.Access;
+using Skep.Hosts.Network;
 using Skep.Hosts.Nodes;
 using Skep.Stacks.Nodes;
 
@@ -26,6 +28,17 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         {
             HostChange.RaiseNeighbourLimit raise => facts! with { NeighbourLimit = raise.Limit },
             HostChange.UpdateNode => facts,
+            HostChange.SetPeers peers => facts! with
+            {
+                Network = facts.Network with
+                {
+                    Address = peers.Address,
+                    Mtu = peers.Mesh.Mtu,
+                    Mark = peers.Mesh.Mark,
+                    Peers = facts.SkepVersion is null ? [] : peers.Mesh.Peers,
+                },
+            },
+            HostChange.SetFirewall firewall => facts! with { Network = facts.Network with { FirewallMark = firewall.Rules?.Mark } },
             _ => null,
         };
     }
@@ -36,9 +49,14 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         HostChange.InstallEngine install => RunAsync(change, HostScripts.InstallEngine, [install.Version ?? ""], cancellation),
         HostChange.StartEngine => RunAsync(change, HostScripts.StartEngine, [], cancellation),
         HostChange.RaiseNeighbourLimit raise => RunAsync(change, HostScripts.RaiseNeighbourLimit, [raise.Limit.ToString(CultureInfo.InvariantCulture)], cancellation),
+        HostChange.InstallWireGuard => RunAsync(change, MeshScripts.Install, [], cancellation),
+        HostChange.SetPeers { Mesh: var mesh } peers => SendAsync(change, MeshScripts.SetPeers,
+            [$"{peers.Address}", $"{mesh.Subnet.PrefixLength}", $"{mesh.Mtu}", $"{Mesh.Port}", mesh.Mark], mesh.Text, cancellation),
+        HostChange.SetFirewall { Rules: { } rules } => SendAsync(change, FirewallScripts.Load, [rules.Mark], rules.Text, cancellation),
+        HostChange.SetFirewall => RunAsync(change, FirewallScripts.Remove, [], cancellation),
         HostChange.InstallSkepd => InstallSkepdAsync(change.Host.Target, facts!, cancellation),
         HostChange.InstallSystemImage install => InstallSystemImageAsync(install, cancellation),
-        HostChange.CertifySkepd => CertifySkepdAsync(change.Host, facts!, cancellation),
+        HostChange.CertifySkepd certify => CertifySkepdAsync(change.Host, certify.File, facts!, cancellation),
         HostChange.ChangeEngineTls tls => ChangeEngineTlsAsync(tls, facts!, managers, cancellation),
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
         HostChange.Init => InitAsync(change.Host, facts!, cancellation),
@@ -59,6 +77,16 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
             : throw new CommandException(
                 "it has no address that other hosts can reach. Set one in cluster.yaml, for example address: 10.0.0.1"));
 
+    /// <summary>The address that the host's node has in the cluster.</summary>
+    public static string AdvertisedBy(ClusterSpec spec, HostSpec host, HostFacts facts) =>
+        spec.Mesh is not null && facts.Network.Address is { } inMesh ? inMesh.ToString() : AddressOf(host, facts);
+
+    private async Task SendAsync(HostChange change, string script, string[] arguments, string text, CancellationToken cancellation)
+    {
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(text));
+        await ssh.RunAsync(change.Host.Target, script, arguments, input, cancellation);
+    }
+
     private Task<string> RunAsync(HostChange change, string script, IReadOnlyList<string> arguments, CancellationToken cancellation) => ssh.RunAsync(change.Host.Target, script, arguments, cancellation: cancellation);
 
     private async Task InstallSkepdAsync(SshTarget host, HostFacts facts, CancellationToken cancellation)
@@ -75,9 +103,9 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         await ssh.RunAsync(install.Host.Target, HostScripts.InstallSystemImage, input: archive, cancellation: cancellation);
     }
 
-    private async Task CertifySkepdAsync(HostSpec host, HostFacts facts, CancellationToken cancellation)
+    private async Task CertifySkepdAsync(HostSpec host, CaFile file, HostFacts facts, CancellationToken cancellation)
     {
-        await using var files = spec.Access!.FilesFor(NamesOf(host, facts));
+        await using var files = spec.Access!.FilesFor(NamesOf(host, facts), file, facts.SkepdTls);
         await ssh.RunAsync(host.Target, HostScripts.CertifySkepd, input: files, cancellation: cancellation);
     }
 
@@ -85,7 +113,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     {
         var host = change.Host.Target;
         var settings = EngineSettings(await ssh.RunAsync(host, "cat /etc/docker/daemon.json 2>/dev/null || true", cancellation: cancellation), change.IsServed);
-        await using var files = change.IsServed ? spec.Access!.FilesFor(NamesOf(change.Host, facts), ("daemon.json", settings)) : new MemoryStream(Encoding.UTF8.GetBytes(settings));
+        await using var files = change.IsServed ? spec.Access!.FilesFor(NamesOf(change.Host, facts), CaFile.Admins, facts.EngineTls, ("daemon.json", settings)) : new MemoryStream(Encoding.UTF8.GetBytes(settings));
         Task RestartAsync() => ssh.RunAsync(host, change.IsServed ? HostScripts.ServeEngine : HostScripts.HideEngine, input: files, cancellation: cancellation);
         await (change.Node is null ? RestartAsync() : RestartEngineAsync(change.Node, managers!, RestartAsync, cancellation));
     }
@@ -138,7 +166,10 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     private async Task InitAsync(HostSpec host, HostFacts facts, CancellationToken cancellation)
     {
         using var api = DockerApi.Connect(ssh, host.Target, spec.ManagerSocket);
-        var request = new Types.InitRequest { ListenAddr = $"0.0.0.0:{ClusterPort}", AdvertiseAddr = AddressOf(host, facts) };
+        var request = new Types.InitRequest { ListenAddr = $"0.0.0.0:{ClusterPort}", AdvertiseAddr = AdvertisedBy(spec, host, facts) };
+        // The ingress network is created with the cluster.
+        if (NetworkPlan.LabelsOf(spec, spec.Mesh is null ? null : facts.Network.Mtu) is { Count: > 0 } labels)
+            request.Spec.Labels = labels;
         var networks = AllHosts.SelectMany(other => other.Addresses.Concat(other.Routes)).Append(request.AdvertiseAddr);
         if (AddressPools.Choose(AddressPools.Parse(networks)) is { Count: > 0 } pools)
             (request.DefaultAddrPool, request.SubnetSize) = ([.. pools.Select(pool => pool.ToString())], 24);
@@ -150,10 +181,12 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     {
         // The token goes through the API, since whoever lists a host's processes sees their arguments.
         using var api = DockerApi.Connect(ssh, host.Target, socket);
+        if (spec.Mesh is not null && managerAddresses.Count > 0)
+            await ssh.RunAsync(host.Target, MeshScripts.Reach, [$"{Mesh.Port}", .. managerAddresses], cancellation: cancellation);
         await api.SendAsync("/swarm/join", new Types.JoinRequest
         {
             ListenAddr = $"0.0.0.0:{ClusterPort}",
-            AdvertiseAddr = AddressOf(host, facts),
+            AdvertiseAddr = AdvertisedBy(spec, host, facts),
             RemoteAddrs = [.. managerAddresses.Select(address => $"{address}:{ClusterPort}")],
             JoinToken = await managers.TokenAsync(role, cancellation),
         }, cancellation);

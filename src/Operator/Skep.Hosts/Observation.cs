@@ -6,10 +6,15 @@ namespace Skep.Hosts;
 /// <param name="ClusterId">Null as long as there is no cluster.</param>
 public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts, IReadOnlyList<NodeFacts> Nodes, string? ClusterId)
 {
+    public const uint DefaultDataPort = 4789;
+
     private readonly Dictionary<string, NodeFacts> _byId = ByKey(Nodes, node => node.Id);
     private readonly Dictionary<string, NodeFacts> _byHost = ByKey(Nodes, node => node.Host);
 
     public IReadOnlyList<NodeFacts> Nodes { get; init => (field, _byId, _byHost) = (value, ByKey(value, node => node.Id), ByKey(value, node => node.Host)); } = Nodes;
+
+    /// <summary>That of VXLAN.</summary>
+    public uint DataPort { get; init; } = DefaultDataPort;
 
     /// <summary>The cluster's node on a host; null if the host has none.</summary>
     public NodeFacts? NodeOf(SshTarget host) =>

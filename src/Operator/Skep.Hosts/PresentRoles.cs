@@ -9,18 +9,23 @@ public static class PresentRoles
     /// <param name="hosts">With the roles that they would have in a new cluster.</param>
     public static async Task<List<HostSpec>> KeepAsync(List<HostSpec> hosts, Ssh ssh, CancellationToken cancellation)
     {
+        var facts = await AskAsync(hosts.Where(host => host.Role == HostRole.Manager), ssh, cancellation);
+        // The thousands of workers of a new cluster need not be asked twice.
+        var workers = facts.Values.Any(host => host.Engine.IsActive) ? hosts.Where(host => host.Role == HostRole.Worker) : [];
+        return Keep(hosts, facts.Concat(await AskAsync(workers, ssh, cancellation)).ToDictionary());
+    }
+
+    /// <returns>The facts of those that answer.</returns>
+    internal static async Task<IReadOnlyDictionary<SshTarget, HostFacts>> AskAsync(IEnumerable<HostSpec> hosts, Ssh ssh, CancellationToken cancellation)
+    {
         var facts = new ConcurrentDictionary<SshTarget, HostFacts>();
-        Task AskAsync(HostRole role) => HostLoop.AskAsync(
-            hosts.Where(host => host.Role == role),
+        await HostLoop.AskAsync(
+            hosts,
             host => host.Target,
             async (host, stop) => facts[host.Target] = HostFacts.Parse(await ssh.RunAsync(host.Target, HostFacts.Script, cancellation: stop)),
             (_, _) => { },
             cancellation);
-        await AskAsync(HostRole.Manager);
-        // The thousands of workers of a new cluster need not be asked twice.
-        if (facts.Values.Any(host => host.Engine.IsActive))
-            await AskAsync(HostRole.Worker);
-        return Keep(hosts, facts);
+        return facts;
     }
 
     /// <summary>Members keep their roles. New hosts become managers only while the cluster has no workers and too few managers.</summary>

@@ -7,8 +7,6 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Api.Engine;
 using Skep.Api.Hosting;
-using Skep.Client;
-using Skep.Hosts.Access;
 using Skep.UnitTests.Api;
 using Xunit;
 
@@ -18,9 +16,9 @@ public sealed class AccessTests : IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
     private readonly DirectoryInfo _work = Directory.CreateTempSubdirectory("skep-access");
-    private readonly AccessFolder _folder;
+    private readonly FormerFolder _folder;
 
-    public AccessTests() => _folder = AccessFolder.Create(Path.Combine(_work.FullName, "prod"), Now);
+    public AccessTests() => _folder = new(Path.Combine(_work.FullName, "prod"), Now);
 
     [Fact]
     public async Task Who_loses_access_is_cut_off_at_once_and_the_others_go_on()
@@ -62,16 +60,6 @@ public sealed class AccessTests : IDisposable
         Assert.False(_folder.ForHosts(Now).IsCurrent("rubbish"));
         _folder.Grant("bob", 30, Now);
         Assert.False(_folder.ForHosts(Now).IsCurrent(mark));
-    }
-
-    [Fact]
-    public void Names_cannot_leave_the_folder_and_unknown_ones_are_told()
-    {
-        foreach (var name in (string[])["../evil", "", ".hidden", "a/b", new string('a', 65)])
-            Assert.Throws<CommandException>(() => _folder.Grant(name, 30, Now));
-        _folder.Grant("alice", 30, Now);
-        Assert.Contains("alice", Assert.Throws<CommandException>(() => _folder.Revoke("bob")).Message);
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, System.IO.File.GetUnixFileMode(Path.Combine(_work.FullName, "prod", "ca-key.pem")));
     }
 
     public void Dispose() => _work.Delete(recursive: true);

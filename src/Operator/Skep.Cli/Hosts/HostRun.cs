@@ -6,7 +6,6 @@ using System.Text.Json.Nodes;
 using Skep.Cli.Automation;
 using Skep.Client;
 using Skep.Hosts;
-using Skep.Hosts.Access;
 using Skep.Hosts.Nodes;
 using Skep.Planning.Nodes;
 using Skep.Stacks;
@@ -61,7 +60,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         // As in a real run, machines, rebalancing and namespaces change only without a scope.
         var groups = scope is null ? machines : null;
         var destroyed = await ChooseSurplusAsync(groups, ssh, guard, cancellation);
-        var wanted = With(machines, isDryRun: true);
+        var wanted = With(machines);
         var lines = (groups?.Missing ?? []).Select(machine => (Host: machine.Name, Text: "create the machine"))
             .Concat((groups?.Surplus ?? []).Select(machine => (Host: machine.Name, Text: "drain and remove its node, and destroy the machine")))
             .ToList();
@@ -74,8 +73,8 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         if (wanted.Hosts.Count > 0 || spec.Groups.Count == 0)
             lines.InsertRange(0, (await maker.PlanAsync(scope?.Invoke(wanted).Select(host => host.Target).ToHashSet(), cancellation))
                 .Where(change => change.Text.Length > 0 && !(change is HostChange.Remove { Node.Machine: { } machine } && wanted.Surplus.Contains(machine))).Select(change => (change.Host.Target.ToString(), change.Text)));
-        if (scope is null && await SetRebalancingAsync(wanted, ssh, isDryRun: true, cancellation) is { } rebalancing)
-            lines.Add((spec.Name, rebalancing));
+        if (scope is null)
+            lines.AddRange((await SetSwitchesAsync(wanted, ssh, isDryRun: true, cancellation)).Select(change => (spec.Name, change)));
         if (scope is null)
             lines.InsertRange(0, (await maker.PlanNamespacesAsync(cancellation)).Select(change => (spec.Name, change)));
         _output.WriteLine(lines.Count == 0 ? "Nothing would change." : $"{lines.Count} change{(lines.Count == 1 ? "" : "s")} would be made:");
@@ -120,7 +119,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
             await AgreeAsync(groups, cancellation);
             groups.Order(cancellation);
         }
-        var wanted = With(machines, isDryRun: false);
+        var wanted = With(machines);
         using var maker = new ClusterMaker(wanted, ssh, Packages(), guard, Tell, groups)
         {
             MissingMachines = missing,
@@ -132,8 +131,8 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         foreach (var name in scope is null && machines is not null ? await machines.DestroySurplusAsync(nodes, cancellation) : [])
             Tell(null, $"{name}: machine destroyed");
         Reachable = await maker.ShowManagersAsync(nodes, cancellation);
-        if (scope is null && Reachable.Count > 0 && await SetRebalancingAsync(spec with { ClusterId = maker.ClusterId, Hosts = [new(Reachable[0], HostRole.Manager)] }, ssh, isDryRun: false, cancellation) is { } rebalancing)
-            Tell(null, rebalancing);
+        if (scope is null && Reachable.Count > 0)
+            (await SetSwitchesAsync(spec with { ClusterId = maker.ClusterId, Hosts = [new(Reachable[0], HostRole.Manager)] }, ssh, isDryRun: false, cancellation)).ForEach(change => Tell(null, change));
         var managers = nodes.Count(node => node.Role == HostRole.Manager);
         var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
         var differences = await ReportDifferencesAsync(scope is null, machines, nodes, cancellation);
@@ -197,17 +196,23 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         return string.Create(CultureInfo.InvariantCulture, $"Done in {_clock.Elapsed.TotalSeconds:0.0} s{details}.");
     }
 
-    /// <returns>The change in words; null if there is none.</returns>
-    private static async Task<string?> SetRebalancingAsync(ClusterSpec cluster, Ssh ssh, bool isDryRun, CancellationToken cancellation)
+    /// <summary>Sets what the file says of the cluster's labels.</summary>
+    /// <returns>The changes in words.</returns>
+    private static async Task<List<string>> SetSwitchesAsync(ClusterSpec cluster, Ssh ssh, bool isDryRun, CancellationToken cancellation)
     {
-        if (cluster is not { Rebalances: { } wanted, ClusterId: not null })
-            return null;
+        (string Label, bool? IsOn, string What)[] switches =
+        [
+            (Wire.AutomationLabels.Rebalance, cluster.Rebalances, "automatic rebalancing"),
+            (Docker.DockerLabels.NetworkEncrypted, cluster.EncryptsOverlays, "encryption of new overlay networks"),
+        ];
+        if (cluster.ClusterId is null || Array.TrueForAll(switches, one => one.IsOn is null))
+            return [];
         using var link = await ManagerLink.AnyAsync(cluster, ssh, cancellation);
-        if (SkepManagers.IsSet(await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation), Wire.AutomationLabels.Rebalance) == wanted)
-            return null;
-        if (!isDryRun)
-            await SkepManagers.SetAsync(link.Api, Wire.AutomationLabels.Rebalance, wanted, cancellation);
-        return $"turn automatic rebalancing {(wanted ? "on" : "off")}";
+        var swarm = await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation);
+        var changes = switches.Where(one => one.IsOn is { } isOn && SkepManagers.IsSet(swarm, one.Label) != isOn).ToList();
+        foreach (var (label, isOn, _) in isDryRun ? [] : changes)
+            await SkepManagers.SetAsync(link.Api, label, isOn == true, cancellation);
+        return [.. changes.Select(one => $"turn {one.What} {(one.IsOn == true ? "on" : "off")}")];
     }
 
     private void Keep(string clusterId, IReadOnlySet<SshTarget> answered)
@@ -257,26 +262,21 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         {
             spec = spec with { MachineTag = ClusterFile.NewMachineTag(spec.Name, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))) };
             // The file has the tag before there is a machine, so that none can be forgotten.
+            var text = ClusterFile.Set(TextFile.Read(file), "machines", spec.MachineTag);
+            if (ClusterMachines.MayShareNetwork(spec))
+                (spec, text) = (spec with { UsesPrivateNetwork = true }, ClusterFile.Set(text, "private-network", "true"));
             if (!isDryRun)
-                TextFile.Write(file, ClusterFile.Set(TextFile.Read(file), "machines", spec.MachineTag));
+                TextFile.Write(file, text);
         }
         return await GroupMachines.FindAsync(spec, file, cancellation);
     }
 
-    private ClusterSpec With(ClusterMachines? machines, bool isDryRun) => spec with
+    private ClusterSpec With(ClusterMachines? machines) => spec with
     {
-        Access = spec.Tls == TlsPlaces.None ? null : Access(isDryRun)?.ForHosts(DateTimeOffset.UtcNow),
         SystemImage = SystemImage.Find(arguments.GetValue(options.Packages)),
         Hosts = [.. spec.Hosts, .. machines?.Hosts.Where(host => !Leaving.Contains(host.Machine!)) ?? []],
         Surplus = Leaving.Concat(machines?.Surplus.Select(machine => machine.Name) ?? []).ToHashSet(),
     };
-
-    /// <summary>The folder with the certificates. A new cluster gets a new one; that of an existing cluster must not be replaced.</summary>
-    private AccessFolder? Access(bool isDryRun)
-    {
-        var path = AccessFolder.PathOf(spec.Name);
-        return spec.ClusterId is not null || Directory.Exists(path) ? AccessFolder.Open(path) : isDryRun ? null : AccessFolder.Create(path, DateTimeOffset.UtcNow);
-    }
 
     private Ssh Connect(ClusterMachines? machines) => options.Ssh.Connect(arguments, Identity ?? machines?.Identity, acceptsNewHosts: machines is not null || HasNewHosts);
 
@@ -310,6 +310,8 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     private static string NameOf(Phase phase) => phase switch
     {
         Phase.Engine => "engines",
+        Phase.WireGuard or Phase.Peers => "WireGuard",
+        Phase.Firewall => "firewall",
         Phase.Skepd or Phase.Certificates or Phase.Settings => "skepd",
         Phase.SystemImage => "system image",
         Phase.Init => "the cluster",

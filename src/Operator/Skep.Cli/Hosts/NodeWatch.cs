@@ -22,6 +22,9 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
     private readonly HashSet<string> _kept = [];
     private string _told = "";
 
+    /// <summary>Whether hosts still let in a destroyed machine, whose address the provider will give to a stranger.</summary>
+    private bool _hasFormerPeers;
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         if (!spec.Groups.Any(group => group.Grows))
@@ -94,8 +97,9 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
         }
         var joining = machines.Hosts.Select(host => host.Machine!).Where(name => demand.NodeOf(name) is null)
             .Intersect(spec.Groups.Where(group => group.Grows).SelectMany(group => group.ExtrasOf(machines.Names)).Concat(_ordered.Keys)).ToHashSet();
-        if (joining.Count > 0)
+        if (joining.Count > 0 || _hasFormerPeers)
             await new HostRun(arguments, options, spec, file) { KeepsContext = true }.MakeAsync(all => all.Hosts.Where(host => joining.Contains(host.Machine ?? "")), cancellation);
+        _hasFormerPeers = false;
         return false;
     }
 
@@ -128,6 +132,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
             await machines.DestroyAsync(name, cancellation);
             _ordered.Remove(name);
             Tell($"{name} is destroyed: {why}");
+            _hasFormerPeers = spec.Mesh is not null || spec.HasFirewall;
             isGone = true;
             return node is not null;
         }

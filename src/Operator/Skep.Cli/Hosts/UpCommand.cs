@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Hosts.Network;
 
 namespace Skep.Cli.Hosts;
 
@@ -24,6 +25,7 @@ internal static class UpCommand
             DefaultValueFactory = _ => "swarm",
         };
         var stock = new Option<bool>("--stock") { Description = "Use stock Swarm managers instead of skepd" };
+        var network = new NetworkOptions();
         var common = new HostOptions();
         var command = new Command("up", """
             Create a cluster over ssh, or add hosts to one. It installs Docker Engine where it is missing, and skepd
@@ -32,8 +34,9 @@ internal static class UpCommand
             Examples:
               skep up root@10.0.0.1 root@10.0.0.2 root@10.0.0.3     three managers, which run containers too
               skep up root@m[1:3] admin@node[1:40]                  three managers and forty workers
+              skep up --wireguard root@192.0.2.[1:3]                rented servers with public addresses
               skep up admin@node41                                  one more worker, later
-            """) { hosts, managers, name, stock };
+            """) { hosts, managers, name, stock, network.WireGuard, network.Firewall };
         common.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
@@ -41,21 +44,23 @@ internal static class UpCommand
             var file = arguments.GetValue(common.File)!;
             var present = File.Exists(file) ? ClusterFile.Open(file) : null;
             var added = Roles(present, targets, arguments.GetValue(managers));
-            if (present is null && arguments.GetValue(managers) is null)
+            var keys = network.Given(arguments);
+            if (present is null)
             {
                 using var ssh = common.Ssh.Connect(arguments, identity: null, acceptsNewHosts: false);
-                added = await PresentRoles.KeepAsync(added, ssh, cancellation);
+                if (arguments.GetValue(managers) is null)
+                    added = await PresentRoles.KeepAsync(added, ssh, cancellation);
+                if (!keys.ContainsKey("wireguard") && await PublicAddresses.FindInNewClusterAsync(added, ssh, cancellation) is { } exposed)
+                    NetworkOptions.Propose(keys, exposed, mayAsk: !Array.Exists([stock, common.Yes, common.Json, common.DryRun], arguments.GetValue));
             }
-            var spec = present is not null ? present with { Hosts = [.. present.Hosts, .. added] }
-                : ClusterFile.Parse(ClusterFile.Write(new ClusterSpec { Name = arguments.GetValue(name)!, HasStockManagers = arguments.GetValue(stock), Hosts = added }), file, Environment.GetEnvironmentVariable);
+            string WithKeys(string text) => keys.Aggregate(text, NetworkOptions.Set);
+            var empty = ClusterFile.Write(new ClusterSpec { Name = arguments.GetValue(name)!, HasStockManagers = arguments.GetValue(stock) });
+            var spec = ClusterFile.Parse(WithKeys(present is null ? empty : ClusterFile.Read(file)), file, Environment.GetEnvironmentVariable);
+            spec = spec with { Hosts = [.. spec.Hosts, .. added] };
             await new HostRun(arguments, common, spec, file)
             {
-                Edit = (text, answered) =>
-                {
-                    var there = added.Where(host => answered.Contains(host.Target)).ToList();
-                    return text is null ? ClusterFile.Write(spec with { Hosts = there }) : ClusterFile.Add(text, there);
-                },
-                Retry = failed => Retry(spec, targets, File.Exists(file) ? failed.ToHashSet() : null),
+                Edit = (text, answered) => ClusterFile.Add(WithKeys(text ?? empty), added.Where(host => answered.Contains(host.Target))),
+                Retry = failed => Retry(spec, targets, File.Exists(file) ? failed.ToHashSet() : null) + (File.Exists(file) ? "" : NetworkOptions.Words(keys)),
             }.MakeAsync(all => all.Hosts.Where(host => targets.Contains(host.Target)), cancellation);
         });
     }

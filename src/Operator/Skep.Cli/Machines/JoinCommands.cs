@@ -73,7 +73,8 @@ internal static class JoinCommands
             var present = fleet.Spec();
             if (fleet.IsDryRun && name == "init" && arguments.GetValue<bool>("--stock"))
                 present = present with { HasStockManagers = true };
-            var added = targets.Except(present.Hosts.Select(host => host.Target)).Select(target => new HostSpec(target, role)).ToList();
+            var added = isUp[true].ExceptBy(present.Hosts.Select(host => host.Target), fleet.TargetOf)
+                .Select(machine => new HostSpec(fleet.TargetOf(machine), role) { Address = present.UsesPrivateNetwork == true ? machine.PrivateAddress : null }).ToList();
             await new HostRun(arguments, options, present with { Hosts = [.. present.Hosts, .. added] }, fleet.File)
             {
                 Identity = fleet.Driver.Identity,

@@ -201,7 +201,7 @@ internal static partial class MachineCommands
             {
                 await DockerContext.RemoveAsync(fleet.Cluster, cancellation);
                 // A new cluster of this name must not let the same people in.
-                AccessFolder.Delete(AccessFolder.PathOf(fleet.Cluster));
+                FormerAccess.Delete(FormerAccess.PathOf(fleet.Cluster));
             }
             var isJson = arguments.GetValue(options.Json);
             CommonOptions.TextOutput(isJson).WriteLine($"{Amounts.Say((found.Count, "machine"))} destroyed");

@@ -16,7 +16,7 @@ internal static class HistoryCommand
     {
         var service = new Argument<string?>("SERVICE")
         {
-            Description = "Service, which may have been removed (default: the whole cluster)",
+            Description = "Project, or service, which may have been removed (default: the whole cluster)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var node = new Option<string?>("--node") { Description = "Show only events of this node", HelpName = "name" };
@@ -42,8 +42,8 @@ internal static class HistoryCommand
         };
         var json = CommonOptions.Json();
         return new Command("history", """
-            Show deployments, failures and the audit log. Each manager keeps the last few days, and the requests that
-            it received itself. With stock managers, only current tasks and recent events are shown.
+            Show deployments, failures and the audit log. Each manager keeps the last few days. With stock managers,
+            only current tasks and recent events are shown.
 
             Examples:
               skep history web
@@ -61,12 +61,30 @@ internal static class HistoryCommand
                 Since = TimeOf(arguments.GetRequiredValue(since)),
                 Until = arguments.GetValue(until) is { } last ? TimeOf(last) : DateTimeOffset.MaxValue,
             };
+            if (query.Service.Length > 0 && await IsProjectAsync(api, query.Service, cancellation))
+                query = query with { Service = "", Project = query.Service };
             var entries = await ReadAsync(await StockHistory.OpenAsync(api, cancellation), query, arguments.GetValue(limit), cancellation);
             if (arguments.GetValue(json))
                 Console.WriteLine(JsonSerializer.Serialize(entries, HistoryJson.Default.IReadOnlyListHistoryEntry));
             else
                 await ShowAsync(api, entries, query, arguments.GetRequiredValue(since), cancellation);
         });
+    }
+
+    /// <summary>A service of that name comes first.</summary>
+    private static async Task<bool> IsProjectAsync(DockerApi api, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            var services = await api.ListAsync<Types.Service>("/services", cancellation, ("name", name));
+            return services.All(service => service.Spec.Name != name)
+                && services.Any(service => service.Spec.Labels?.GetValueOrDefault(Docker.DockerLabels.Stack) == name);
+        }
+        catch (CommandException e) when (e.HttpStatus == 503)
+        {
+            // The history can be read without a quorum.
+            return false;
+        }
     }
 
     /// <summary>Reads as much as is wanted. A manager tells it in parts.</summary>
@@ -88,7 +106,7 @@ internal static class HistoryCommand
 
     private static async Task ShowAsync(DockerApi api, IReadOnlyList<HistoryEntry> entries, HistoryQuery query, string since, CancellationToken cancellation)
     {
-        var subject = query.Service.Length > 0 ? query.Service : query.Node.Length > 0 ? $"node {query.Node}" : "the cluster";
+        var subject = (query.Service + query.Project) is [_, ..] named ? named : query.Node.Length > 0 ? $"node {query.Node}" : "the cluster";
         if (entries.Count == 0)
             Console.WriteLine($"No history for {subject} (--since {since}).");
         var runs = entries.Where(entry => query.Service.Length > 0 && entry.Run is not null).TakeLast(RunLogs.Runs).ToHashSet();

@@ -33,6 +33,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
         return new Examination
         {
             Now = DateTimeOffset.UtcNow,
+            Spec = spec,
             Cluster = cluster,
             Silence = silence,
             Hosts = hosts,
@@ -40,7 +41,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
             LostMachines = LostMachines,
             Unreachable = unreachable,
             Silent = silent.Keys.ToHashSet(),
-            Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true })], cancellation),
+            Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true })], cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
             Unseen = unseen,
         };
     }
@@ -112,6 +113,9 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
             return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm"), data) with
             {
                 IsSkep = version?.Components?.Exists(component => component.Name == "Skep") == true,
+                Access = spec?.Tls is not (null or TlsPlaces.None) && await new Access.ClusterUsers(_managers.Api).ReadAsync(cancellation) is { } users
+                    ? Access.HostAccess.Of(users.Authority, key: null, users.List, DateTimeOffset.UtcNow)
+                    : null,
                 Backups = ClusterFacts.BackupsIn(await ReadAsync<IEnumerable<Types.Secret>>("the backups", "/secrets")),
             }, null);
         }
@@ -144,18 +148,22 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
     }
 
     /// <summary>Lets hosts try each other's ports.</summary>
-    private async Task<IReadOnlyList<Connection>> ConnectAsync(List<SeenHost> hosts, CancellationToken cancellation)
+    /// <param name="largest">The largest packet that an overlay network sends; null if that is not known.</param>
+    private async Task<IReadOnlyList<Connection>> ConnectAsync(List<SeenHost> hosts, int? largest, CancellationToken cancellation)
     {
         if (hosts.Count < 2)
             return [];
         var connections = new ConcurrentBag<Connection>();
         var senders = new ConcurrentDictionary<SshTarget, bool>();
         static string AddressOf(SeenHost host) => host.Signs.Advertised ?? HostWork.AddressOf(host.Spec, host.Facts);
+        int SizeOf(int index) => new[] { largest, hosts[index].Signs.Mtu, hosts[(index + 1) % hosts.Count].Signs.Mtu }.Min() ?? 0;
         await EachAsync(hosts.Index(), host => host.Item.Target, async (host, stop) =>
         {
             var tried = Connections.For(host.Index, hosts).Select(port => (port.To, port.Port, Place: $"{AddressOf(port.To)}:{port.Port}")).ToList();
-            var times = Connections.Parse(await ssh.RunAsync(host.Item.Target, Connections.Try, [AddressOf(hosts[(host.Index + 1) % hosts.Count]), .. tried.Select(port => port.Place)], cancellation: stop));
-            senders[host.Item.Target] = times.Count > 0;
+            var times = Connections.Parse(await ssh.RunAsync(host.Item.Target, Connections.Try, [AddressOf(hosts[(host.Index + 1) % hosts.Count]), $"{SizeOf(host.Index)}", .. tried.Select(port => port.Place)], cancellation: stop));
+            senders[host.Item.Target] = times.Keys.Any(place => place != Connections.FullSize);
+            if (times.TryGetValue(Connections.FullSize, out var fullSize))
+                connections.Add(new Connection(host.Item, hosts[(host.Index + 1) % hosts.Count], Connections.FullSize, fullSize));
             foreach (var (to, port, place) in tried.Where(port => times.ContainsKey(port.Place)))
                 connections.Add(new Connection(host.Item, to, $"{port}/tcp", times[place]));
         }, cancellation);

@@ -35,6 +35,15 @@ public sealed record ClusterFacts
     /// <summary>Of each volume with a place for backups; null if the managers do not say it.</summary>
     public IReadOnlyDictionary<string, BackupState>? Backups { get; init; }
 
+    /// <summary>Whether new overlay networks are encrypted.</summary>
+    public bool EncryptsOverlays { get; init; }
+
+    /// <inheritdoc cref="Observation.DataPort"/>
+    public uint DataPort { get; init; } = Observation.DefaultDataPort;
+
+    /// <summary>The TLS users; null if the cluster has no list of them.</summary>
+    public Access.HostAccess? Access { get; init; }
+
     /// <summary>When the certificate of the cluster's CA ends.</summary>
     public DateTimeOffset RootEnd { get; init; } = DateTimeOffset.MaxValue;
 
@@ -54,6 +63,8 @@ public sealed record ClusterFacts
             Tasks = [.. RegistryReplicas.WithoutSpare(tasks ?? [], services ?? [], nodes).Select(TaskFacts.From)],
             Data = services is null || tasks is null ? null : data,
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],
+            EncryptsOverlays = swarm?.Spec.Labels?.GetValueOrDefault(DockerLabels.NetworkEncrypted) == "true",
+            DataPort = swarm?.DataPathPort is > 0 and var port ? port : Observation.DefaultDataPort,
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
             RootEnd = swarm?.TLSInfo.TrustRoot is { Length: > 0 } root ? CertificateLife.FromPem(root).End : DateTimeOffset.MaxValue,
         };

@@ -16,16 +16,21 @@ internal static class Connections
     /// <summary>How many UDP packets a host sends to its neighbour. The neighbour counts all that arrive, so there must be enough to tell them from the others.</summary>
     public const int Burst = 100;
 
+    /// <summary>Stands for the port in a <see cref="Connection"/> that is a ping of the full size, where a small one was answered.</summary>
+    public const string FullSize = "full-size";
+
     /// <summary>How many other hosts each one tries at the gossip port. That is enough to find a closed port, and few enough for thousands of hosts.</summary>
     private const int Neighbours = 3;
 
     /// <summary>
-    /// $1 is the address to which UDP packets go, the others are ADDRESS:PORT to connect to. Prints the microseconds of each connection. The packets are too short for a
+    /// $1 is the address to which UDP packets and pings go, $2 the size of the largest, and the others are ADDRESS:PORT to connect to. Prints the microseconds of each connection. The packets are too short for a
     /// VXLAN, so the kernel counts and drops them.
     /// </summary>
     public const string Try = """
         command -v bash >/dev/null || exit 0
-        neighbour=$1; shift
+        neighbour=$1 size=$2; shift 2
+        answers() { ping -q -n -c 3 -i 0.2 -W 1 -M do -s "$1" "$neighbour" >/dev/null 2>&1; }
+        if [ "$size" -gt 576 ] && answers 56; then echo "full-size=$({ answers $((size - 28)) || answers $((size - 28)); } && echo 0)"; fi &
         for place; do
             (
                 time=$(timeout 4 bash -c 'for try in 1 2 3; do begin=${EPOCHREALTIME/[.,]/}; exec 3<>"/dev/tcp/$1/$2" || exit; echo $((${EPOCHREALTIME/[.,]/} - ${begin:-0})); done' bash "${place%:*}" "${place##*:}" 2>/dev/null | sort -n | head -n 1)

@@ -19,6 +19,9 @@ public sealed record Examination
 {
     public required DateTimeOffset Now { get; init; }
 
+    /// <summary>What cluster.yaml says; null without the file.</summary>
+    public ClusterSpec? Spec { get; init; }
+
     /// <summary>The facts from the managers; null if none of them answers.</summary>
     public ClusterFacts? Cluster { get; init; }
 

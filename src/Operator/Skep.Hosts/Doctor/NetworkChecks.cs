@@ -13,7 +13,7 @@ internal static class NetworkChecks
 
     public static IEnumerable<Finding> Ports(Examination seen)
     {
-        foreach (var port in seen.Connections.GroupBy(connection => (connection.To.Target, connection.Port)))
+        foreach (var port in seen.Connections.Where(connection => connection.Port != Connections.FullSize).GroupBy(connection => (connection.To.Target, connection.Port)))
         {
             var shut = port.Where(connection => connection.Time is null).Select(connection => connection.From.Name).ToList();
             if (shut.Count == 0)
@@ -22,8 +22,7 @@ internal static class NetworkChecks
             yield return new Finding(Severity.Trouble, port.First().To.Name,
                 $"port {port.Key.Port} is unreachable from {Checks.Some(shut)}. "
                 + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : port.Key.Port == DataPort ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
-                "open it in all firewalls between them, including the provider's. On the host itself: ssh "
-                + $"{port.Key.Target} iptables -I INPUT -p {parts[1]} --dport {parts[0]} -j ACCEPT");
+                Opening(seen, port.First().To, parts[1], parts[0]));
         }
         var complaining = seen.Hosts.Where(host => host.Signs.Complaints > 0).ToList();
         if (complaining.Count > 0)
@@ -34,9 +33,31 @@ internal static class NetworkChecks
                 "port 7946/udp seems to be blocked on this host or a peer: in the last minute, the "
                 + $"engine{(complaining.Count == 1 ? "" : "s")} of "
                 + $"{Checks.Some(complaining.Select(host => host.Name))} reached peers over TCP but not UDP",
-                "open it in all firewalls between the hosts, including the provider's. On the host itself: ssh "
-                + $"{most.Target} iptables -I INPUT -p udp --dport 7946 -j ACCEPT");
+                Opening(seen, most, "udp", "7946"));
         }
+    }
+
+    public static IEnumerable<Finding> BlackHoles(Examination seen) =>
+        from lost in seen.Connections
+        where lost is { Port: Connections.FullSize, Time: null }
+        select new Finding(Severity.Trouble, lost.From.Name,
+            $"small packets reach {lost.To.Name}, but those of the overlay networks' full size do not: the path between them has a "
+            + "smaller MTU. Small requests work, and large responses hang",
+            $"find that MTU with: ssh {lost.From.Target} tracepath {lost.To.Facts.Addresses.ElementAtOrDefault(0)}. Have the provider correct it, or "
+            + (seen.Spec?.Mesh is null ? "recreate the networks with --opt com.docker.network.driver.mtu=MTU"
+                : "let it pass IP fragments, or recreate the networks with --opt com.docker.network.driver.mtu=N, where N is 80 less"));
+
+    /// <summary>VXLAN checks no sender, so the advice never opens a port to all.</summary>
+    private static string Opening(Examination seen, SeenHost host, string protocol, string port)
+    {
+        if (seen.Spec?.Mesh is not null)
+        {
+            return $"open {Network.Mesh.Port}/udp between the hosts, also in the provider's firewall, and let the host accept the mesh: "
+                + $"ssh {host.Target} iptables -I INPUT -i {Network.Mesh.Device} -j ACCEPT";
+        }
+        var others = seen.Hosts.Where(other => other != host).Select(other => other.Signs.Advertised ?? other.Facts.Addresses.ElementAtOrDefault(0)).OfType<string>().ToList();
+        return "open it to the cluster's nodes only, in all firewalls between them, including the provider's. On the host itself: "
+            + $"ssh {host.Target} iptables -I INPUT -p {protocol} --dport {port} -j ACCEPT -s {(others.Count is > 0 and <= 10 ? string.Join(',', others) : "RANGE_OF_THE_NODES")}";
     }
 
     public static IEnumerable<Finding> PacketSizes(Examination seen)
@@ -62,7 +83,7 @@ internal static class NetworkChecks
     {
         foreach (var host in seen.Hosts)
         {
-            if (host.Signs.Advertised is not { } advertised || !host.Facts.Engine.IsActive)
+            if (host.Signs.Advertised is not { } advertised || !host.Facts.Engine.IsActive || advertised == host.Facts.Network.Address?.ToString())
                 continue;
             var wanted = host.Spec.Address;
             // Hosts of a simulated cloud have addresses of the loopback as their own.

@@ -29,7 +29,7 @@ internal sealed class ChangePlanner(NodeGuard guard)
     {
         List<HostSpec> missing = [.. MissingMachines.ExceptBy(spec.Hosts.Select(host => host.Machine), host => host.Machine)];
         // Hosts go only when all that may replace them have joined.
-        List<HostChange> Later() =>
+        List<HostChange> Later() => spec.ChangesOnlyAccess ? [] :
             [.. SpareManagerRule.LaterDrains(spec, seen, scope, missing), .. failed.Count == 0 ? ClusterPlan.Waiting(spec, seen, scope) : []];
         List<HostChange> Open(IEnumerable<HostChange> changes) => [.. changes.Where(change => !failed.Contains(change.Host.Target))];
 

@@ -8,7 +8,7 @@ using Skep.Api.Routing;
 using Skep.Client;
 using Skep.Daemon;
 using Skep.Docker.Access;
-using Skep.Hosts.Access;
+using Skep.UnitTests.Hosts;
 using Xunit;
 
 namespace Skep.UnitTests.Api.Access;
@@ -17,13 +17,13 @@ namespace Skep.UnitTests.Api.Access;
 public sealed class AskerTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-askers");
-    private AccessFolder _access = null!;
+    private FormerFolder _access = null!;
     private ServerTls _tls = null!;
     private ApiHost _host = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _access = AccessFolder.Create(In("access"), DateTimeOffset.UtcNow);
+        _access = new(In("access"), DateTimeOffset.UtcNow);
         WriteHostFiles();
         _tls = ServerTls.Load(In("people.pem"), In("cert.pem"), In("key.pem"));
         var routes = new ApiRoutes()

@@ -1,0 +1,69 @@
+using System.Text;
+using Skep.Docker.Access;
+
+namespace Skep.Hosts.Access;
+
+/// <summary>The users of a cluster, and the CA of its hosts' certificates in PEM.</summary>
+public sealed record StoredUsers(string Authority, UserList List);
+
+/// <summary>Reads and changes the <see cref="UserList"/> through any manager. Changes that are made at once both hold.</summary>
+public sealed class ClusterUsers(DockerApi api)
+{
+    /// <returns>Null if the cluster has no list yet.</returns>
+    public async Task<StoredUsers?> ReadAsync(CancellationToken cancellation) =>
+        await FindAsync(UserList.ConfigName, cancellation) is { } config ? new(TextOf(config), new(config.Spec.Labels)) : null;
+
+    /// <summary>Does nothing if somebody else was faster.</summary>
+    public Task CreateAsync(FormerAccess access, IEnumerable<string> fileHosts, CancellationToken cancellation)
+    {
+        var labels = access.Credentials.ToDictionary(user => UserList.LabelOf(user.Key), user => user.Value);
+        labels[UserList.FileHostsLabel] = string.Join(' ', fileHosts);
+        return EnsureAsync(new() { Name = UserList.ConfigName, Labels = labels, Data = Encoding.UTF8.GetBytes(access.Authority) }, cancellation);
+    }
+
+    /// <returns>The CA's certificate and key; null if the cluster does not have the key.</returns>
+    public async Task<FormerAccess?> ReadKeyAsync(CancellationToken cancellation) =>
+        await FindAsync(UserList.KeyConfigName, cancellation) is { } config && FormerAccess.FromFile(TextOf(config)) is { } authority
+            ? authority with { Key = TextOf(config)[authority.Authority.Length..] }
+            : null;
+
+    /// <inheritdoc cref="CreateAsync"/>
+    public Task StoreKeyAsync(string authority, string key, CancellationToken cancellation) =>
+        EnsureAsync(new() { Name = UserList.KeyConfigName, Data = Encoding.UTF8.GetBytes(authority + key) }, cancellation);
+
+    /// <param name="former">The credential on which the grant is based; null for a new user.</param>
+    /// <exception cref="CommandException">Somebody else has changed that user meanwhile.</exception>
+    public Task GrantAsync(string name, Credential credential, string? former, CancellationToken cancellation) => ChangeAsync(labels =>
+    {
+        if (labels.GetValueOrDefault(UserList.LabelOf(name)) != former)
+            throw new CommandException($"somebody else has just changed the access of {name}. See: skep access ls") { HttpStatus = 409 };
+        labels[UserList.LabelOf(name)] = credential.Listed;
+    }, cancellation);
+
+    public Task RevokeAsync(string name, CancellationToken cancellation) => ChangeAsync(labels => labels.Remove(UserList.LabelOf(name)), cancellation);
+
+    public Task SetFileHostsAsync(IEnumerable<string> hosts, CancellationToken cancellation) =>
+        ChangeAsync(labels => labels[UserList.FileHostsLabel] = string.Join(' ', hosts), cancellation);
+
+    private static string TextOf(Types.Config config) => config.Spec.Data is [_, ..] data
+        ? Encoding.UTF8.GetString(data)
+        : throw new CommandException("only admins can manage access");
+
+    private Task ChangeAsync(Action<Dictionary<string, string>> change, CancellationToken cancellation) =>
+        api.UpdateAsync<Types.ConfigSpec>($"/configs/{UserList.ConfigName}", spec => change(spec.Labels ??= []), cancellation);
+
+    private async Task<Types.Config?> FindAsync(string name, CancellationToken cancellation) =>
+        (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", name))).FirstOrDefault(config => config.Spec.Name == name);
+
+    private async Task EnsureAsync(Types.ConfigSpec spec, CancellationToken cancellation)
+    {
+        try
+        {
+            await api.CreateAsync("/configs/create", spec, cancellation);
+        }
+        catch (CommandException e) when (e.IsNameTaken)
+        {
+            // The caller reads what the other one stored.
+        }
+    }
+}

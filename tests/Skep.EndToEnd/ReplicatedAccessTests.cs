@@ -1,0 +1,108 @@
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>skep access on three managers, by two admins.</summary>
+[Trait("Category", "long")]
+public sealed class ReplicatedAccessTests : IAsyncDisposable
+{
+    private static readonly string[] s_managers = ["m1", "m2", "m3"];
+
+    private Machines _machines = null!;
+
+    public ValueTask DisposeAsync() => _machines?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    [Fact]
+    public async Task A_revocation_holds_on_a_manager_that_was_off_and_any_admin_sees_the_same()
+    {
+        await UpAsync(SkepTool.Program, "");
+        await SkepAsync("access grant alice --role admin --pem alice");
+        Assert.Contains("is an admin", (await SkepAsync("access grant fred --pem fred")).Err);
+        var daemons = await DaemonsAsync();
+        await File.AppendAllTextAsync(_machines.File, "    availability: drain\n");
+
+        // A second admin, with nothing but her certificate.
+        Assert.Contains("gina is viewer", (await AsAsync("alice", "m2", SkepTool.Program, "access grant gina --role viewer --pem ../gina")).OrFail().Out);
+        Assert.Contains("gina is log-viewer", (await SkepAsync("access grant gina --role log-viewer --pem gina")).Out);
+        Assert.Equal(daemons, await DaemonsAsync());
+        Assert.DoesNotContain("Drain", (await _machines.Docker("node ls")).Out);
+
+        (await _machines.Lab("kill", "m3")).OrFail();
+        await Eventually.SeeAsync("the revocation", 30, () => AsAsync("alice", "m2", SkepTool.Program, "access revoke fred"), done => done.ExitCode == 0);
+        (await _machines.Lab("start", "m3")).OrFail();
+        await Eventually.SeeAsync("the third manager", 60, () => AsAsync("alice", "m3", Cluster.DockerCli, "ps"), list => list.ExitCode == 0);
+        foreach (var manager in s_managers)
+        {
+            Assert.Contains("was revoked", (await AsAsync("fred", manager, Cluster.DockerCli, "service ls")).Err);
+            (await AsAsync("gina", manager, Cluster.DockerCli, "service ls")).OrFail();
+            var history = (await AsAsync("gina", manager, SkepTool.Program, "history --kind user")).OrFail().Lines;
+            Assert.Equal(["alice", "fred", "gina", "gina", "fred"], history.Select(line => line.Split(" user ")[1].Split(':')[0]));
+        }
+
+        // She renews herself, and a new machine of the owner has no folder to miss.
+        (await AsAsync("alice", "m1", SkepTool.Program, "access grant alice --pem .")).OrFail();
+        Assert.Equal(["alice", "gina"], (await AsAsync("alice", "m3", SkepTool.Program, "access ls")).OrFail().Lines.Select(line => line.Split(' ')[0]));
+        await SkepAsync("apply --yes");
+        Assert.Contains("was revoked", (await AsAsync("fred", "m1", Cluster.DockerCli, "service ls")).Err);
+
+        await Task.WhenAll(s_managers.Skip(1).Select(manager => _machines.Lab("kill", manager)));
+        await Eventually.SeeAsync("the refusal", 60, () => AsAsync("alice", "m1", Cluster.DockerCli, "ps"), list => list.Err.Contains("cannot confirm users"));
+        (await AsAsync("alice", "m1", SkepTool.Program, "history")).OrFail();
+    }
+
+    [Fact]
+    public async Task The_users_of_the_last_release_migrate_and_its_managers_keep_their_files()
+    {
+        Machines.SkipUnlessPossible();
+        var release = await Release.BuildAsync();
+        await UpAsync(release.Skep, $"--packages {release.Folder}/packages");
+        foreach (var grant in (string[])["alice --pem alice", "fred --pem fred", "bob --pem bob", "carol --role viewer --token"])
+            (await _machines.Operator(release.Skep, $"access grant {grant}")).OrFail();
+        (await _machines.Operator("cp", "-a .config/skep/access stale")).OrFail();
+        (await _machines.Operator(release.Skep, "access revoke bob")).OrFail();
+        (await _machines.Operator("cp", "-aT stale .config/skep/access")).OrFail();
+
+        (await _machines.Lab("kill", "m3")).OrFail();
+        await Eventually.SeeAsync("a leader", 30, () => _machines.Operator(Cluster.DockerCli, "node ls"), nodes => nodes.ExitCode == 0);
+        var missed = await _machines.Skep("access revoke fred");
+        Assert.Equal(1, missed.ExitCode);
+        Assert.Contains($"may still accept that user: root@{_machines.Address("m3")}.", missed.Err);
+        (await _machines.Lab("start", "m3")).OrFail();
+        await Eventually.SeeAsync("the doctor's finding", 60, () => _machines.Skep("doctor"), found => found.Out.Contains("list of TLS users is outdated"));
+        await SkepAsync("access revoke fred");
+        await AssertUsersAsync();
+
+        await SkepAsync($"upgrade managers --yes --packages {Hosts.Repository}/artifacts/packages");
+        await AssertUsersAsync();
+        (await AsAsync("alice", "m2", SkepTool.Program, "access revoke carol")).OrFail();
+
+        async Task AssertUsersAsync()
+        {
+            foreach (var manager in s_managers)
+            {
+                (await AsAsync("alice", manager, Cluster.DockerCli, "service ls")).OrFail();
+                foreach (var revoked in (string[])["fred", "bob"])
+                    Assert.NotEqual(0, (await AsAsync(revoked, manager, Cluster.DockerCli, "service ls")).ExitCode);
+                (await _machines.Operator("env",
+                    $"DOCKER_CONFIG=carol.docker DOCKER_HOST=tcp://{_machines.Address(manager)}:2376 DOCKER_TLS_VERIFY=1 {Cluster.DockerCli} service ls")).OrFail();
+            }
+        }
+    }
+
+    private async Task UpAsync(string skep, string options)
+    {
+        Machines.SkipUnlessPossible();
+        _machines = await Machines.Up(3, hasEngines: true);
+        (await _machines.Operator(skep, $"up --accept-new-hosts {options} root@{_machines.Address("m[1:3]")}", 400)).OrFail();
+    }
+
+    private async Task<CommandResult> SkepAsync(string line) => (await _machines.Skep(line, 400)).OrFail();
+
+    /// <summary>In the folder of the user's certificate, which is that user's home.</summary>
+    private Task<CommandResult> AsAsync(string user, string manager, string program, string line) => _machines.Operator("env",
+        $"-C {user} HOME={_machines.Home}/{user} DOCKER_HOST=tcp://{_machines.Address(manager)}:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=. {program} {line}");
+
+    private Task<string[]> DaemonsAsync() =>
+        Task.WhenAll(s_managers.Select(async manager => (await _machines.Lab("exec", manager, "pidof", "skepd", "dockerd")).OrFail().Out));
+}
