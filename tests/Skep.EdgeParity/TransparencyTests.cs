@@ -165,6 +165,35 @@ public sealed class TransparencyTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(null, "Content-Length: 2\r\n\r\n{}")]
+    [InlineData(null, "\r\n")]
+    [InlineData("plain.test", "Content-Length: 2\r\n\r\n{}")]
+    public async Task A_client_that_ends_its_input_after_an_upgrade_still_gets_the_output(string? serverName, string body)
+    {
+        foreach (var proxy in new Proxy[] { _cluster.Traefik, _cluster.Edge })
+        {
+            var script = _cluster.Backend.Expect(async (backend, _) =>
+            {
+                await backend.WriteAsync("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+                var input = await backend.ReadBodyAsync(new("", []), endsWithConnection: true);
+                await Task.Delay(300);
+                await backend.WriteAsync($"read {input.Body}");
+                return false;
+            });
+            using var client = await RawConnection.ConnectAsync(serverName is null ? proxy.HttpPort : proxy.HttpsPort, serverName);
+            await client.WriteAsync("POST /exec HTTP/1.1\r\nHost: plain.test\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n"
+                + $"{Backend.IdHeader}: {script.Id}\r\n{body}");
+            var head = await client.ReadHeadAsync();
+
+            await client.WriteAsync("all");
+            await client.EndWritesAsync();
+
+            var rest = client.ReadBodyAsync(head! with { Headers = [] }, endsWithConnection: true);
+            Assert.Equal((proxy, "read all"), (proxy, (await rest.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken)).Body));
+        }
+    }
+
+    [Theory]
     [InlineData("Content-Type: text/event-stream\r\nTransfer-Encoding: chunked", "2\r\nok\r\n0\r\n\r\n")]
     [InlineData("Content-Length: 2", "ok")]
     public async Task Response_headers_do_not_wait_for_the_body(string headers, string body)

@@ -159,6 +159,7 @@ public sealed class EdgeServer : IAsyncDisposable
             listen.Use(next => ProxyProtocol.Accept(next, () => _known.Proxies));
             listen.Use(shares.Limit);
             listen.Use(_memory.Watch);
+            listen.Use(HalfClose.Watch);
         }
         kestrel.ListenAnyIP(httpPort, listen => Admit(listen, HttpProtocols.Http1));
         kestrel.ListenAnyIP(httpsPort, listen =>

@@ -10,29 +10,33 @@ public sealed class ServiceNetworks(DockerApi api)
     private const int SharedBits = 16;
     private const int IsolatedBits = 18;
 
+    /// <summary>A network has this option once the managers have given it its subnet.</summary>
+    private const string AllocatedOption = "com.docker.network.driver.overlay.vxlanid_list";
+
     private static readonly TimeSpan s_poll = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_allocationTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_progressInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_restartTimeout = TimeSpan.FromMinutes(15);
 
-    /// <summary>Creates the network of an isolated project, and restarts the edges on it, one node at a time.</summary>
-    /// <exception cref="CommandException">The edges did not take it.</exception>
+    /// <summary>
+    /// Creates the network of an isolated project, and restarts the edges on it, one node at a time. That restart also frees
+    /// the subnets of removed projects.
+    /// </summary>
+    /// <exception cref="CommandException">There is no free subnet, or the edges did not take the network.</exception>
     public async Task AttachAsync(string name, Action<string> report, CancellationToken cancellation)
     {
-        var networks = await api.ListAsync<Types.NetworkResource>("/networks", cancellation);
-        var id = networks.FirstOrDefault(network => network.Name == name)?.Id;
-        if (id is null)
-        {
-            var subnet = (await SubnetsAsync([name], IsolatedBits, cancellation))[0];
-            var request = new Types.NetworkCreateRequest { Name = name, Driver = "overlay", CheckDuplicate = true, IPAM = subnet };
-            await api.SendAsync("/networks/create", request, cancellation);
-            id = (await api.ReadAsync<Types.NetworkResource>($"/networks/{name}", cancellation)).Id;
-        }
-        if (await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is not { } edge
-            || edge.Spec.TaskTemplate.Networks?.Exists(network => network.Target == id) == true)
+        var id = await EnsureAsync(name, cancellation);
+        // A colleague's first deployment has its network before it has a service.
+        var unused = (await UnusedAsync(cancellation))
+            .Where(network => network.Name != name && (id is null || DateTimeOffset.UtcNow - network.Created?.ToDateTimeOffset() > s_restartTimeout))
+            .Select(network => network.Id).ToList();
+        await ChangeAsync(id, unused, report, cancellation);
+        if (id is not null)
             return;
-        await api.UpdateAsync<Types.ServiceSpec>($"/services/{edge.ID}",
-            spec => spec.TaskTemplate.Networks = [.. spec.TaskTemplate.Networks ?? [], new() { Target = id }], cancellation);
-        await AwaitRestartAsync(edge.ID, edge.UpdateStatus, report, cancellation);
+        id = await EnsureAsync(name, cancellation) ?? throw new CommandException(
+            $"the cluster's address pool has no free subnet for {name}. Remove networks that are not in use (docker network prune), "
+            + "or deploy without x-isolate-routes");
+        await ChangeAsync(id, [], report, cancellation);
     }
 
     /// <summary>An interrupted deployment may have left the edges restarting. Those that have not cannot reach its project.</summary>
@@ -52,7 +56,7 @@ public sealed class ServiceNetworks(DockerApi api)
     internal async Task<List<string>> IsolatedAsync(string image, CancellationToken cancellation)
     {
         var networks = (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Network)))
-            .Where(network => EdgeNames.IsIsolatedNetwork(network.Name) && !network.Name.Contains('@', StringComparison.Ordinal)).ToList();
+            .Where(IsIsolated).ToList();
         var services = networks.Count == 0 ? [] : await api.ListAsync<Types.Service>("/services", cancellation);
         bool IsFor(Types.NetworkResource network, Types.ServiceSpec spec) =>
             (spec.Name != EdgeNames.Edge || spec.TaskTemplate.ContainerSpec?.Image.Split('@')[0] == image.Split('@')[0])
@@ -61,6 +65,63 @@ public sealed class ServiceNetworks(DockerApi api)
         return [.. networks.Where(network => services.Any(service => IsFor(network, service.Spec)))
             .OrderBy(network => network.Created?.ToDateTimeOffset()).Select(network => network.Name)];
     }
+
+    /// <returns>The network's ID; null if it gets no subnet. A task on such a network never starts.</returns>
+    private async Task<string?> EnsureAsync(string name, CancellationToken cancellation)
+    {
+        if ((await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", name))).All(network => network.Name != name))
+        {
+            var subnet = (await SubnetsAsync([name], IsolatedBits, cancellation))[0];
+            await api.SendAsync("/networks/create", new Types.NetworkCreateRequest { Name = name, Driver = "overlay", CheckDuplicate = true, IPAM = subnet }, cancellation);
+        }
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(s_poll / 5, cancellation))
+        {
+            var network = await api.ReadAsync<Types.NetworkResource>($"/networks/{name}", cancellation);
+            if (network.Options?.ContainsKey(AllocatedOption) == true)
+                return network.Id;
+            if (TimeProvider.System.GetElapsedTime(began) < s_allocationTimeout)
+                continue;
+            await api.EnsureDeletedAsync($"/networks/{network.Id}", cancellation);
+            return null;
+        }
+    }
+
+    private async Task<List<Types.NetworkResource>> UnusedAsync(CancellationToken cancellation)
+    {
+        var needed = await IsolatedAsync(image: "", cancellation);
+        return [.. (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Network)))
+            .Where(network => IsIsolated(network) && !needed.Contains(network.Name))];
+    }
+
+    /// <summary>Restarts the edges if they must join or leave a network, and removes those that they have left.</summary>
+    private async Task ChangeAsync(string? joined, List<string> left, Action<string> report, CancellationToken cancellation)
+    {
+        var edge = await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation);
+        List<Types.NetworkAttachmentConfig> Changed(Types.ServiceSpec spec) =>
+        [
+            .. (spec.TaskTemplate.Networks ?? []).Concat(joined is null ? [] : [new() { Target = joined }])
+                .DistinctBy(network => network.Target).Where(network => !left.Contains(network.Target)),
+        ];
+        if (edge is not null && !Changed(edge.Spec).SequenceEqual(edge.Spec.TaskTemplate.Networks ?? []))
+        {
+            await api.UpdateAsync<Types.ServiceSpec>($"/services/{edge.ID}", spec => spec.TaskTemplate.Networks = Changed(spec), cancellation);
+            await AwaitRestartAsync(edge.ID, edge.UpdateStatus, report, cancellation);
+        }
+        foreach (var network in left)
+        {
+            try
+            {
+                await api.EnsureDeletedAsync($"/networks/{network}", cancellation);
+            }
+            catch (CommandException e) when (e.HttpStatus != 0)
+            {
+                report($"note: the network of a removed project stays for now: {CommandException.WithoutRpcPrefix(e.Message)}");
+            }
+        }
+    }
+
+    private static bool IsIsolated(Types.NetworkResource network) =>
+        EdgeNames.IsIsolatedNetwork(network.Name) && !network.Name.Contains('@', StringComparison.Ordinal);
 
     /// <returns>For each name: the network's present subnet, a free one, or null to leave it to the managers.</returns>
     private async Task<Types.IPAM?[]> SubnetsAsync(string[] names, int bits, CancellationToken cancellation)

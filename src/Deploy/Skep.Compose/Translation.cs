@@ -10,6 +10,9 @@ public static class Translation
     /// <summary>The top-level key that lists the folders that are data, whatever they hold.</summary>
     public const string DataFoldersKey = "x-data-folders";
 
+    /// <inheritdoc cref="RouteTranslation.IsolationKey"/>
+    public const string IsolationKey = RouteTranslation.IsolationKey;
+
     /// <param name="state">Null for a cluster that knows nothing of the project.</param>
     public static Deployment Of(Project project, IProjectFiles files, ProjectState? state = null)
     {

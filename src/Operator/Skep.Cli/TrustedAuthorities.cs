@@ -8,9 +8,12 @@ internal static class TrustedAuthorities
     /// <returns>Their certificates as PEM; null if this machine has no bundle.</returns>
     public static string? Read()
     {
+        var given = Environment.GetEnvironmentVariable("SSL_CERT_FILE");
+        if (given is [_, ..] && (!File.Exists(given) || CertificateBundle.Merge(File.ReadAllText(given)) is null))
+            Console.Error.WriteLine($"warning: SSL_CERT_FILE names {given}, which is no file with a PEM certificate");
         string?[] bundles =
         [
-            Environment.GetEnvironmentVariable("SSL_CERT_FILE"),
+            given,
             "/etc/ssl/certs/ca-certificates.crt",
             "/etc/pki/tls/certs/ca-bundle.crt",
             "/etc/ssl/cert.pem",

@@ -65,6 +65,7 @@ internal sealed partial class CaddyDirectives(ServiceNames services, Action<stri
     {
         // The edge has its own certificates and its own log.
         ("tls", _) when !directive.Inner.Any(inner => inner.Name == "client_auth") => Ignore(directive),
+        ("tls", _) => throw new FormatException("client_auth is not supported"),
         ("log", _) => Ignore(directive),
         ("respond", _) when directive.Inner.Count == 0 => [Respond(arguments)],
         ("encode", _) => [new Compression()],

@@ -42,8 +42,18 @@ internal static partial class CaddyLabels
 
     private static IEnumerable<CaddyBlock> Import(CaddyBlock block, ILookup<string, CaddyBlock> snippets, int depth) =>
         block.Name != "import" ? [block]
-        : depth < DeepestImport && block.Arguments is [var name] && snippets.Contains(name) ? snippets[name].SelectMany(snippet => snippet.Inner).SelectMany(inner => Import(inner, snippets, depth + 1))
+        : depth < DeepestImport && block.Arguments is [var name] && snippets.Contains(name) ? Nearest(block, snippets[name]).SelectMany(snippet => snippet.Inner).SelectMany(inner => Import(inner, snippets, depth + 1))
         : throw new CaddyFault(block, "import names a snippet that no label defines");
+
+    /// <summary>Snippets of one name are merged only within a project, and the importer's own come first.</summary>
+    private static IEnumerable<CaddyBlock> Nearest(CaddyBlock import, IEnumerable<CaddyBlock> namesakes)
+    {
+        static string ProjectOf(CaddyBlock block) => block.Owner.LastIndexOf('_') is > 0 and var end ? block.Owner[..end] : block.Owner;
+        var projects = namesakes.ToLookup(ProjectOf);
+        return projects.Contains(ProjectOf(import)) ? projects[ProjectOf(import)]
+            : projects.Count == 1 ? projects.First()
+            : throw new CaddyFault(import, $"import {import.Arguments[0]} is ambiguous: several other projects define that snippet");
+    }
 
     private static IReadOnlyList<Route> CloseSite(string service, string address, IReadOnlyList<CaddyBlock> directives)
     {

@@ -6,7 +6,7 @@ using System.Net.Sockets;
 namespace Skep.EdgeParity.Lab;
 
 /// <summary>One end of an HTTP/1 connection. Unlike a real client or server, it corrects nothing.</summary>
-public sealed class RawConnection(Stream stream) : IDisposable
+public sealed class RawConnection(Stream stream, Socket? socket = null) : IDisposable
 {
     private readonly StreamReader _reader = new(stream, Encoding.Latin1, detectEncodingFromByteOrderMarks: false, 1 << 16);
 
@@ -21,13 +21,20 @@ public sealed class RawConnection(Stream stream) : IDisposable
         var plain = client.GetStream();
         await plain.WriteAsync(Encoding.Latin1.GetBytes(preamble));
         if (serverName is null)
-            return new(plain);
+            return new(plain, client.Client);
         var tls = new SslStream(plain, leaveInnerStreamOpen: false, static (_, certificate, _, _) => certificate is not null);
         await tls.AuthenticateAsClientAsync(serverName);
-        return new(tls);
+        return new(tls, client.Client);
     }
 
     public async Task WriteAsync(string text) => await stream.WriteAsync(Encoding.Latin1.GetBytes(text));
+
+    /// <summary>Sends no more, and can still read.</summary>
+    public async Task EndWritesAsync()
+    {
+        await ((stream as SslStream)?.ShutdownAsync() ?? Task.CompletedTask);
+        socket!.Shutdown(SocketShutdown.Send);
+    }
 
     /// <returns>Null at the end of the connection.</returns>
     public async Task<Message?> ReadHeadAsync() =>

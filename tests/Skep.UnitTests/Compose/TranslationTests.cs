@@ -206,6 +206,9 @@ public sealed class TranslationTests
         var networks = Of(Web, """, "x-isolate-routes": true""").Services[0].Spec.TaskTemplate.Networks!;
         Assert.Equal(["shop_default", "skep-edge_services-shop"], networks.Select(network => network.Target));
         Assert.Contains(Of(Web, """, "x-isolate-routes": [1]""").Findings, finding => finding.IsRefusal);
+        Assert.Contains(Of(Web, """, "x-isolate-route": true""").Findings, finding => finding.Text.Contains("write x-isolate-routes"));
+        Assert.Contains(Of(Web, """, "x-isolate-routes": true, "networks": {"proxy": {"name": "skep-edge_services", "external": true}}""").Findings,
+            finding => finding is { IsRefusal: true, Place: "networks.proxy" });
     }
 
     private Deployment Of(string services, string rest = "") => _project.Translate(services, rest);

@@ -64,12 +64,18 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account, 
     private async Task<AcmeDirectory> OpenAsync(CancellationToken cancellation)
     {
         var places = await ReadDirectoryAsync(http, directory, cancellation);
-        if (places.Meta?.ExternalAccountRequired == true && ExternalAccount is null)
-            throw new AcmeException(ExternalAccount.Missing(directory)) { IsFromHere = true };
         _link.Nonces = places.NewNonce;
         var wanted = new AcmeAccount(TermsOfServiceAgreed: true, email is null ? null : [$"mailto:{email}"]);
         var bound = wanted with { ExternalAccountBinding = ExternalAccount is null ? null : _link.Bind(ExternalAccount, places.NewAccount) };
-        _link.Account = (await _link.AskAsync(places.NewAccount, bound, EdgeJson.Default.AcmeAccount, cancellation)).Place;
+        try
+        {
+            _link.Account = (await _link.AskAsync(places.NewAccount, bound, EdgeJson.Default.AcmeAccount, cancellation)).Place;
+        }
+        catch (AcmeException) when (places.Meta?.ExternalAccountRequired == true && ExternalAccount is null)
+        {
+            // An account that is bound already needs no binding.
+            throw new AcmeException(ExternalAccount.Missing(directory)) { IsFromHere = true };
+        }
         // An account that was there keeps its former address.
         if (email is not null)
             await _link.AskAsync(_link.Account!, wanted, EdgeJson.Default.AcmeAccount, cancellation);

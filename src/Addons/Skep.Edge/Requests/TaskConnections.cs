@@ -21,7 +21,8 @@ internal sealed class TaskConnections(TimeProvider time)
     private readonly ConcurrentDictionary<TaskStream, IPAddress> _open = new();
     private readonly ConcurrentDictionary<IPAddress, long> _silentSince = new();
 
-    public SocketsHttpHandler NewHandler() => new()
+    /// <param name="opened">Gets the socket of each new connection.</param>
+    public SocketsHttpHandler NewHandler(Action<Socket>? opened = null) => new()
     {
         UseProxy = false,
         UseCookies = false,
@@ -34,12 +35,16 @@ internal sealed class TaskConnections(TimeProvider time)
         RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         SslOptions = TaskRequests.AnyCertificate,
-        ConnectCallback = (context, cancellation) =>
-            OpenAsync(new(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port), cancellation),
+        ConnectCallback = async (context, cancellation) =>
+        {
+            var stream = await OpenAsync(new(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port), cancellation);
+            opened?.Invoke(stream.Socket);
+            return stream;
+        },
     };
 
     /// <exception cref="SocketException">The task does not accept the connection.</exception>
-    public async ValueTask<Stream> OpenAsync(IPEndPoint task, CancellationToken cancellation)
+    public async ValueTask<NetworkStream> OpenAsync(IPEndPoint task, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(s_connectTimeout);

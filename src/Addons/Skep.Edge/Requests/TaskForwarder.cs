@@ -24,13 +24,14 @@ internal sealed class TaskForwarder(
     {
         var (began, isReported, isRetry) = (Stopwatch.GetTimestamp(), false, false);
         var end = ForwardedRequest.IsUpgrade(http) || ForwardedRequest.IsExtendedConnect(http) ? closing : default;
+        using var halfClose = end.CanBeCanceled ? HalfClose.For(http, connections) : null;
         do
         {
             foreach (var task in connections.SilentLast(TaskSession.Order(http, route, await tasks.OfAsync(route))))
             {
                 var address = string.Create(CultureInfo.InvariantCulture, $"{TaskRequests.SchemeOf(route)}://{task}:{route.Port}");
                 var error = await forwarder.SendAsync(
-                    http, address, _invoker, TaskRequests.SettingsOf(http, route), new ForwardedRequest(route, target), end);
+                    http, address, halfClose?.Invoker ?? _invoker, TaskRequests.SettingsOf(http, route), new ForwardedRequest(route, target), end);
                 if (error == ForwarderError.None || http.RequestAborted.IsCancellationRequested)
                     return;
                 var failure = http.GetForwarderErrorFeature()?.Exception;

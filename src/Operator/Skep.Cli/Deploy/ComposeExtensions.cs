@@ -23,9 +23,9 @@ internal static class ComposeExtensions
         {
             if (stream.Documents[0].RootNode["services"][name] is not YamlMappingNode { Children: var settings })
                 continue;
-            if (settings.ContainsKey(Translation.DataFoldersKey))
+            if (Array.Find([Translation.DataFoldersKey, Translation.IsolationKey], key => settings.ContainsKey(key)) is { } misplaced)
                 throw new FormatException(
-                    $"services.{name}.{Translation.DataFoldersKey} belongs at the top level of the file, beside services");
+                    $"services.{name}.{misplaced} belongs at the top level of the file, beside services");
             if (settings.TryGetValue(Ports, out var addresses))
                 service.Addresses = Words(addresses) ?? throw new FormatException(
                     $"services.{name}.{Ports} must be a list, such as {Ports}: [\"app.example.com:8000/https\"]");

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Client;
+using Skep.Client.View;
 using Skep.Edge.Certificates;
 
 namespace Skep.Cli.Edge;
@@ -125,10 +126,15 @@ internal static class CertificateCommand
                     Console.WriteLine("The current certificate is not due for renewal. To replace it anyway, add --force.");
                 return;
             }
+            if (Array.Find<Option>([authority.Directory, authority.IsStaging, authority.Email, account.KeyId], option => arguments.IsGiven(option)) is { } ignored)
+                throw new CommandException($"{ignored.Name} applies only with --dns. To change the proxy's CA: skep edge up {ignored.Name} …");
             if (wanted.FirstOrDefault(name => name.StartsWith('*')) is { } many)
                 throw new CommandException($"the wildcard {many} needs a DNS-01 challenge. Add --dns COMMAND");
+            var routes = await StockAddresses.ReadAsync(api, await api.ListAsync<Types.Service>("/services?status=true", cancellation), cancellation);
             foreach (var name in wanted)
             {
+                if (!routes.Rows.Any(row => row.Hosts.Contains(name, StringComparer.OrdinalIgnoreCase)))
+                    Console.Error.WriteLine($"warning: no route has the hostname {name}, and the proxy requests certificates only for routes");
                 if (arguments.GetValue(force))
                     await certificates.ForceAsync(name, cancellation);
                 Console.WriteLine(arguments.GetValue(force) || await certificates.RetryAsync(name, cancellation)
