@@ -12,21 +12,21 @@ namespace Skep.Images;
 public sealed record PushResult(string Digest, long Sent, long Size, string Copies);
 
 /// <summary>Looks into a cluster's image store, and changes it.</summary>
-/// <param name="open">Opens a connection to the store.</param>
-public sealed class StoreClient(StoreKey key, Func<CancellationToken, ValueTask<Stream>> open) : IDisposable
+public sealed class StoreClient : IDisposable
 {
-    private readonly HttpClient _client = new(new SocketsHttpHandler
-    {
-        ConnectCallback = (_, cancellation) => open(cancellation),
-        // One connection leads to one store, which has then got all parts.
-        MaxConnectionsPerServer = 1,
-        PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-    })
-    {
-        BaseAddress = new Uri("http://store"),
-        Timeout = Timeout.InfiniteTimeSpan,
-        DefaultRequestHeaders = { Authorization = key.Writer },
-    };
+    private readonly HttpClient _client;
+
+    /// <param name="open">Opens a connection to the store.</param>
+    public StoreClient(StoreKey key, Func<CancellationToken, ValueTask<Stream>> open)
+        : this(new SocketsHttpHandler
+        {
+            ConnectCallback = (_, cancellation) => open(cancellation),
+            // One connection leads to one store, which has then got all parts.
+            MaxConnectionsPerServer = 1,
+            PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
+        }) => _client.DefaultRequestHeaders.Authorization = key.Writer;
+
+    internal StoreClient(HttpMessageHandler handler) => _client = new(handler) { BaseAddress = new Uri("http://store"), Timeout = Timeout.InfiniteTimeSpan };
 
     /// <summary>All images, the newest first.</summary>
     public async Task<IReadOnlyList<ImageRecord>> ListAsync(CancellationToken cancellation) =>

@@ -11,8 +11,7 @@ namespace Skep.Images;
 /// <summary>Serves a store: for engines, which pull, it is a registry. Whoever pushes does it as the registry's protocol says it too, each blob with one request.</summary>
 public sealed class StoreServer : IAsyncDisposable
 {
-    /// <summary>Says how many stores have a pushed image, and how many there are.</summary>
-    public const string CopiesHeader = "Skep-Copies";
+    public const string CopiesHeader = Docker.BuiltInRegistry.CopiesHeader;
 
     /// <summary>The environment variable whose value <see cref="FromCopy"/> sets <see cref="StartsFromCopy"/>.</summary>
     public const string StartVariable = "SKEP_REGISTRY_START";

@@ -14,7 +14,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     public const string FullName = BuiltInRegistry.Service;
 
     internal const string Stack = BuiltInRegistry.Stack;
-    internal const string KeyName = $"{Stack}_key";
+    internal const string KeyName = BuiltInRegistry.KeyConfig;
 
     private static readonly TimeSpan UnusedLife = TimeSpan.FromHours(1);
 
@@ -24,6 +24,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <exception cref="CommandException">It has one, which is down.</exception>
     public async Task<StoreClient?> FindAsync(CancellationToken cancellation)
     {
+        if (await IsLimitedAsync(cancellation))
+            return new(new ManagerRegistry(api));
         if (await ServiceAsync(cancellation) is not { } service || await KeyAsync(cancellation) is not { } key)
             return null;
         return await RunningAsync(cancellation) > 0
@@ -31,7 +33,10 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
             : throw new CommandException("the built-in registry has no running task. To repair it: skep image up");
     }
 
-    /// <summary>What lets nodes pull from the store; null if the cluster has none.</summary>
+    /// <summary>How the names of this user's repositories begin.</summary>
+    public async Task<string> PrefixAsync(CancellationToken cancellation) => BuiltInRegistry.PrefixOf((await api.PermitAsync(cancellation)).Namespace);
+
+    /// <summary>What lets nodes pull from the store; null if the cluster has none, or the managers add it for this user.</summary>
     public async Task<RegistryCredentials?> CredentialsAsync(CancellationToken cancellation) =>
         await KeyAsync(cancellation) is { } key ? new RegistryCredentials(Registry, StoreKey.User, key.ReadPassword) : null;
 
@@ -54,6 +59,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     /// <summary>Opens the store, which is made if there is none, and fits it to the nodes that there are now.</summary>
     public async Task<StoreClient> NeedAsync(CancellationToken cancellation)
     {
+        if (await IsLimitedAsync(cancellation))
+            return new(new ManagerRegistry(api));
         if (await ServiceAsync(cancellation) is not { } service || StoreSpec.IsPinned(service))
             return await UpAsync(new StoreOptions(), cancellation);
         await new StoreScale(api, this).FitAsync(StoreSpec.ReplicasOf(service), cancellation);
@@ -93,7 +100,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     internal async Task<Types.Config?> KeyConfigAsync(CancellationToken cancellation) => (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", KeyName))).FirstOrDefault(config => config.Spec.Name == KeyName);
 
-    internal async Task<StoreKey?> KeyAsync(CancellationToken cancellation) => await KeyConfigAsync(cancellation) is { } config ? new StoreKey(config.Spec.Data ?? []) : null;
+    internal async Task<StoreKey?> KeyAsync(CancellationToken cancellation) => await KeyConfigAsync(cancellation) is { Spec.Data: [_, ..] key } ? new StoreKey(key) : null;
 
     /// <summary>With those that have ended.</summary>
     internal Task<IReadOnlyList<Types.Task>> TasksAsync(CancellationToken cancellation) =>
@@ -122,6 +129,9 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
     internal Stream RunOnManager(string image, string command) => DockerStream.Open(
         host, "run", "-i", "--rm", "--network", "host", "--userns", "host", "--log-driver", "none", "--read-only",
         "--cap-drop", "ALL", image, "image", command);
+
+    /// <summary>Only admins of the whole cluster get the key, and may run the relay on the manager's engine.</summary>
+    private async Task<bool> IsLimitedAsync(CancellationToken cancellation) => await api.PermitAsync(cancellation) != Docker.Access.Permit.All;
 
     private Task<string> SystemImageNameAsync(CancellationToken cancellation) =>
         new SystemImageLoader(api, SystemImage.Find(), say).NameAsync(cancellation);

@@ -21,8 +21,8 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
     {
         if (await api.NamespaceAsync(cancellation) is { Length: > 0 } space)
             throw new CommandException(
-                $"namespace {space} cannot use the built-in registry. Push the image to another registry, and name it "
-                + "with image: in the Compose file");
+                $"the built-in registry belongs to the whole cluster, not to namespace {space}. An admin starts it without "
+                + "SKEP_NAMESPACE: skep image up");
     }
 
     /// <param name="system">The system image, if its distribution has begun already.</param>
@@ -88,6 +88,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         {
             await _scale.FitAsync(StoreSpec.ReplicasOf(present), CancellationToken.None);
         }
+        await new StoreRelays(api, log).UpAsync(image, key, cancellation);
         return await ConnectAsync(key, image, cancellation);
     }
 

@@ -69,6 +69,7 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         var tls = options.Tls?.Load();
         tls?.Users = new(() => node.Manager, TimeProvider.System);
         using var swarm = new SwarmApi(node, routes, serviceLogs, TimeProvider.System, new StateBackups(node, TimeProvider.System), history, node.Exchange);
+        await using var tunnels = new EngineTunnels(node, options.Engine, options.DataDir, logs.CreateLogger<EngineTunnels>());
         await using var api = new ApiHost(
             new ApiHostOptions
             {
@@ -77,6 +78,7 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
                 Engine = options.Engine,
                 Routes = routes,
                 Swarm = swarm.Info,
+                Containers = swarm.ContainersThrough(tunnels),
             },
             logs);
         await api.StartAsync();

@@ -13,7 +13,7 @@ public sealed record HistoryQuery
     public const string Requests = "request";
 
     /// <summary>What <see cref="Kind"/> may be.</summary>
-    public static readonly IReadOnlyList<string> Kinds = [Requests, "service", "task", "node", "manager", "network", "secret", "config", "namespace", "user", "swarm", "repository"];
+    public static readonly IReadOnlyList<string> Kinds = [Requests, "service", "task", "node", "manager", "network", "secret", "config", "namespace", "user", "image", "swarm", "repository"];
 
     /// <summary>Words that must all stand in the entry's sentence; a word with a "-" in front must not. Empty for every entry.</summary>
     public string Filter { get; init; } = "";

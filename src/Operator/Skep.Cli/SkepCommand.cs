@@ -57,7 +57,7 @@ internal static class SkepCommand
                 MonitorCommand.Create(host)]),
             ("Experiments", [LabCommand.Create()]),
         ];
-        foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()))
+        foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()).Append(ExecAgentCommand.Create()))
             root.Subcommands.Add(command);
         OldSpelling.AddAll(root);
         var help = root.Options.OfType<HelpOption>().Single();

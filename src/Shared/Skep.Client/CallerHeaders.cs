@@ -22,8 +22,8 @@ internal sealed class CallerHeaders(IReadOnlyDictionary<string, string> headers,
     }
 
     public static Dictionary<string, string> Of(Permit permit) => permit == Permit.All ? []
-        : permit.Namespace.Length == 0 ? new() { [Permit.RoleHeader] = Permit.NameOf(permit.Role) }
-        : new() { [Permit.RoleHeader] = Permit.NameOf(permit.Role), [Permit.NamespaceHeader] = permit.Namespace };
+        : permit.Namespace.Length == 0 ? new() { [Permit.RoleHeader] = permit.RoleName }
+        : new() { [Permit.RoleHeader] = permit.RoleName, [Permit.NamespaceHeader] = permit.Namespace };
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {

@@ -315,6 +315,25 @@ public sealed class DockerApi : IDisposable
         }
     }
 
+    /// <summary>Sends any request without a time limit, and returns the answer whatever its status.</summary>
+    /// <exception cref="CommandException">There is no answer.</exception>
+    public async Task<HttpResponseMessage> ForwardAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation)
+    {
+        try
+        {
+            using var request = new HttpRequestMessage(method, path) { Content = body };
+            return await _uploads.SendAsync(request, cancellation);
+        }
+        catch (HttpRequestException e)
+        {
+            throw NoAnswer(e);
+        }
+    }
+
+    /// <summary>This connection's role and namespace. Stock managers and those of 0.2.0 do not say them, so there it is an admin's.</summary>
+    public async Task<Permit> PermitAsync(CancellationToken cancellation) =>
+        (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Permit") is { } permit ? Permit.Parse(permit) : Permit.All;
+
     /// <summary>The namespace in which this connection lives; empty for the whole cluster.</summary>
     public async Task<string> NamespaceAsync(CancellationToken cancellation) => (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Namespace") ?? "";
 
@@ -406,7 +425,7 @@ public sealed class DockerApi : IDisposable
     private static bool WasCutOff(Exception? failure) =>
         failure is System.Security.Authentication.AuthenticationException or IOException || (failure is not null && WasCutOff(failure.InnerException));
 
-    private CommandException Refusal(HttpResponseMessage answer, string text) =>
+    public CommandException Refusal(HttpResponseMessage answer, string text) =>
         new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message
             ? CommandException.WithoutRpcPrefix(message)
             : $"{_host} returned HTTP {(int)answer.StatusCode}")

@@ -34,16 +34,21 @@ public sealed class Relay(Func<CancellationToken, ValueTask<Stream>> connect, Ac
 
     public void Dispose() => _listener?.Dispose();
 
+    /// <summary>Copies in both directions, until both have ended or one has failed.</summary>
+    public static async Task JoinAsync(Stream near, Stream far, CancellationToken cancellation)
+    {
+        Task[] directions = [CopyAsync(near, far, cancellation), CopyAsync(far, near, cancellation)];
+        await await Task.WhenAny(directions);
+        await Task.WhenAll(directions);
+    }
+
     private async Task PassOnAsync(Socket socket, CancellationToken cancellation)
     {
         try
         {
             await using var near = new NetworkStream(socket, ownsSocket: true);
             await using var far = await connect(cancellation);
-            Task[] directions = [CopyAsync(near, far, cancellation), CopyAsync(far, near, cancellation)];
-            // When one direction fails, the other one must end too.
-            await await Task.WhenAny(directions);
-            await Task.WhenAll(directions);
+            await JoinAsync(near, far, cancellation);
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
@@ -62,5 +67,7 @@ public sealed class Relay(Func<CancellationToken, ValueTask<Stream>> connect, Ac
             process.EndWrites();
         else if (to is NetworkStream network)
             network.Socket.Shutdown(SocketShutdown.Send);
+        else if (to is System.Net.Security.SslStream tls)
+            await tls.ShutdownAsync();
     }
 }

@@ -76,6 +76,7 @@ internal sealed class Door(DashboardOptions options)
         {
             return (options.Admit is null ? null : await options.Admit(http, token)) switch
             {
+                { Permit.Project.Length: > 0 } => null,
                 { Standing: Standing.Confirmed } user => user,
                 { Standing: Standing.Unconfirmed } user => user.AsViewer(),
                 _ => null,

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Skep.Docker;
 
 /// <summary>The names of the registry that a cluster runs itself.</summary>
@@ -12,4 +15,19 @@ public static class BuiltInRegistry
 
     /// <summary>The repository of the image that Skep's own services run.</summary>
     public const string SystemImage = $"{Address}/skep";
+
+    public const string KeyConfig = $"{Stack}_key";
+
+    public const string User = "skep";
+
+    /// <summary>The purposes of its two passwords.</summary>
+    public const string Reading = "read", Writing = "write";
+
+    /// <summary>Says how many replicas have a pushed image, and how many there are.</summary>
+    public const string CopiesHeader = "Skep-Copies";
+
+    public static string PasswordOf(ReadOnlySpan<byte> key, string purpose) => Convert.ToHexStringLower(HMACSHA256.HashData(key, Encoding.ASCII.GetBytes(purpose)));
+
+    /// <summary>How the names of a namespace's repositories begin. No project has a dot in its name.</summary>
+    public static string PrefixOf(string space) => space.Length == 0 ? "" : $"ns.{space}/";
 }

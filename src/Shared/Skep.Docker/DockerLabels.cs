@@ -12,6 +12,9 @@ public static class DockerLabels
     /// <summary>Skep's own, on a node: where ssh reaches it.</summary>
     public const string Host = "skep.host";
 
+    /// <summary>The constraint that keeps a service of the whole cluster on the own nodes of one namespace.</summary>
+    public static string OnNodesOf(string space) => $"node.labels.{Namespace}=={space}";
+
     /// <summary>Of the cluster: the MTU of the network between the nodes, for overlay networks that name none.</summary>
     public const string NetworkMtu = "skep.network.mtu";
 

@@ -60,7 +60,7 @@ public sealed class DoctorTests
         ["an engine without storage plugins"] = (seen => Node(Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { HasClusterVolume = true }] }), "w1", node => node with { EngineVersion = "27.5.1+dfsg1" }), "w1", "(CSI) do not work", "28.2.0"),
         ["an engine without routes"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "28.2.2" }), "w1", "overlay networks have no routes", "another version"),
         ["an engine that cannot reach itself"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "29.8.0" }), "w1", "their own host's address", "another version"),
-        ["published ports over IPv6"] = (seen => Cluster(Node(seen, "w1", node => node with { Address = "2001:db8::7" }), cluster => cluster with { Services = [cluster.Services[0] with { IsPublished = true }] }), "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
+        ["published ports over IPv6"] = (seen => Cluster(Node(seen, "w1", node => node with { Address = "fd00::7" }), cluster => cluster with { Services = [cluster.Services[0] with { IsPublished = true }] }), "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
         ["two versions of skepd"] = (seen => Host(seen, "m2", host => host with { Facts = host.Facts with { SkepVersion = "0.2.0" } }), "managers", "m2 0.2.0", "skep apply"),
         ["a service that fails"] = (seen => Tasks(seen, [.. Enumerable.Repeat(Task("web", "w1") with { State = "failed", Error = "exit 1" }, 3)]), "web", "exit 1", "docker service logs web"),
         ["a task without a node"] = (seen => Tasks(seen, Task("web", "") with { State = "pending", Error = "no suitable node" }), "web", "no suitable node", "add nodes"),

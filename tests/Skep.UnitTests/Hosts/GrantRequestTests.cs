@@ -15,6 +15,8 @@ public sealed class GrantRequestTests
     [InlineData("viewer", null, "blue", "viewer@blue")]
     [InlineData("viewer@red", null, null, "viewer@red")]
     [InlineData("operator@red", null, "", "operator")]
+    [InlineData("deployer:shop", null, "red", "deployer:shop@red")]
+    [InlineData("deployer:shop", "deployer", null, "deployer:shop")]
     [InlineData("admin", null, "red", "developer@red")]
     [InlineData("developer@red", "admin", "", "admin")]
     public void A_change_keeps_what_it_does_not_name(string? former, string? role, string? space, string permit) =>

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Skep.Volumes.Helpers;
+using Skep.Client;
 using Xunit;
 
 namespace Skep.UnitTests.Volumes;

@@ -25,15 +25,17 @@ internal static partial class Rights
             "POST /secrets/create", "POST /secrets/{id}/update", "DELETE /secrets/{id}",
             "POST /configs/create", "POST /configs/{id}/update", "DELETE /configs/{id}",
             "POST /volumes/create", "PUT /volumes/{name}",
+            "GET /skep/registry", "HEAD /skep/registry", "POST /skep/registry", "PUT /skep/registry", "DELETE /skep/registry",
         ],
         [Role.Operator] = ["POST /nodes/{id}/update"],
     }.SelectMany(role => role.Value.Select(call => KeyValuePair.Create(call, role.Key))).ToFrozenDictionary();
 
     /// <param name="call">The method and the template of a route that skepd claims.</param>
     /// <returns>Null if it is allowed.</returns>
-    public static ApiException? RefusalOf(Asker asker, string call) => s_least.GetValueOrDefault(call, Role.Admin) is var least && asker.Permit.Role >= least
-        ? null
-        : Refusal(asker, $"this needs the role {Permit.NameOf(Grantable(least, asker))}");
+    public static ApiException? RefusalOf(Asker asker, string call) =>
+        s_least.GetValueOrDefault(call, Role.Admin) is var least && asker.Permit.Role < least ? Refusal(asker, $"this needs the role {Permit.NameOf(Grantable(least, asker))}")
+        : asker.Permit.Project.Length > 0 && !OfDeployments().IsMatch(call) ? Refusal(asker, "that role can only push images and deploy that project")
+        : null;
 
     /// <summary>What a user may do who may have been revoked: read what a viewer can, and unlock with the unlock key.</summary>
     /// <param name="call">The method, and the template or path.</param>
@@ -45,7 +47,7 @@ internal static partial class Rights
         var mayRead = asker.Standing == Standing.Unconfirmed
             ? s_least.GetValueOrDefault(call, Role.Admin) == Role.Viewer
             : call is "GET /_ping" or "HEAD /_ping" or "GET /version" or "GET /info";
-        return mayRead ? asker.AsViewer() : throw new ApiException(503, asker.Standing == Standing.Unconfirmed
+        return mayRead && asker.Permit.Project.Length == 0 ? asker.AsViewer() : throw new ApiException(503, asker.Standing == Standing.Unconfirmed
             ? $"{Leader.ManagerService.NoLeader().Message} Until then, this manager cannot confirm users, and lets them only read. "
                 + "Use another manager, or ssh."
             : "This node is not a swarm manager, or is locked, so it cannot confirm users. Use another manager, or ssh.");
@@ -63,6 +65,8 @@ internal static partial class Rights
         var (permit, isReading) = (asker.Permit, method is "GET" or "HEAD");
         // By these the docker command logs in to a registry, and pins the image of a service.
         var isForRegistry = isReading ? path.StartsWith("/distribution/", StringComparison.Ordinal) : path == "/auth";
+        if (permit.Project.Length > 0 && !isForRegistry && path is not ("/_ping" or "/version"))
+            return Refusal(asker, "that role has no access to the manager's engine");
         if (permit == Permit.All || (isReading && path is "/_ping" or "/version") || (permit.Role >= Role.Developer && (isOpen || isForRegistry)))
             return null;
         if (permit.Namespace.Length > 0 && !isOpen)
@@ -77,7 +81,11 @@ internal static partial class Rights
     public static bool IsInspection(string method, string path) => method == "GET" && Inspections().IsMatch(path);
 
     public static ApiException Refusal(Asker asker, string why) =>
-        new(403, $"{asker.By} is {Permit.NameOf(asker.Permit.Role)} {(asker.Permit.Namespace.Length > 0 ? $"in namespace {asker.Permit.Namespace}" : "of this cluster")}, and {why}");
+        new(403, $"{asker.By} is {asker.Permit.RoleName} {(asker.Permit.Namespace.Length > 0 ? $"in namespace {asker.Permit.Namespace}" : "of this cluster")}, and {why}");
+
+    /// <summary>What a deployer may call of the routes of a developer. Each of them shows only its project.</summary>
+    [GeneratedRegex(@"^\w+ /(_ping|version|info|swarm|skep/admission|skep/registry|(nodes|services|tasks|secrets|configs|networks(?!/prune))(/.*)?)\z")]
+    private static partial Regex OfDeployments();
 
     [GeneratedRegex(@"^/(info|events|system/df|(networks|volumes)(/[^/]*)?|(containers|images)/json|containers/[^/]+/(json|stats))\z")]
     private static partial Regex Lists();

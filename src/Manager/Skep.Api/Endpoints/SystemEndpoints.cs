@@ -63,6 +63,7 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
         if (swarm.IsManagedByEngine) details["SwarmManager"] = "engine";
         else if (swarm.IsManagedBySkepd) details["SwarmManager"] = "skepd";
         if (context.Namespace.Length > 0) details["Namespace"] = context.Namespace;
+        if (context.Asker.Permit != Permit.All) details["Permit"] = context.Asker.Permit.ToString();
         components.Add((JsonNode)new JsonObject { ["Name"] = "Skep", ["Version"] = productVersion, ["Details"] = details });
         await context.WriteJsonAsync(version);
     }

@@ -43,7 +43,10 @@ public sealed class ApiHost : IAsyncDisposable
         _forwarder = new EngineForwarder(options.Engine, _app.Services.GetRequiredService<IHttpForwarder>(), logs);
 
         new SystemEndpoints(_engine, options.Swarm, ProductVersion).Map(options.Routes);
-        var dispatcher = new ApiDispatcher(options.Routes, new Askers(options.Tls, options.Swarm), options.Swarm, _engine, _forwarder, ProductVersion);
+        var dispatcher = new ApiDispatcher(options.Routes, new Askers(options.Tls, options.Swarm), options.Swarm, _engine, _forwarder, ProductVersion)
+        {
+            Execs = options.Containers is null ? null : new(options.Containers, engine => new(engine, _app.Services.GetRequiredService<IHttpForwarder>(), logs)),
+        };
         _app.Use(next => new CallMetrics(next, options.Time, logs.CreateLogger<CallMetrics>()).InvokeAsync);
         _app.Use(next => new ErrorAnswers(next, logs.CreateLogger<ErrorAnswers>()).InvokeAsync);
         _app.Run(dispatcher.InvokeAsync);

@@ -19,6 +19,9 @@ public sealed class ApiHostOptions
     /// <summary>The source of the swarm's part of /_ping and /info.</summary>
     public ISwarmInfo Swarm { get; init; } = new InactiveSwarm();
 
+    /// <summary>Null where teams cannot enter their containers.</summary>
+    public ITeamContainers? Containers { get; init; }
+
     /// <summary>How long a stop waits for open calls, streams included, before it aborts them.</summary>
     public TimeSpan DrainTime { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -9,6 +9,8 @@ namespace Skep.Api.Routing;
 /// <summary>Passes each call that its sender may make to the handler that claims it, or else to the local engine.</summary>
 internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo swarm, IEngineClient engine, EngineForwarder forwarder, string productVersion)
 {
+    public TeamExecs? Execs { get; init; }
+
     public async Task InvokeAsync(HttpContext http)
     {
         var asker = await askers.OfAsync(http);
@@ -37,6 +39,7 @@ internal sealed class ApiDispatcher(ApiRoutes routes, Askers askers, ISwarmInfo 
         if (match is null || isEngines)
         {
             if (!isEngines && routes.Owns(target.Path)) throw NotFound();
+            if (!isEngines && Execs is not null && await Execs.TryAnswerAsync(http, asker)) return;
             // docker inspect asks for a container first, and goes on to the swarm's objects only after a 404.
             if (engineRefusal is not null && space.Length > 0 && Rights.IsInspection(http.Request.Method, target.Path))
                 throw new ApiException(404, $"No such object in namespace {space}");

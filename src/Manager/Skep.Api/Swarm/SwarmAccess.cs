@@ -45,8 +45,10 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
     });
 
     /// <summary>Reads the state for whoever sent a request, under the store's lock. Return only references, and convert them afterwards.</summary>
-    /// <param name="context">If its asker lives in a namespace, the state has nothing else.</param>
-    public T Read<T>(ApiContext context, Func<ClusterState, T> read) => Read(context.Namespace, read);
+    /// <param name="context">If its asker is limited to a namespace or a project, the state has nothing else.</param>
+    public T Read<T>(ApiContext context, Func<ClusterState, T> read) => context.Asker.Permit.Project is [_, ..] project
+        ? read(Read(context.Namespace, new ProjectScope(project, space: "").Narrow))
+        : Read(context.Namespace, read);
 
     /// <exception cref="ApiException">403: there is no such namespace.</exception>
     public T Read<T>(string space, Func<ClusterState, T> read)
@@ -90,6 +92,10 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
         {
             if (space.Length > 0)
                 WriteGuard.Widen(state, request, state.Namespaces.ContainsKey(space) ? context.Asker.Permit : throw NoNamespace(space));
+            if (request is Wire.CreateServiceRequest create)
+                RegistryAccess.Authorize(state, context.Asker.Permit, present: null, create.Spec);
+            if (request is Wire.UpdateServiceRequest update)
+                RegistryAccess.Authorize(state, context.Asker.Permit, state.Services.GetValueOrDefault(update.ServiceId), update.Spec);
             return WriteGuard.RefusalOf(state, request, context.Asker);
         });
         if (request is Wire.RemoveConfigRequest remove)

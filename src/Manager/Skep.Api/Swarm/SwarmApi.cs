@@ -11,6 +11,8 @@ namespace Skep.Api.Swarm;
 /// </summary>
 public sealed class SwarmApi : IDisposable
 {
+    private readonly SwarmAccess _swarm;
+    private readonly HttpMessageInvoker _registry;
     private readonly SwarmEventLog _events;
     private readonly ViewEndpoints _views;
     private readonly BackupEndpoints? _backups;
@@ -20,11 +22,14 @@ public sealed class SwarmApi : IDisposable
     /// <param name="backups">Makes backups; null when /skep/backup is not served.</param>
     /// <param name="history">Gets the requests for changes; null when /skep/history is not served.</param>
     /// <param name="exchange">Exchanges stock managers for skepd and back; null when /skep/adopt and /skep/return are not served.</param>
-    public SwarmApi(ISwarmLifecycle lifecycle, ApiRoutes routes, IServiceLogs? logs = null, TimeProvider? time = null, IBackups? backups = null, ClusterHistory? history = null, IManagerExchange? exchange = null)
+    /// <param name="registry">Answers instead of the built-in registry's port.</param>
+    public SwarmApi(ISwarmLifecycle lifecycle, ApiRoutes routes, IServiceLogs? logs = null, TimeProvider? time = null, IBackups? backups = null, ClusterHistory? history = null, IManagerExchange? exchange = null,
+        HttpMessageHandler? registry = null)
     {
         ArgumentNullException.ThrowIfNull(lifecycle);
         time ??= TimeProvider.System;
-        var swarm = new SwarmAccess(lifecycle, time, history);
+        var swarm = _swarm = new SwarmAccess(lifecycle, time, history);
+        _registry = new(registry ?? new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(10) });
         _events = new SwarmEventLog(lifecycle, time);
         _views = new ViewEndpoints(swarm, logs, history, time);
         Info = new SwarmInfo(swarm);
@@ -41,6 +46,7 @@ public sealed class SwarmApi : IDisposable
         new NamespaceEndpoints(swarm).Map(fresh);
         new ServiceEndpoints(swarm).Map(fresh);
         new AdmissionEndpoints(swarm).Map(fresh);
+        new RegistryEndpoints(swarm, _registry).Map(fresh);
         _views.Map(routes);
         new TaskEndpoints(swarm).Map(fresh);
         new LogEndpoints(swarm, logs).Map(fresh);
@@ -61,8 +67,11 @@ public sealed class SwarmApi : IDisposable
 
     public ISwarmInfo Info { get; }
 
+    public Engine.ITeamContainers ContainersThrough(Engine.IEngineTunnels tunnels) => new Access.TeamContainers(_swarm, tunnels);
+
     public void Dispose()
     {
+        _registry.Dispose();
         _events.Dispose();
         _views.Dispose();
         _backups?.Dispose();

@@ -44,10 +44,10 @@ internal static class ServiceReferences
             .ToLookup(port => (port.PublishedPort, port.Protocol), port => port.PublishMode);
         if (wanted.Count == 0)
             return;
-        var owner = state.NodeOwnerFor(spec.Annotations);
+        var owner = OwnerOfNodes(state, spec);
         foreach (var service in state.Services.Values.Where(service => service.Id != serviceId))
         {
-            if (owner is not null && state.NodeOwnerFor(service.Spec.Annotations) is { } other && other != owner)
+            if (owner is not null && OwnerOfNodes(state, service.Spec) is { } other && other != owner)
                 continue;
             foreach (var port in (service.Spec.Endpoint?.Ports ?? []).Concat(service.Endpoint?.Ports ?? []).Where(port => port.PublishedPort != 0))
             {
@@ -57,6 +57,10 @@ internal static class ServiceReferences
             }
         }
     }
+
+    /// <returns>Null for a service that may run on all nodes.</returns>
+    private static string? OwnerOfNodes(ClusterState state, Wire.ServiceSpec spec) => state.NodeOwnerFor(spec.Annotations)
+        ?? state.Namespaces.Values.FirstOrDefault(space => space.Spec.OwnNodes && spec.Task?.Placement?.Constraints.Contains(Docker.DockerLabels.OnNodesOf(space.Id)) == true)?.Id;
 
     private static void Require(string kind, IEnumerable<string> missing)
     {

@@ -6,7 +6,7 @@ using Skep.State.Namespaces;
 namespace Skep.Leader.Namespaces;
 
 /// <summary>Keeps the rules of a namespace for each object that is written into it, whoever writes it.</summary>
-internal static class Admission
+public static class Admission
 {
     /// <summary>
     /// Skep's own services work for the whole cluster, and do what labels tell them. In a namespace there are only those labels of Skep's that concern the object itself; a new one is
@@ -25,7 +25,7 @@ internal static class Admission
 
     /// <param name="present">Null for a new service.</param>
     /// <param name="used">What the namespace uses before this write; null for what it uses now.</param>
-    public static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse? used = null)
+    internal static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse? used = null)
     {
         if (state.NodeOwnerFor(spec.Annotations) is null && NetworkKinds.NeedsIngress(spec))
             throw Refusals.InvalidArgument(
@@ -50,7 +50,7 @@ internal static class Admission
             RequireRoom(state, space, present, spec, used ?? NamespaceUse.Of(state, space.Id));
     }
 
-    public static void Admit(ClusterState state, Wire.NetworkSpec spec)
+    internal static void Admit(ClusterState state, Wire.NetworkSpec spec)
     {
         if (!state.Namespaces.TryGetValue(spec.Annotations.Namespace, out var space))
             return;
@@ -61,7 +61,7 @@ internal static class Admission
     }
 
     /// <summary>Checks the labels of an object, and gives its stack the full name.</summary>
-    public static void Admit(Wire.Annotations annotations)
+    internal static void Admit(Wire.Annotations annotations)
     {
         if (annotations.Namespace.Length == 0)
             return;
@@ -71,7 +71,8 @@ internal static class Admission
         InnerNames.Widen(annotations);
     }
 
-    private static bool IsForCluster(string label) =>
+    /// <summary>Whether Skep's own services would act on a label for the whole cluster.</summary>
+    public static bool IsForCluster(string label) =>
         label.StartsWith("skep.", StringComparison.OrdinalIgnoreCase) && !IsBackupPolicy(label)
             && !Array.Exists(s_harmlessLabels, harmless => label.StartsWith(harmless, StringComparison.Ordinal));
 

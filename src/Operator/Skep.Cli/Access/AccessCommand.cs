@@ -84,8 +84,9 @@ internal static class AccessCommand
     public static JsonObject ToJson(ApiUser user) => new()
     {
         ["name"] = user.Name,
-        ["role"] = Permit.NameOf(user.Permit.Role),
+        ["role"] = user.Permit.Project.Length > 0 ? Permit.Deployer : Permit.NameOf(user.Permit.Role),
         ["namespace"] = user.Permit.Namespace,
+        ["project"] = user.Permit.Project,
         ["token"] = user.HasToken,
         ["ends"] = user.Expires.ToUniversalTime().ToString("O", CultureInfo.InvariantCulture),
     };

@@ -51,7 +51,7 @@ internal sealed class AccessSession(ParseResult arguments, HostOptions options) 
     /// <param name="migrates">Whether the cluster takes over the users of release 0.2.0, if it has not yet.</param>
     public async Task<UserList> ReadAsync(bool migrates, CancellationToken cancellation)
     {
-        if (await Api.NamespaceAsync(cancellation) is not "")
+        if (await Api.NamespaceAsync(cancellation) is not "" || await Api.PermitAsync(cancellation) != Permit.All)
             throw new CommandException("only admins can manage access");
         if (await Users.ReadAsync(cancellation) is { } stored)
             return stored.List;

@@ -27,6 +27,11 @@ internal sealed class GrantCommand(Option<string?> host)
         Description = $"One of {Permit.RoleNames} (default for a new user: developer in a namespace, otherwise admin)",
     };
     private readonly Option<string?> _namespace = new("--namespace") { Description = "Limit the user to this namespace. Pass '' for the whole cluster" };
+    private readonly Option<string?> _project = new("--project")
+    {
+        Description = "Make the user a deployer, who can only push this project's images and deploy it",
+        HelpName = "name",
+    };
     private readonly Option<bool> _token = new("--token") { Description = "Issue a token instead of a certificate, for the team dashboard and for scripts" };
     private readonly HostOptions _options = new();
 
@@ -40,8 +45,9 @@ internal sealed class GrantCommand(Option<string?> host)
             Examples:
               skep access grant alice --role admin
               skep access grant bob --namespace team-a --role developer
+              skep access grant ci --project shop --days 90 --pem certs
               skep access grant carol --role viewer --token
-            """) { grant._name, grant._role, grant._namespace, grant._token, grant._days, grant._address, grant._pem };
+            """) { grant._name, grant._role, grant._namespace, grant._project, grant._token, grant._days, grant._address, grant._pem };
         grant._options.AddTo(command);
         return command.Does(grant.RunAsync);
     }
@@ -87,6 +93,7 @@ internal sealed class GrantCommand(Option<string?> host)
         return arguments.GetValue(_token) && hasPem ? throw new CommandException("--pem and --token cannot be used together") : new(arguments.GetValue(_name)!)
         {
             Role = arguments.GetValue(_role),
+            Project = arguments.GetValue(_project),
             Namespace = arguments.GetValue(_namespace),
             HasToken = arguments.IsGiven(_token) || hasPem ? arguments.GetValue(_token) : null,
             Days = arguments.IsGiven(_days) ? arguments.GetValue(_days) : null,

@@ -46,9 +46,10 @@ internal sealed class ContainerOptions(Option<string?> host, bool hasVerbose = t
     /// <param name="name">A service or a task.</param>
     /// <param name="isInteractive">True when somebody will type into the container, and so should know which of several tasks it is.</param>
     /// <param name="needsHost">True if the engine's API is not enough.</param>
+    /// <param name="onlyExecs">True if docker exec is enough.</param>
     /// <exception cref="CommandException">No such task runs, or its node cannot be reached.</exception>
     public async Task<TaskContainer> FindAsync(
-        ParseResult arguments, string name, bool isInteractive, CancellationToken cancellation, bool needsHost = false)
+        ParseResult arguments, string name, bool isInteractive, CancellationToken cancellation, bool needsHost = false, bool onlyExecs = false)
     {
         var ssh = _ssh.Connect(arguments);
         try
@@ -58,7 +59,7 @@ internal sealed class ContainerOptions(Option<string?> host, bool hasVerbose = t
             var given = arguments.GetValue(_node);
             var container = needsHost || given is not null
                 ? null
-                : await TaskContainer.OnManagerAsync(ssh, api, choice, arguments.GetValue(host), cancellation);
+                : await TaskContainer.OnManagerAsync(ssh, api, choice, arguments.GetValue(host), onlyExecs, cancellation);
             container ??= await TaskContainer.FindAsync(ssh, api, choice, arguments.GetValue(host), given, cancellation);
             var running = choice.Tasks.Count(other => other.IsRunning);
             if ((hasVerbose && arguments.GetValue(_verbose)) || (isInteractive && running > 1))

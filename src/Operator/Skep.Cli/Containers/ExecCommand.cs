@@ -63,7 +63,7 @@ internal static class ExecCommand
             var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
             var flags = FlagsOf(arguments, isShortName: name != arguments.GetValue(task), IsTerminal);
             using var found = await container.FindAsync(
-                arguments, InSlot(name, arguments.GetValue(index)), isInteractive: flags.Contains("--tty"), cancellation);
+                arguments, InSlot(name, arguments.GetValue(index)), isInteractive: flags.Contains("--tty"), cancellation, onlyExecs: true);
             return await NodeDocker.RunAsync(found, ForDocker(arguments, found.Id, flags), cancellation);
         }));
         return command;

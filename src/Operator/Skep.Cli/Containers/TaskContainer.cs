@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Skep.Client;
+using Skep.Docker.Access;
 using Skep.Hosts;
 
 namespace Skep.Cli.Containers;
@@ -25,20 +26,30 @@ internal sealed class TaskContainer : IDisposable
     /// </summary>
     public DockerEndpoint? Manager { get; private init; }
 
+    /// <summary>Whether the manager passes on only the calls of docker exec, as it does for teams.</summary>
+    public bool IsThroughManager { get; private init; }
+
     private string? ManagerHost { get; init; }
 
     /// <summary>Finds the container of a running task through the cluster's API, which needs no ssh.</summary>
     /// <param name="ssh">The returned container disposes it.</param>
     /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
-    /// <returns>Null unless the task is on the manager's node, and the user may use that engine.</returns>
+    /// <param name="onlyExecs">Whether docker exec is all that is needed.</param>
+    /// <returns>Null unless the task is on the manager's node and the user may use that engine, or a team enters its own.</returns>
     public static async Task<TaskContainer?> OnManagerAsync(
-        Ssh ssh, DockerApi api, TaskChoice choice, string? host, CancellationToken cancellation)
+        Ssh ssh, DockerApi api, TaskChoice choice, string? host, bool onlyExecs, CancellationToken cancellation)
     {
         var endpoint = DockerEndpoint.Find(host);
         // docker would connect without the user's ssh options.
         if (endpoint.Address.StartsWith("ssh://", StringComparison.Ordinal))
             return null;
         var task = choice.Running(await ThisNodeAsync(ssh, cancellation));
+        if (onlyExecs && await api.PermitAsync(cancellation) is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0, Project: "" })
+        {
+            var node = await api.ReadAsync<Types.Node>($"/nodes/{task.NodeId}", cancellation);
+            var own = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
+            return new(ssh, host: null, own, $"{task.Name} on {node.Description.Hostname}") { Manager = endpoint, ManagerHost = host, IsThroughManager = true };
+        }
         try
         {
             var manager = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);

@@ -162,7 +162,7 @@ internal sealed class DeployCommand
             throw Refusal(outline.Name, outline.Findings, sources);
         // If the context's manager is down, this switches the context to another one, which the build needs too.
         await api.IsSkepAsync(cancellation);
-        await images.BuildAsync(outline.Services, api, arguments.GetValue(_rebuild), cancellation);
+        await images.BuildAsync(outline.Services, api, host, arguments.GetValue(_rebuild), cancellation);
         using var takeover = await TakeoverHook.FindAsync(api, host, outline, output, cancellation);
         var translator = new ProjectTranslator(api, store, files, output) { FindUnpushed = images.FindUnpushed, FromCompose = takeover.Data };
         var deployment = await translator.TranslateAsync(images.Project, Selected, cancellation);

@@ -21,6 +21,7 @@ internal sealed class BuiltImages : IDisposable
     private readonly List<(ImageRecord Image, string Tag)> _untagged = [];
     private readonly List<string> _lines = [];
     private StoreClient? _store;
+    private string _prefix = "";
 
     public BuiltImages(ComposeProject compose, ProjectBuilds builds, StoreService service, TextWriter output)
     {
@@ -37,16 +38,17 @@ internal sealed class BuiltImages : IDisposable
 
     /// <summary>Builds the images whose inputs the registry does not know. Nothing is changed in the cluster yet.</summary>
     /// <param name="services">Those that are deployed.</param>
+    /// <param name="host">The value of -H.</param>
     /// <param name="rebuilds">Whether all are built, from the newest base images.</param>
     /// <returns>Whether any of the services has a built image.</returns>
     public async Task<bool> BuildAsync(
-        IReadOnlyList<WantedService> services, DockerApi api, bool rebuilds, CancellationToken cancellation)
+        IReadOnlyList<WantedService> services, DockerApi api, string? host, bool rebuilds, CancellationToken cancellation)
     {
         var users = services.Where(service => _builds.BuilderOf(service.Key) is not null)
             .ToLookup(service => _builds.BuilderOf(service.Key)!);
         if (users.Count == 0)
             return false;
-        _store = await _service.FindAsync(cancellation);
+        (_store, _prefix) = (await _service.FindAsync(cancellation), await _service.PrefixAsync(cancellation));
         var records = (_store is null ? [] : await _store.ListAsync(cancellation)).ToLookup(record => record.Name);
         var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
         var running = await api.ListAsync<Types.Service>(
@@ -55,7 +57,8 @@ internal sealed class BuiltImages : IDisposable
             [.. running.Select(service => service.Spec).Where(spec => users[key].Any(user => user.Name == spec.Name))];
         StoredBuilds Stored(string key) => new(records[NameOf(key)], Present(key).Select(spec => spec.Image()));
 
-        var builder = new ImageBuilder(_compose, _builds, _output);
+        var docker = await LocalDocker.ForAsync(api, host, cancellation);
+        var builder = new ImageBuilder(_compose, _builds, docker, _output);
         List<ImageBuild> needed = [];
         foreach (var group in users)
         {
@@ -73,7 +76,7 @@ internal sealed class BuiltImages : IDisposable
         await foreach (var (build, image) in builder.BuildAsync(needed, rebuilds, cancellation))
         {
             var tag = BuiltTag.Of(commit, build.Hash, image.Id);
-            Use(build, users[build.Key], await PlaceAsync(build, image.Id, tag, Stored(build.Key), cancellation));
+            Use(build, users[build.Key], await PlaceAsync(docker, build, image.Id, tag, Stored(build.Key), cancellation));
         }
         return true;
     }
@@ -129,7 +132,7 @@ internal sealed class BuiltImages : IDisposable
         _store?.Dispose();
     }
 
-    private string NameOf(string key) => $"{Project.Name}/{key.ToLowerInvariant()}";
+    private string NameOf(string key) => $"{_prefix}{Project.Name}/{key.ToLowerInvariant()}";
 
     /// <summary>The platform that suits the nodes. It says so if some of them are left out, or all.</summary>
     private string PlatformOf(string key, IReadOnlyList<string> architectures)
@@ -150,7 +153,7 @@ internal sealed class BuiltImages : IDisposable
     }
 
     /// <returns>The name by which nodes pull the image.</returns>
-    private async Task<string> PlaceAsync(ImageBuild build, string id, string tag, StoredBuilds stored, CancellationToken cancellation)
+    private async Task<string> PlaceAsync(LocalDocker docker, ImageBuild build, string id, string tag, StoredBuilds stored, CancellationToken cancellation)
     {
         // The builder's cache has given an image that the registry has, so nothing changes in the cluster.
         if (stored.WithId(id) is { } found)
@@ -159,7 +162,7 @@ internal sealed class BuiltImages : IDisposable
                 _untagged.Add((found, tag));
             return stored.ReferenceOf(found);
         }
-        var archive = await LocalDocker.SaveAsync(_builds.ImageOf(build.Key), cancellation);
+        var archive = await docker.SaveAsync(_builds.ImageOf(build.Key), cancellation);
         _missing.Add((NameOf(build.Key), tag, archive));
         return $"{StoreService.Registry}/{NameOf(build.Key)}:{tag}@{archive.Root.Digest}";
     }

@@ -20,7 +20,7 @@ internal sealed record ImageBuild(string Key, IReadOnlyList<string> Platforms, s
 }
 
 /// <summary>Builds a project's images with docker compose, on the engine that the docker command uses.</summary>
-internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds, TextWriter output)
+internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds, LocalDocker docker, TextWriter output)
 {
     private const string PlatformVariable = "DOCKER_DEFAULT_PLATFORM";
 
@@ -38,7 +38,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     {
         if (wanted.Count == 0)
             yield break;
-        var engine = await LocalDocker.EngineAsync(cancellation);
+        var engine = await docker.EngineAsync(cancellation);
         foreach (var samePlatforms in wanted.GroupBy(build => string.Join(", ", build.Platforms)))
         {
             var all = samePlatforms.SelectMany(build => build.WithBases()).DistinctBy(build => build.Key).ToList();
@@ -65,7 +65,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
             bases.Add(await PrepareAsync(other!, platforms[0], chain, cancellation));
         var external = inputs.Images.Where(image => !IsBase(builds.BuilderOfImage(image))).ToList();
         foreach (var name in external.Except(_localImages.Keys).ToList())
-            _localImages[name] = await LocalDocker.FindAsync(name, cancellation);
+            _localImages[name] = await docker.FindAsync(name, cancellation);
 
         var isKnown = inputs.Services.All(IsBase) && bases.TrueForAll(image => image.Hash is not null)
             && !external.Exists(HasTriggers);
@@ -83,7 +83,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     /// <summary>If a file was edited during the build, nobody knows which version the image has.</summary>
     private async Task<ImageBuild> ConfirmHashAsync(ImageBuild build, CancellationToken cancellation)
     {
-        var again = new ImageBuilder(compose, builds.ReadAgain(), output);
+        var again = new ImageBuilder(compose, builds.ReadAgain(), docker, output);
         var now = await again.PrepareAsync(build.Key, build.Platforms[0], cancellation);
         return now.Hash == build.Hash ? build : build with { Hash = null };
     }
@@ -111,7 +111,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         // A build for the engine's own platform names none: the classic builder would refuse some local base images.
         if (batch.Find(build => builds.PlatformsOf(build.Key).Count == 0) is { Platforms: [var platform] })
             start.Environment[PlatformVariable] = platform == engine.Platform ? "" : platform;
-        if (await LocalDocker.RunVisiblyAsync(start, compose.Sources.Input, cancellation))
+        if (await docker.RunVisiblyAsync(start, compose.Sources.Input, cancellation))
             return;
         var advice = batch[0].Platforms.Any(wanted => !IsSame(wanted, engine.Platform)) ? $". {CrossBuildAdvice(engine)}" : "";
         throw new CommandException(
@@ -126,14 +126,14 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
             if (builds.BuilderOfImage(image) is not null || _localImages.GetValueOrDefault(image) is { IsFromRegistry: false })
                 continue;
             output.WriteLine($"pulling {image}");
-            await LocalDocker.PullAsync(image, batch[0].Platforms[0], cancellation);
+            await docker.PullAsync(image, batch[0].Platforms[0], cancellation);
         }
     }
 
     private async Task<LocalImage> CheckAsync(ImageBuild build, LocalEngine engine, CancellationToken cancellation)
     {
         var name = builds.ImageOf(build.Key);
-        var image = await LocalDocker.FindAsync(name, cancellation)
+        var image = await docker.FindAsync(name, cancellation)
             ?? throw new CommandException($"the engine on {engine.Name} has no image {name} after its build");
         if (builds.PlatformsOf(build.Key).Count == 0 && image.Platform != build.Platforms[0])
         {

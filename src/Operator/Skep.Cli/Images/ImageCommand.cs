@@ -27,6 +27,7 @@ internal static class ImageCommand
         command.Subcommands.Add(CreateUp(host));
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateConnect());
+        command.Subcommands.Add(CreateRelay());
         command.Subcommands.Add(CreateIpvs());
         return command;
     }
@@ -68,8 +69,10 @@ internal static class ImageCommand
                 throw new CommandException(
                     $"invalid image name '{given}' for the built-in registry. Use 'docker tag' to give it a name "
                     + "without a registry");
-            using var archive = await LocalDocker.SaveAsync(given, cancellation);
-            using var store = await new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine).NeedAsync(cancellation);
+            using var archive = await (await LocalDocker.ForAsync(api, arguments.GetValue(host), cancellation)).SaveAsync(given, cancellation);
+            var service = new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine);
+            using var store = await service.NeedAsync(cancellation);
+            name = await service.PrefixAsync(cancellation) + name;
             var done = await store.PushAsync(archive, name, tag, isDeployed: false, new PushProgress(name, Console.Error), cancellation);
             var reference = $"{StoreService.Registry}/{name}:{tag}@{done.Digest}";
             Console.WriteLine(arguments.GetValue(json)
@@ -181,6 +184,21 @@ internal static class ImageCommand
         }, e => e is System.Net.Sockets.SocketException));
         return command;
     }
+
+    private static Command CreateRelay() =>
+        new Command("relay", "Pass the registry's port on to its replicas. This runs on the own nodes of a namespace.") { Hidden = true }
+            .Does(async (_, cancellation) =>
+            {
+                using var relay = new Relay(OpenReplicaAsync, failure => Console.Error.WriteLine(failure.Message));
+                relay.Listen(new IPEndPoint(IPAddress.Any, StoreService.Port));
+                await ServiceProgram.RunAsync(relay.RunAsync, cancellation);
+
+                static async ValueTask<Stream> OpenReplicaAsync(CancellationToken cancellation)
+                {
+                    var replicas = await Dns.GetHostAddressesAsync($"tasks.{StoreService.FullName}", cancellation);
+                    return await SocketStream.OpenAsync(new IPEndPoint(replicas[Random.Shared.Next(replicas.Length)], StoreService.Port), cancellation);
+                }
+            });
 
     private static Command CreateIpvs() =>
         new Command("ipvs", "Print whether the kernel has IPVS. This runs on a manager's node.") { Hidden = true }

@@ -19,21 +19,32 @@ internal sealed record LocalEngine(string Name, string Platform);
 /// <param name="HasTriggers">Whether it has ONBUILD instructions.</param>
 internal sealed record LocalImage(string Id, string Platform, DateTimeOffset Created, bool IsFromRegistry, bool HasTriggers);
 
-/// <summary>The engine that the user's docker command talks to.</summary>
-internal static class LocalDocker
+/// <summary>The engine that builds: the one that the user's docker command talks to, unless that is a manager's which the user may not use.</summary>
+/// <param name="address">Another engine than that of the docker command; empty for this machine's.</param>
+internal sealed class LocalDocker(string? address)
 {
+    private const string HostVariable = "SKEP_BUILD_HOST";
+
+    /// <param name="host">The value of -H, which only says where to deploy.</param>
+    public static async Task<LocalDocker> ForAsync(DockerApi cluster, string? host, CancellationToken cancellation) =>
+        new(Environment.GetEnvironmentVariable(HostVariable) is [_, ..] chosen ? chosen
+            : host is null && await cluster.PermitAsync(cancellation) != Docker.Access.Permit.All && !await MayUseEngineAsync(cluster, cancellation) ? ""
+            : null);
+
     /// <exception cref="CommandException">It cannot be reached.</exception>
-    public static async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
+    public async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
     {
         var (output, errors) = await ReadAsync(["info", "--format", "{{.Name}} {{.OSType}} {{.Architecture}}"], cancellation);
         return output?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var name, var os, var architecture]
             ? new(name, $"{os}/{BuildPlatform.Normalize(architecture)}")
+            : address is not null ? throw new CommandException(
+                $"cannot build: {(address.Length > 0 ? address : "this machine's Docker Engine")} does not answer. To build elsewhere, set {HostVariable}. It says: {errors}")
             : throw new CommandException("cannot build: the docker command reaches no engine, and -H only says where to "
                 + $"deploy. To build on a manager, choose the cluster with a Docker context or DOCKER_HOST. It says: {errors}");
     }
 
     /// <returns>Null if the engine has no such image, or cannot be reached.</returns>
-    public static async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
+    public async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
     {
         var (output, _) = await ReadAsync(["image", "inspect", "--", image], cancellation);
         if (output is null || JsonNode.Parse(output) is not JsonArray { Count: > 0 } found || found[0] is not { } json)
@@ -46,7 +57,7 @@ internal static class LocalDocker
             HasTriggers: json["Config"]?["OnBuild"] is JsonArray { Count: > 0 });
     }
 
-    public static async Task PullAsync(string image, string platform, CancellationToken cancellation)
+    public async Task PullAsync(string image, string platform, CancellationToken cancellation)
     {
         if (await ReadAsync(["image", "pull", "--quiet", "--platform", platform, "--", image], cancellation) is (null, var errors))
             throw new CommandException($"cannot pull the base image {image}: {errors}");
@@ -55,7 +66,7 @@ internal static class LocalDocker
     /// <summary>Runs a program with all its output on standard error.</summary>
     /// <param name="input">Its standard input; null for that of skep.</param>
     /// <returns>Whether it has succeeded.</returns>
-    public static async Task<bool> RunVisiblyAsync(ProcessStartInfo start, string? input, CancellationToken cancellation)
+    public async Task<bool> RunVisiblyAsync(ProcessStartInfo start, string? input, CancellationToken cancellation)
     {
         start.RedirectStandardInput = input is not null;
         using var process = Start(start);
@@ -68,7 +79,7 @@ internal static class LocalDocker
     }
 
     /// <summary>Takes an image out of the engine, into a temporary file.</summary>
-    public static async Task<ImageArchive> SaveAsync(string image, CancellationToken cancellation)
+    public async Task<ImageArchive> SaveAsync(string image, CancellationToken cancellation)
     {
         var file = Path.GetTempFileName();
         try
@@ -89,14 +100,14 @@ internal static class LocalDocker
     }
 
     /// <returns>No output if it has failed.</returns>
-    private static async Task<(string? Output, string Errors)> ReadAsync(string[] arguments, CancellationToken cancellation)
+    private async Task<(string? Output, string Errors)> ReadAsync(string[] arguments, CancellationToken cancellation)
     {
         using var output = new MemoryStream();
         var (code, errors) = await RunAsync(arguments, output, cancellation);
         return (code == 0 ? Encoding.UTF8.GetString(output.ToArray()).Trim() : null, errors);
     }
 
-    private static async Task<(int Code, string Errors)> RunAsync(string[] arguments, Stream output, CancellationToken cancellation)
+    private async Task<(int Code, string Errors)> RunAsync(string[] arguments, Stream output, CancellationToken cancellation)
     {
         using var process = Start(new("docker", arguments) { RedirectStandardError = true });
         try
@@ -113,8 +124,28 @@ internal static class LocalDocker
         }
     }
 
-    private static Process Start(ProcessStartInfo start)
+    /// <summary>Roles that may inspect a container but not run one are refused here.</summary>
+    private static async Task<bool> MayUseEngineAsync(DockerApi cluster, CancellationToken cancellation)
     {
+        try
+        {
+            await cluster.FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
+            return true;
+        }
+        catch (CommandException e) when (e.HttpStatus != 0)
+        {
+            return false;
+        }
+    }
+
+    private Process Start(ProcessStartInfo start)
+    {
+        if (address is not null)
+        {
+            foreach (var name in (string[])["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"])
+                start.Environment.Remove(name);
+            start.Environment[address.Length > 0 ? "DOCKER_HOST" : "DOCKER_CONTEXT"] = address.Length > 0 ? address : "default";
+        }
         start.RedirectStandardOutput = true;
         try
         {

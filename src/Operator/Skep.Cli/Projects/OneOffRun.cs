@@ -100,7 +100,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
     {
         using var engine = container.Connect();
         var imageId = (string?)(await engine.GetAsync($"/containers/{container.Id}/json", cancellation))["Image"];
-        var image = (await engine.GetAsync($"/images/{imageId}/json", cancellation))["Config"];
+        var image = (await engine.GetAsync(container.IsThroughManager ? $"/containers/{container.Id}/image" : $"/images/{imageId}/json", cancellation))["Config"];
         IEnumerable<string> Words(string name) => (image?[name] as JsonArray ?? []).Select(word => (string)word!);
         var command = OneOff.CommandOf(wanted, Words("Entrypoint"), Words("Cmd"));
         if (command.Count == 0)

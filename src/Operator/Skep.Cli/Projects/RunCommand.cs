@@ -91,7 +91,7 @@ internal sealed class RunCommand(Option<string?> host)
             var exitCode = arguments.GetValue(_noStdin)
                 ? await run.WithoutStdinAsync(interruption.Token)
                 : await run.AttachedAsync(
-                    task => _container.FindAsync(arguments, task, isInteractive: false, interruption.Token),
+                    task => _container.FindAsync(arguments, task, isInteractive: false, interruption.Token, onlyExecs: true),
                     hasTty: ExecCommand.IsTerminal && !arguments.GetValue(_noTty),
                     interruption.Token);
             return interruption.IsCancellationRequested ? InterruptedExitCode : exitCode;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Client;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Storage;

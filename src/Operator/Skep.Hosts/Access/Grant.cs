@@ -22,6 +22,9 @@ public sealed partial record GrantRequest(string Name)
     /// <summary>Empty for the whole cluster.</summary>
     public string? Namespace { get; init; }
 
+    /// <summary>That of a deployer.</summary>
+    public string? Project { get; init; }
+
     public bool? HasToken { get; init; }
 
     public int? Days { get; init; }
@@ -45,7 +48,12 @@ public sealed partial record GrantRequest(string Name)
     {
         var space = (Namespace ?? former?.Namespace) is [_, ..] kept ? kept : null;
         // No namespace has an admin, so one who is put into a namespace gets its default role.
-        var role = Role ?? (former is null || former == Permit.All ? null : Permit.NameOf(former.Role));
+        var role = Role ?? (former is null || former == Permit.All ? null : former.RoleName);
+        if (Project is not null || role == Permit.Deployer)
+        {
+            role = Role is null or Permit.Deployer ? $"{Permit.Deployer}:{Project ?? former?.Project}"
+                : throw new CommandException($"only the role {Permit.Deployer} can be limited to a project");
+        }
         try
         {
             var permit = Permit.Of(role, space);

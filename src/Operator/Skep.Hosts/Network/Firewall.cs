@@ -23,7 +23,7 @@ public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
             set allowed6 { type ipv6_addr; flags interval; auto-merge; {{Elements(AddressFamily.InterNetworkV6)}}}
             chain prerouting {
                 type filter hook prerouting priority -150; policy accept;
-                tcp dport { 2377, 7946, 9326 } jump cluster
+                tcp dport { 2377, 7946, 9326, {{ExecAgent.Port}} } jump cluster
                 udp dport { {{DataPort}}, 7946 } jump cluster
             }
             chain cluster {

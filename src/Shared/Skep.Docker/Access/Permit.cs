@@ -14,11 +14,14 @@ public enum Role
     Admin,
 }
 
-/// <summary>What somebody may do at the API, and where. As text: admin, developer@team-a.</summary>
+/// <summary>What somebody may do at the API, and where. As text: admin, developer@team-a, deployer:shop, deployer:shop@team-a.</summary>
 public sealed partial record Permit
 {
     /// <summary>By these headers of a request an admin gives up rights. The answer repeats the namespace, which a manager without namespaces does not.</summary>
     public const string NamespaceHeader = "Skep-Namespace", RoleHeader = "Skep-Role";
+
+    /// <summary>The name of a developer's role that is limited to one <see cref="Project"/>.</summary>
+    public const string Deployer = "deployer";
 
     private static readonly string[] s_roles = ["viewer", "log-viewer", "developer", "operator", "admin"];
 
@@ -26,12 +29,18 @@ public sealed partial record Permit
 
     public static Permit All { get; } = new(Role.Admin, "");
 
-    public static string RoleNames => string.Join(", ", s_roles);
+    public static string RoleNames => string.Join(", ", s_roles.Append(Deployer));
 
     public Role Role { get; }
 
     /// <summary>Empty for the whole cluster.</summary>
     public string Namespace { get; }
+
+    /// <summary>The one project of a deployer; empty for all other roles.</summary>
+    public string Project { get; private init; } = "";
+
+    /// <summary>With the project, if there is one.</summary>
+    public string RoleName => Project.Length > 0 ? $"{Deployer}:{Project}" : NameOf(Role);
 
     public static string NameOf(Role role) => s_roles[(int)role];
 
@@ -39,19 +48,27 @@ public sealed partial record Permit
     /// <exception cref="FormatException">The message says what is wrong.</exception>
     public static Permit Of(string? role, string? space)
     {
+        if (space is not null && !Name().IsMatch(space))
+            throw new FormatException($"invalid namespace name '{space}'");
+        if (role?.Split(':', 2) is [Deployer, .. var rest])
+        {
+            return rest is [var project] && ProjectName().IsMatch(project) ? new(Role.Developer, space ?? "") { Project = project }
+                : throw new FormatException("a deployer needs the name of a Compose project (--project), which does not begin with skep-");
+        }
         var found = (Role)Array.IndexOf(s_roles, role ?? (space is null ? "admin" : "developer"));
         if (found < 0)
             throw new FormatException($"there is no role '{role}'. The roles are {RoleNames}");
-        if (space is not null && !Name().IsMatch(space))
-            throw new FormatException($"invalid namespace name '{space}'");
         return found == Role.Developer && space is null ? throw new FormatException("a developer needs a namespace (--namespace)") : new(found, space ?? "");
     }
 
     /// <inheritdoc cref="Of"/>
     public static Permit Parse(string text) => text.Split('@', 2) is [var role, var space] ? Of(role, space) : Of(text, null);
 
-    public override string ToString() => Namespace.Length == 0 ? NameOf(Role) : $"{NameOf(Role)}@{Namespace}";
+    public override string ToString() => Namespace.Length == 0 ? RoleName : $"{RoleName}@{Namespace}";
 
     [GeneratedRegex(@"^[a-z0-9-]{1,24}\z")]
     private static partial Regex Name();
+
+    [GeneratedRegex(@"^(?!skep(-|\z))[a-z0-9][a-z0-9_-]{0,61}\z")]
+    private static partial Regex ProjectName();
 }

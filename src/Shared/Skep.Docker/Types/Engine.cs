@@ -109,4 +109,8 @@ public sealed class ExecConfig
     public bool Tty { get; set; }
     public List<string>? Env { get; set; }
     public List<string>? Cmd { get; set; }
+    public string User { get; set; } = "";
+    public string WorkingDir { get; set; } = "";
+    public string DetachKeys { get; set; } = "";
+    public bool Privileged { get; set; }
 }

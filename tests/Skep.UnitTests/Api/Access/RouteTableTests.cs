@@ -37,6 +37,11 @@ public sealed class RouteTableTests
         GET /skep/rebalance                 A  A  A  A     N  N  N  N
         GET /skep/rebalance/plan            A  A  A  A     N  N  N  N
         POST /skep/admission                A  A  -  -     A  A  -  -
+        GET /skep/registry                  A  -  -  -     A  A  -  -
+        HEAD /skep/registry                 A  -  -  -     A  A  -  -
+        POST /skep/registry                 A  -  -  -     A  A  -  -
+        PUT /skep/registry                  A  -  -  -     A  A  -  -
+        DELETE /skep/registry               A  -  -  -     A  A  -  -
         POST /skep/rebalance                A  A  -  -     N  N  -  -
         GET /skep/errands                   A  A  A  A     N  N  N  N
         GET /skep/view                      A  A  A  A     N  N  N  N

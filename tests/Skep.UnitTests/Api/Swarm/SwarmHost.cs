@@ -42,7 +42,7 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
         Manager = _manager;
         _history = new(Path.Combine(_directory, "history"), TimeProvider.System, NullLogger<ClusterHistory>.Instance);
         _history.Follow(Store);
-        _api = new SwarmApi(this, Routes, logs, backups: this, history: _history, exchange: this);
+        _api = new SwarmApi(this, Routes, logs, backups: this, history: _history, exchange: this, registry: new StandInRegistry());
         _host = new ApiHost(new ApiHostOptions
         {
             Listen = [new ListenAddress.Unix(SocketPath)],

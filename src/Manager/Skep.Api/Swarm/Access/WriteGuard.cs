@@ -37,6 +37,7 @@ internal static class WriteGuard
         UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
         _ when NotesIn(AnnotationsOf(request)).Except(NotesIn(state.Services.GetValueOrDefault((request as UpdateServiceRequest)?.ServiceId ?? "")?.Spec.Annotations)).FirstOrDefault() is { Key: { } note }
             => $"the label {note} is reserved for skep volume",
+        _ when asker.Permit.Project.Length > 0 => new ProjectGuard(state, asker.Permit).RefusalOf(request),
         _ when asker.Permit.Namespace.Length > 0 =>
             ChangesEdge(state, request) ? "only admins can change or remove a namespace's reverse proxy" : null,
         _ => OfOperator(state, request),

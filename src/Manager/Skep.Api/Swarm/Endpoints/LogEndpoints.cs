@@ -19,6 +19,9 @@ internal sealed class LogEndpoints(SwarmAccess swarm, IServiceLogs? logs)
     {
         var query = QueryOf(context);
         var service = swarm.Read(context, state => Lookup.Service(state, context["id"]));
+        // A deployer sees other projects' services in outline.
+        if (context.Asker.Permit.Project is [_, ..] project && Access.ProjectScope.ProjectOf(service.Spec.Annotations) != project)
+            throw Api.Access.Rights.Refusal(context.Asker, "that role reads only the logs of that project");
         return StreamAsync(context, query with { ServiceIds = [service.Id] }, ContainerOf(service.Spec.Task).Tty);
     }
 

@@ -34,6 +34,19 @@ internal sealed class RequestHistory(ClusterHistory? history, TimeProvider time)
         }
     }
 
+    /// <summary>Adds a request that an engine carries out.</summary>
+    public void Keep(Asker asker, Subject subject) => history?.Add(new()
+    {
+        At = time.GetUtcNow(),
+        Kind = subject.Kind,
+        Name = subject.Name,
+        What = subject.What,
+        Service = subject.Name,
+        By = asker.By,
+        From = asker.From,
+        Why = "allowed",
+    });
+
     /// <summary>A command that waits for a lease meets these refusals again and again.</summary>
     private static bool IsConflict(Exception e) =>
         e.GetBaseException() is Leader.ControlException { Error: Leader.ControlError.AlreadyExists or Leader.ControlError.OutOfSequence };

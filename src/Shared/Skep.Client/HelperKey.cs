@@ -2,9 +2,9 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Skep.Volumes.Helpers;
+namespace Skep.Client;
 
-/// <summary>What the two sides of one move and the operator's skep know each other by: a certificate with its key, which nobody else has. Networks of a cluster are open to whoever is on them.</summary>
+/// <summary>The key for mutual TLS that a short-lived helper shares with those who use it. Networks of a cluster are open to whoever is on them.</summary>
 public sealed class HelperKey : IDisposable
 {
     /// <summary>Where containers find it.</summary>

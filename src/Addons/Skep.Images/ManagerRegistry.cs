@@ -1,0 +1,15 @@
+namespace Skep.Images;
+
+/// <summary>Sends a <see cref="StoreClient"/>'s requests to a manager, which passes on those that the user's role allows.</summary>
+internal sealed class ManagerRegistry(DockerApi api) : HttpMessageHandler
+{
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var answer = await api.ForwardAsync(request.Method, $"/skep/registry?path={Uri.EscapeDataString(request.RequestUri!.PathAndQuery)}", request.Content, cancellationToken);
+        // The registry's own errors have other codes.
+        if ((int)answer.StatusCode is not (401 or 403 or 412 or 502))
+            return answer;
+        using (answer)
+            throw api.Refusal(answer, await answer.Content.ReadAsStringAsync(cancellationToken));
+    }
+}

@@ -1,0 +1,135 @@
+using Google.Protobuf;
+using Skep.Leader.Allocation;
+using Skep.Leader.Namespaces;
+using Skep.Routes;
+using Skep.Wire;
+
+namespace Skep.Api.Swarm.Access;
+
+/// <summary>
+/// Keeps a deployer's writes within its project. Another project's network, volume, secret or config counts as the project's own
+/// only while one of its services uses it, which somebody with more rights must have allowed.
+/// </summary>
+/// <param name="state">That of the whole cluster.</param>
+internal sealed class ProjectGuard(ClusterState state, Permit permit)
+{
+    private readonly ProjectScope _scope = new(permit.Project, permit.Namespace);
+
+    private string Project => permit.Project;
+
+    /// <summary>The present and previous specs of the project's services.</summary>
+    private List<ServiceSpec> Deployed => field ??=
+        [.. state.Services.Values.Where(service => _scope.Owns(service.Spec.Annotations)).SelectMany(service => new[] { service.Spec, service.PreviousSpec }).OfType<ServiceSpec>()];
+
+    /// <returns>Null if the write is allowed.</returns>
+    public string? RefusalOf(IMessage request) => request switch
+    {
+        CreateServiceRequest create => OfService(present: null, create.Spec),
+        UpdateServiceRequest update when state.Services.GetValueOrDefault(update.ServiceId) is { } service => OfStored(service.Spec.Annotations)
+            ?? OfService(service.Spec, update.Rollback == UpdateServiceRequest.Types.Rollback.Previous ? service.PreviousSpec ?? update.Spec : update.Spec),
+        RemoveServiceRequest remove => OfStored(state.Services.GetValueOrDefault(remove.ServiceId)?.Spec.Annotations),
+        CreateNetworkRequest create => OfNew(create.Spec.Annotations)
+            ?? (create.Spec.Ingress ? "an ingress network" : Reaches.Of(create.Spec).FirstOrDefault().What) switch { { } what => $"only admins can create {what}", _ => null },
+        RemoveNetworkRequest remove => OfStored(state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec.Annotations),
+        CreateSecretRequest create => OfNew(create.Spec.Annotations),
+        UpdateSecretRequest update => OfStored(state.Secrets.GetValueOrDefault(update.SecretId)?.Spec.Annotations) ?? OfNew(update.Spec.Annotations),
+        RemoveSecretRequest remove => OfStored(state.Secrets.GetValueOrDefault(remove.SecretId)?.Spec.Annotations),
+        CreateConfigRequest create => OfConfig(create.Spec.Annotations),
+        UpdateConfigRequest update => OfStoredConfig(update.ConfigId) ?? OfConfig(update.Spec.Annotations),
+        RemoveConfigRequest remove => OfStoredConfig(remove.ConfigId),
+        _ => "that is not a part of a deployment",
+    };
+
+    private static string Short(Annotations annotations) => FullName.Short(annotations.Name);
+
+    private string Foreign(string what) => $"{what} does not belong to the project {Project}";
+
+    private string? OfStored(Annotations? stored) => stored is null || _scope.Owns(stored) ? null : Foreign(Short(stored));
+
+    private string? OfStoredConfig(string id) => state.Configs.GetValueOrDefault(id)?.Spec.Annotations is { } stored && !IsOwnRecord(stored) ? OfStored(stored) : null;
+
+    private string? OfConfig(Annotations config) => config.Label(RecordLabels.Kind) is null ? OfNew(config)
+        : IsOwnRecord(config) ? OfLabels(config)
+        : Foreign($"the record {Short(config)}");
+
+    private string? OfNew(Annotations annotations, Annotations? present = null) =>
+        !_scope.Owns(annotations) || !(Short(annotations) == (present is null ? null : Short(present)) || IsOwnName(Short(annotations))) || annotations.Label(RecordLabels.Kind) is not null
+            ? $"{Foreign(Short(annotations))}, whose objects have its stack label, and names that begin with {Project}_"
+            : OfLabels(annotations, present);
+
+    private static string? OfLabels(Annotations annotations, Annotations? present = null) =>
+        annotations.Labels.Except(present?.Labels ?? []).FirstOrDefault(label => Admission.IsForCluster(label.Key)).Key is { } label
+            ? $"the label {label} affects the whole cluster"
+            : null;
+
+    private string? OfService(ServiceSpec? present, ServiceSpec spec)
+    {
+        if (OfNew(spec.Annotations, present?.Annotations) is { } refusal)
+            return refusal;
+        // In a namespace, the leader checks host access against its rules.
+        if (permit.Namespace.Length == 0 && !Reaches.RunsTheSame(present, spec) && Reaches.Of(state, spec).FirstOrDefault().What is { } what)
+            return $"only admins can create or change a service with {what}";
+        var allowed = Deployed.SelectMany(UsesOf).Select(use => use.Key).ToHashSet();
+        return UsesOf(spec).FirstOrDefault(use => !use.IsOwn && !allowed.Contains(use.Key)).Name is { } foreign
+            ? $"{Foreign(foreign)}. An admin must make the first deployment that uses it"
+            : null;
+    }
+
+    private IEnumerable<(string Key, string Name, bool IsOwn)> UsesOf(ServiceSpec spec)
+    {
+        var container = spec.Task?.Container ?? new();
+        (string, string, bool) Stored(string kind, string id, Annotations? stored, bool isShared = false) =>
+            (id, $"the {kind} {(stored is null ? id : Short(stored))}", isShared || _scope.Owns(stored));
+        foreach (var use in container.Secrets)
+            yield return Stored("secret", use.SecretId, state.Secrets.GetValueOrDefault(use.SecretId)?.Spec.Annotations);
+        foreach (var use in container.Configs)
+            yield return Stored("config", use.ConfigId, state.Configs.GetValueOrDefault(use.ConfigId)?.Spec.Annotations);
+        foreach (var use in NetworkKinds.Of(spec))
+        {
+            var network = state.Networks.GetValueOrDefault(use.Target)?.Spec.Annotations;
+            var isProxys = network?.Namespace == permit.Namespace && (Short(network) == EdgeNames.Network || Short(network) == EdgeNames.NetworkOf(Project));
+            yield return Stored("network", use.Target, network, isProxys);
+        }
+        foreach (var volume in VolumesOf(spec))
+            yield return ($"volume {volume}", $"the volume {volume}", IsOwnVolume(volume));
+    }
+
+    private IEnumerable<string> VolumesOf(ServiceSpec spec) =>
+        from mount in spec.Task?.Container?.Mounts ?? []
+        where mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }
+        let source = permit.Namespace.Length > 0 && FullName.OwnerOfVolume(mount.Source) is var (space, inner) && space == permit.Namespace ? inner : mount.Source
+        select source.Replace("{{.Service.Name}}", Short(spec.Annotations), StringComparison.Ordinal);
+
+    /// <summary>A template could complete any name that begins as it does.</summary>
+    private bool IsOwnVolume(string volume) => volume.Split("{{") is [var beginning, _, ..]
+        ? IsOwnName(beginning) && !LongerProjects.Exists(other => other.StartsWith(beginning, StringComparison.Ordinal))
+        : IsOwnName(volume);
+
+    /// <summary>The names of the project shop_v2 begin with shop_ too.</summary>
+    private bool IsOwnName(string name) =>
+        name.StartsWith($"{Project}_", StringComparison.Ordinal) && !LongerProjects.Exists(other => name.StartsWith(other, StringComparison.Ordinal));
+
+    /// <summary>The prefixes of the projects whose names begin with that of this one.</summary>
+    private List<string> LongerProjects => field ??=
+    [
+        .. state.Services.Values.Select(service => service.Spec.Annotations).Concat(state.Configs.Values.Select(config => config.Spec.Annotations))
+            .Where(annotations => annotations.Namespace == permit.Namespace).Select(ProjectScope.ProjectOf)
+            .Where(other => other?.StartsWith($"{Project}_", StringComparison.Ordinal) == true).Distinct().Select(other => $"{other}_"),
+    ];
+
+    private bool IsOwnRecord(Annotations config)
+    {
+        var name = Short(config);
+        bool IsUsable(string volume) => IsOwnVolume(volume) || Deployed.SelectMany(VolumesOf).Contains(volume);
+        return config.Namespace == permit.Namespace && config.Label(DockerLabels.Stack) is null && config.Label(RecordLabels.Kind) switch
+        {
+            RecordLabels.Release => config.Label(RecordLabels.Project) == Project && name.Split('.')[^1] is var suffix
+                && suffix.StartsWith($"{RecordLabels.Release}-", StringComparison.Ordinal) && name == RecordLabels.NameOf(Project, suffix),
+            RecordLabels.Volume => VolumeRecord.Parse(config.Labels) is { } record && record.ConfigName == name && IsUsable(record.Volume),
+            RecordLabels.Lease => name == RecordLabels.NameOf(Project, $"project.{RecordLabels.Lease}")
+                || (name.EndsWith($".{RecordLabels.Volume}.{RecordLabels.Lease}", StringComparison.Ordinal) && IsOwnName(name))
+                || Deployed.SelectMany(VolumesOf).Any(volume => name == RecordLabels.NameOf(volume, $"{RecordLabels.Volume}.{RecordLabels.Lease}")),
+            _ => false,
+        };
+    }
+}

@@ -1,0 +1,55 @@
+using Skep.Leader.Allocation;
+using Skep.Routes;
+using Skep.State.Namespaces;
+using Skep.Wire;
+
+namespace Skep.Api.Swarm.Access;
+
+/// <summary>What belongs to the one project of a deployer, and what it sees of the rest.</summary>
+/// <param name="space">The namespace that names have in the state at hand; empty in a namespace's own part of it.</param>
+internal sealed class ProjectScope(string project, string space)
+{
+    /// <summary>The project of a one-off container, which has no stack label.</summary>
+    private const string RunLabel = $"{RecordLabels.Prefix}run.project";
+
+    public string Project => project;
+
+    public bool Owns(Annotations? annotations) =>
+        annotations is not null && annotations.Namespace == space && (ProjectOf(annotations) == project || IsOwnLease(FullName.Short(annotations.Name)));
+
+    public static string? ProjectOf(Annotations annotations) =>
+        (annotations.Label(DockerLabels.Stack) ?? annotations.Label(RunLabel) ?? annotations.Label(RecordLabels.Project)) is { } name ? FullName.Short(name) : null;
+
+    public ClusterState Narrow(ClusterState state) => ProjectStates.Of(state, Owns, IsListed, Outline);
+
+    /// <summary>Leases have no project label.</summary>
+    private bool IsOwnLease(string name) => name == RecordLabels.NameOf(project, $"project.{RecordLabels.Lease}");
+
+    /// <summary>A deployment reads where volumes are, and what the proxy says of routes and certificates.</summary>
+    private static bool IsListed(Annotations config) => config.Namespace.Length == 0
+        && (config.Label(RecordLabels.Kind) is RecordLabels.Volume or RecordLabels.Lease || config.Name.StartsWith($"{EdgeNames.Stack}_", StringComparison.Ordinal));
+
+    /// <summary>The names, routes, ports, networks and volumes that a plan must not clash with.</summary>
+    private ServiceSpec Outline(ServiceSpec spec)
+    {
+        var (container, labels) = (spec.Task?.Container ?? new(), spec.Annotations.Labels);
+        // The registry's cleanup must know who else uses the project's images.
+        var isOwnImage = container.Image.StartsWith($"{BuiltInRegistry.Address}/", StringComparison.Ordinal) && container.Image.Contains($"/{project}/", StringComparison.Ordinal);
+        return new()
+        {
+            Annotations = new() { Name = spec.Annotations.Name, Labels = { labels.Where(label => label.Key == DockerLabels.Stack || RouteLabels.Matter(label.Key)).ToDictionary() } },
+            Task = new()
+            {
+                Container = new()
+                {
+                    Image = isOwnImage ? container.Image : "",
+                    Mounts = { container.Mounts.Where(mount => mount.Type == Mount.Types.Type.Volume).Select(mount => new Mount { Type = mount.Type, Source = mount.Source, Target = mount.Target }) },
+                },
+                Networks = { NetworkKinds.Of(spec) },
+                Placement = spec.Task?.Placement,
+            },
+            Endpoint = spec.Endpoint,
+            Replicated = new(),
+        };
+    }
+}

@@ -1,0 +1,75 @@
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Skep.Api.Access;
+using Skep.Api.Swarm.Access;
+
+namespace Skep.Api.Swarm.Endpoints;
+
+/// <summary>/skep/registry?path=…: passes a request on to the built-in registry, if it concerns only the caller's own repositories.</summary>
+/// <param name="registry">Reaches the registry's port on this node.</param>
+internal sealed partial class RegistryEndpoints(SwarmAccess swarm, HttpMessageInvoker registry)
+{
+    private const string List = "/images";
+
+    public void Map(ApiRoutes routes)
+    {
+        foreach (var method in (string[])["GET", "HEAD", "POST", "PUT", "DELETE"])
+            routes.Map(method, "/skep/registry", ForwardAsync);
+    }
+
+    private async Task ForwardAsync(ApiContext context)
+    {
+        var (method, path) = (context.Http.Request.Method, context.Query("path") ?? List);
+        var prefix = context.Asker.Permit == Permit.All ? "" : RegistryAccess.PrefixOf(context.Asker.Permit) ?? throw Rights.Refusal(context.Asker,
+            "only admins, teams and deployers can use the built-in registry. For a pipeline: skep access grant NAME --project PROJECT");
+        var password = swarm.Read(space: "", state => RegistryAccess.PasswordOf(state, BuiltInRegistry.Writing))
+            ?? throw new ApiException(412, "the cluster has no built-in registry. An admin can start it: skep image up");
+        if (path == List && method == "GET")
+        {
+            using var images = await SendAsync(context, path, password);
+            var all = JsonNode.Parse(await images.EnsureSuccessStatusCode().Content.ReadAsStringAsync(context.Aborted))!.AsArray();
+            all.RemoveAll(image => ((string?)image?["name"])?.StartsWith(prefix, StringComparison.Ordinal) != true);
+            await context.WriteJsonAsync(all);
+            return;
+        }
+        if (Repository().Match(path) is not { Success: true } match)
+            throw new ApiException(400, "the path names no blob or manifest");
+        if (!match.Groups["name"].Value.StartsWith(prefix, StringComparison.Ordinal))
+            throw Rights.Refusal(context.Asker, $"the names of its images must begin with {prefix}");
+        using var answer = method is "PUT" or "DELETE"
+            ? await swarm.Requests.KeepAsync(context, new("image", $"{match.Groups["name"]}:{match.Groups["tag"]}", method == "PUT" ? "push" : "remove"), () => SendAsync(context, path, password))
+            : await SendAsync(context, path, password);
+        context.WriteStatus((int)answer.StatusCode);
+        context.Http.Response.ContentType = answer.Content.Headers.ContentType?.ToString();
+        if (answer.Headers.TryGetValues(BuiltInRegistry.CopiesHeader, out var copies))
+            context.Http.Response.Headers[BuiltInRegistry.CopiesHeader] = copies.First();
+        await answer.Content.CopyToAsync(context.Http.Response.Body, context.Aborted);
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(ApiContext context, string path, string password)
+    {
+        var received = context.Http.Request;
+        using var request = new HttpRequestMessage(HttpMethod.Parse(received.Method), $"http://{BuiltInRegistry.Address}{path}");
+        request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes($"{BuiltInRegistry.User}:{password}")));
+        if (received.Method is "POST" or "PUT")
+        {
+            request.Content = new StreamContent(received.Body) { Headers = { ContentLength = received.ContentLength } };
+            if (received.Headers.ContentEncoding == "gzip")
+                request.Content.Headers.ContentEncoding.Add("gzip");
+        }
+        try
+        {
+            return await registry.SendAsync(request, context.Aborted);
+        }
+        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !context.Aborted.IsCancellationRequested))
+        {
+            throw new ApiException(502, $"this manager cannot reach the built-in registry: {e.Message}. An admin can repair it: skep image up", e);
+        }
+    }
+
+    [GeneratedRegex(@"^/v2/(?<name>[a-z0-9][a-z0-9._-]*(/[a-z0-9][a-z0-9._-]*)*)/(blobs/(uploads/\?digest=)?sha256:[0-9a-f]{64}|manifests/(?<tag>[A-Za-z0-9_][A-Za-z0-9_.:-]*)(\?deployed)?)\z",
+        RegexOptions.NonBacktracking)]
+    private static partial Regex Repository();
+}

@@ -1,0 +1,66 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Skep.Client;
+using Skep.Docker;
+
+namespace Skep.Cli.Containers;
+
+/// <summary>The program of <see cref="ExecAgent"/>.</summary>
+internal sealed class ExecAgentCommand(HelperKey key)
+{
+    private static readonly TimeSpan s_handshakeTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly List<Task> _connections = [];
+    private long _lastUse = TimeProvider.System.GetTimestamp();
+
+    public static Command Create() =>
+        new Command(ExecAgent.Command, "Pass the managers' connections on to this node's engine. Used inside its container.") { Hidden = true }
+            .Does(async (_, cancellation) =>
+            {
+                using var key = HelperKey.Read(await File.ReadAllTextAsync(HelperKey.Path, cancellation));
+                await ServiceProgram.RunAsync(new ExecAgentCommand(key).RunAsync, cancellation);
+            });
+
+    private async Task RunAsync(CancellationToken cancellation)
+    {
+        using var listener = new TcpListener(IPAddress.Any, ExecAgent.Port);
+        listener.Start();
+        for (var accepting = listener.AcceptSocketAsync(cancellation).AsTask(); !IsIdle();)
+        {
+            if (await Task.WhenAny(accepting, Task.Delay(s_handshakeTimeout, cancellation)) != accepting)
+                continue;
+            _connections.Add(ServeAsync(await accepting, cancellation));
+            accepting = listener.AcceptSocketAsync(cancellation).AsTask();
+        }
+
+        bool IsIdle()
+        {
+            cancellation.ThrowIfCancellationRequested();
+            _connections.RemoveAll(connection => connection.IsCompleted);
+            return _connections.Count == 0 && TimeProvider.System.GetElapsedTime(Volatile.Read(ref _lastUse)) > ExecAgent.IdleTimeout;
+        }
+    }
+
+    private async Task ServeAsync(Socket socket, CancellationToken cancellation)
+    {
+        await using var connection = new NetworkStream(socket, ownsSocket: true);
+        try
+        {
+            // A manager that is lost closes nothing.
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            limit.CancelAfter(s_handshakeTimeout);
+            await using var manager = await key.AcceptAsync(connection, limit.Token);
+            await using var engine = await SocketStream.OpenAsync(new UnixDomainSocketEndPoint(ExecAgent.EngineSocket), cancellation);
+            await Relay.JoinAsync(manager, engine, cancellation);
+            Volatile.Write(ref _lastUse, TimeProvider.System.GetTimestamp());
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
+        {
+            // It was a stranger, or the connection broke.
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using Skep.EndToEnd.Lab;
+using Xunit;
+
+namespace Skep.EndToEnd;
+
+/// <summary>A pipeline and a team build and deploy with nothing but a certificate. m1 manages, m2 is the team's, and m3 builds.</summary>
+[Trait("Category", "long")]
+public sealed class DeployWithoutRootTests
+{
+    private const string Compose = """
+        name: shop
+        services:
+          web:
+            build: .
+            init: true
+            environment: { GREETING: hello }
+            secrets: [key]
+            volumes: ["data:/data"]
+            healthcheck: { test: [CMD, busybox, "true"], interval: 1s }
+        secrets: { key: { file: Dockerfile } }
+        volumes: { data: {} }
+        """;
+
+    private Machines _machines = null!;
+    private string _path = "";
+
+    [Fact]
+    public async Task A_deployer_builds_its_project_and_a_team_also_enters_it()
+    {
+        Machines.SkipUnlessPossible();
+        _path = await TestPrograms.PathWithComposeAsync();
+        await using var machines = _machines = await Machines.Up(3, hasEngines: true);
+        await AdminAsync($"""
+            skep up --accept-new-hosts --firewall --managers 1 root@{machines.Address("m[1:2]")}
+            docker node update --availability active m1
+            skep namespace create team-a --nodes m2 --yes
+            skep access grant ci --project shop --pem ci
+            skep access grant bob --namespace team-a --pem bob
+            mkdir shop; cp /bin/busybox shop; ln -s busybox shop/sh
+            """);
+        await File.WriteAllTextAsync($"{machines.Home}/shop/compose.yaml", Compose);
+        await WriteVersionAsync("first");
+        Assert.Contains("An admin can start it: skep image up", (await AsAsync("ci", "skep deploy --yes")).Err);
+        await AdminAsync("skep image up");
+
+        await DeployTwiceAsync("ci");
+        Assert.Equal("second", (await AsAsync("ci", "skep run --no-stdin web busybox cat /version")).OrFail().Out.Trim());
+        (await AsAsync("ci", "skep rollback --yes")).OrFail();
+        foreach (var refused in (string[])["skep deploy --yes -p bank", "docker ps", "docker service rm skep-images_store", "skep access ls", "skep exec web sh"])
+            Assert.NotEqual(0, (await AsAsync("ci", refused)).ExitCode);
+
+        await DeployTwiceAsync("bob");
+        Assert.Equal("m2", (await AsAsync("bob", "docker service ps --filter desired-state=running --format {{.Node}} shop_web")).OrFail().Out.Trim());
+        Assert.Equal("second", (await AsAsync("bob", "skep exec web busybox cat /version")).OrFail().Out.Trim());
+        var piped = await AsAsync("bob", "echo row | skep exec web sh -c \"busybox cat >/data/rows; busybox sleep 1; echo done; exit 3\"");
+        Assert.Equal((3, "done"), (piped.ExitCode, piped.Out.Trim()));
+        Assert.Equal(["row", "more"], (await AsAsync("bob", "echo more | skep run web busybox cat /data/rows -")).OrFail().Lines);
+        Assert.Contains("shop_web", (await AsAsync("bob", "docker inspect shop_web")).OrFail().Out);
+
+        const string Container = "$(docker service ps -q --filter desired-state=running shop_web | xargs docker inspect --format {{.Status.ContainerStatus.ContainerID}})";
+        Assert.Contains("only admins", (await AsAsync("bob", $"docker exec --privileged {Container} sh")).Err);
+        var foreign = (await machines.Lab("exec", "m1", "docker", "ps", "-q", "--no-trunc", "--filter", "name=shop_web")).OrFail().Out.Trim();
+        Assert.NotEqual(0, (await AsAsync("bob", $"docker exec {foreign} busybox true")).ExitCode);
+        Assert.All((await AsAsync("bob", "skep image ls")).OrFail().Lines.Skip(1), line => Assert.StartsWith("ns.team-a/shop/web:", line));
+        Assert.Contains("exec in service shop_web@team-a", await AdminAsync("skep history --by bob"));
+    }
+
+    private async Task DeployTwiceAsync(string user)
+    {
+        foreach (var version in (string[])["first", "second"])
+        {
+            await WriteVersionAsync(version);
+            Assert.Contains("on m3", (await AsAsync(user, "skep deploy --yes")).OrFail().Out);
+        }
+        Assert.Contains("up to date", (await AsAsync(user, "skep deploy --yes")).OrFail().Out);
+    }
+
+    private async Task WriteVersionAsync(string version)
+    {
+        await File.WriteAllTextAsync($"{_machines.Home}/shop/version", $"{version}\n");
+        await File.WriteAllTextAsync($"{_machines.Home}/shop/Dockerfile", "FROM scratch\nCOPY busybox sh /bin/\nCOPY version /\nCMD [\"busybox\", \"sleep\", \"1d\"]\n");
+    }
+
+    private async Task<string> AdminAsync(string script) =>
+        (await _machines.Operator("sh", $"-fec 'PATH={_machines.Home}/bin:{Path.GetDirectoryName(SkepTool.Program)}:{_path}\n{script}'", 600)).OrFail().Out;
+
+    /// <summary>Without the operator's ssh key.</summary>
+    private Task<CommandResult> AsAsync(string user, string script) => _machines.Operator("env",
+        $"-C shop HOME={_machines.Home}/{user} PATH={Path.GetDirectoryName(SkepTool.Program)}:{_path} SKEP_BUILD_HOST=unix://{_machines.Root("m3")}/run/docker.sock "
+        + $"DOCKER_HOST=tcp://{_machines.Address("m1")}:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH={_machines.Home}/{user} sh -c '{script}'", 300);
+}

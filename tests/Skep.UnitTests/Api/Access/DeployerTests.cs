@@ -1,0 +1,147 @@
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using Skep.Client;
+using Skep.Docker;
+using Skep.Docker.Access;
+using Skep.UnitTests.Api.Swarm;
+using Xunit;
+
+namespace Skep.UnitTests.Api.Access;
+
+/// <summary>The deployer of the project shop, beside the projects bank and shop_v2, the reverse proxy and the registry.</summary>
+public sealed class DeployerTests : IAsyncLifetime
+{
+    private const string Deployer = "deployer:shop";
+
+    private SwarmHost _host = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _host = await SwarmHost.StartAsync();
+        foreach (var project in (string[])["shop", "bank", "shop_v2", "skep-edge"])
+        {
+            await CreateAsync("networks", $$"""{ {{Named(project, project == "skep-edge" ? "services" : "default")}},"Driver":"overlay"}""");
+            await CreateAsync("secrets", $$"""{ {{Named(project, "key")}},"Data":"eA=="}""");
+            await CreateAsync("configs", $$"""{ {{Named(project, "file")}},"Data":"eA=="}""");
+            await CreateAsync("services", Service(project, "web", $$""" "Env":["PASSWORD=of-{{project}}."] """));
+        }
+        await CreateAsync("services", Service("skep-images", "store"));
+        await CreateAsync("configs", $$"""{"Name":"{{BuiltInRegistry.KeyConfig}}","Data":"a2V5"}""");
+    }
+
+    public ValueTask DisposeAsync() => _host.DisposeAsync();
+
+    public static TheoryData<string, string, string> Writes => new()
+    {
+        { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_data","Target":"/d"}] """), "" },
+        { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"{{.Service.Name}}-{{.Task.Slot}}","Target":"/d"}] """), "" },
+        { "services", Service("shop", "db", task: """ "Networks":[{"Target":"shop_default"},{"Target":"skep-edge_services"}] """), "" },
+        { "services", Service("bank", "db"), "does not belong" },
+        { "services", Service("shop", "v2_db"), "does not belong" },
+        { "services", Service("shop", "db").Replace("shop_db", "bank_db"), "does not belong" },
+        { "services", Service("shop", "db", task: """ "Networks":[{"Target":"bank_default"}] """), "the network bank_default" },
+        { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"bank_data","Target":"/d"}] """), "the volume bank_data" },
+        { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_v2_data","Target":"/d"}] """), "the volume shop_v2_data" },
+        { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_{{\"v2\"}}_data","Target":"/d"}] """), "does not belong" },
+        { "services", Service("shop", "db", """ "Mounts":[{"Type":"bind","Source":"/","Target":"/d"}] """), "only admins" },
+        { "services", Service("shop", "db", """ "CapabilityAdd":["SYS_ADMIN"] """), "only admins" },
+        { "services", Service("shop", "db").Replace("\"Labels\":{", "\"Labels\":{\"skep.everywhere\":\"true\","), "affects the whole cluster" },
+        { "networks", $$"""{ {{Named("shop", "back")}},"Driver":"overlay"}""", "" },
+        { "networks", $$"""{ {{Named("shop", "back")}},"Driver":"overlay","Options":{"com.docker.network.driver.overlay.vxlanid_list":"4097"} }""", "only admins" },
+        { "secrets", $$"""{ {{Named("shop", "other")}},"Data":"eA=="}""", "" },
+        { "secrets", """{"Name":"shop_other","Data":"eA=="}""", "does not belong" },
+        { "configs", Record("shop.release-1", "release", """ "io.skep.project":"shop" """), "" },
+        { "configs", Record("bank.release-1", "release", """ "io.skep.project":"shop" """), "does not belong" },
+        { "configs", Record("shop.release-1", "release", """ "io.skep.project":"bank" """), "does not belong" },
+        { "configs", Record("shop.project.lease", "lease"), "" },
+        { "configs", Record("bank.project.lease", "lease"), "does not belong" },
+        { "configs", Record("shop_data.volume", "volume", """ "io.skep.volume":"shop_data","io.skep.volume.node":"n" """), "" },
+        { "configs", Record("shop_data.volume", "volume", """ "io.skep.volume":"bank_data","io.skep.volume.node":"n" """), "does not belong" },
+        { "configs", Record("bank_data.volume", "volume", """ "io.skep.volume":"bank_data","io.skep.volume.node":"n" """), "does not belong" },
+    };
+
+    [Theory]
+    [MemberData(nameof(Writes))]
+    public async Task It_creates_only_its_own(string kind, string json, string refusal)
+    {
+        var (code, answer) = await As(Deployer).CallAsync("POST", $"{kind}/create", json);
+        Assert.Contains(refusal, answer);
+        Assert.Equal(refusal.Length == 0 ? HttpStatusCode.Created : HttpStatusCode.Forbidden, code);
+    }
+
+    [Fact]
+    public async Task It_uses_a_foreign_secret_only_after_an_admin_has()
+    {
+        var id = (string?)(await _host.GetAsync("secrets/bank_key"))["ID"];
+        var uses = $$""" "Secrets":[{"SecretID":"{{id}}","SecretName":"bank_key","File":{"Name":"k","UID":"0","GID":"0"} }] """;
+        Assert.Contains("the secret bank_key", await As(Deployer).RefusedAsync(HttpStatusCode.Forbidden, "POST", "services/create", Service("shop", "db", uses)));
+        await As("admin").PostAsync("services/create", Service("shop", "first", uses), HttpStatusCode.Created);
+        await As(Deployer).PostAsync("services/create", Service("shop", "db", uses), HttpStatusCode.Created);
+    }
+
+    [Fact]
+    public async Task It_neither_reads_nor_changes_other_projects()
+    {
+        var host = As(Deployer);
+        foreach (var list in (string[])["services", "tasks"])
+            Assert.Equal(["of-shop."], System.Text.RegularExpressions.Regex.Matches((await host.GetAsync(list)).ToJsonString(), @"of-[\w-]+\.").Select(match => match.Value));
+        Assert.Equal(["shop_key"], (await host.GetAsync("secrets")).AsArray().Select(secret => (string?)secret!["Spec"]!["Name"]));
+        Assert.Equal(["shop_file"], (await host.GetAsync("configs")).AsArray().Where(config => config!["Spec"]!["Data"] is not null).Select(config => (string?)config!["Spec"]!["Name"]));
+        foreach (var path in (string[])["services/bank_web", "networks/bank_default", "services/shop_v2_web", "configs/skep-edge_file"])
+            await host.RefusedAsync(HttpStatusCode.Forbidden, "DELETE", path);
+        var version = (await host.GetAsync("services/bank_web"))["Version"]!["Index"];
+        await host.RefusedAsync(HttpStatusCode.Forbidden, "POST", $"services/bank_web/update?version={version}", Service("shop", "web").Replace("shop_web", "bank_web"));
+        foreach (var path in (string[])["services/bank_web/logs?stdout=1", "events", "skep/history", "skep/view", "containers/json", "swarm/unlockkey"])
+            await host.RefusedAsync(HttpStatusCode.Forbidden, "GET", path);
+        await host.RefusedAsync(HttpStatusCode.Forbidden, "POST", "networks/prune");
+    }
+
+    [Theory]
+    [InlineData(Deployer, "/v2/shop/web/manifests/1", HttpStatusCode.OK)]
+    [InlineData(Deployer, "/v2/shop_v2/web/manifests/1", HttpStatusCode.Forbidden)]
+    [InlineData(Deployer, "/v2/skep/manifests/1", HttpStatusCode.Forbidden)]
+    [InlineData(Deployer, "/v2/shop/../skep/manifests/1", HttpStatusCode.BadRequest)]
+    [InlineData(Deployer, "/v2/shop/%2e%2e/skep/manifests/1", HttpStatusCode.BadRequest)]
+    [InlineData(Deployer, "/copy", HttpStatusCode.BadRequest)]
+    [InlineData("operator", "/v2/shop/web/manifests/1", HttpStatusCode.Forbidden)]
+    public async Task It_pushes_only_to_its_own_repositories(string permit, string path, HttpStatusCode code) =>
+        Assert.Equal(code, (await As(permit).CallAsync("PUT", $"skep/registry?path={Uri.EscapeDataString(path)}", "{}")).Code);
+
+    [Fact]
+    public async Task Nodes_get_the_registrys_password_only_for_its_own_images()
+    {
+        Assert.Equal(["shop/web"], (await As(Deployer).GetAsync("skep/registry")).AsArray().Select(image => (string?)image!["name"]));
+        Assert.Contains(BuiltInRegistry.PasswordOf("key"u8, BuiltInRegistry.Reading), await AuthAfterAsync($"{BuiltInRegistry.Address}/shop/web:1"));
+        Assert.Equal("", await AuthAfterAsync("registry.example.com/web:1"));
+        Assert.NotEqual("", await AuthAfterAsync($"{BuiltInRegistry.Address}/shop/web:2"));
+        Assert.Equal("", await AuthAfterAsync($"{BuiltInRegistry.Address}/bank/web:1"));
+
+        async Task<string> AuthAfterAsync(string image)
+        {
+            var service = await _host.GetAsync("services/shop_web");
+            service["Spec"]!["TaskTemplate"]!["ContainerSpec"]!["Image"] = image;
+            await _host.PostAsync($"services/shop_web/update?version={service["Version"]!["Index"]}", service["Spec"]!.ToJsonString());
+            var auth = _host.Store.Read(state => state.ServiceByName("shop_web"))!.Spec.Task.Container.PullOptions?.RegistryAuth ?? "";
+            return Encoding.UTF8.GetString(System.Buffers.Text.Base64Url.DecodeFromChars(auth));
+        }
+    }
+
+    private static string Named(string project, string name) => $$""" "Name":"{{project}}_{{name}}","Labels":{"com.docker.stack.namespace":"{{project}}"} """;
+
+    private static string Service(string project, string name, string container = "\"Dir\":\"/\"", string task = "\"ForceUpdate\":0") =>
+        $$"""{ {{Named(project, name)}},"TaskTemplate":{"ContainerSpec":{"Image":"app",{{container}} },{{task}} } }""";
+
+    private static string Record(string name, string kind, string labels = "\"a\":\"b\"") =>
+        $$"""{"Name":"{{name}}","Data":"eA==","Labels":{"io.skep.record":"{{kind}}",{{labels}} } }""";
+
+    private Task<JsonNode?> CreateAsync(string kind, string json) => _host.PostAsync($"{kind}/create", json, HttpStatusCode.Created);
+
+    private SwarmHost As(string permit)
+    {
+        _host.Headers.Clear();
+        foreach (var (name, value) in CallerHeaders.Of(Permit.Parse(permit)))
+            _host.Headers.Add(name, value);
+        return _host;
+    }
+}
