@@ -44,7 +44,10 @@ public sealed class DeployWithoutRootTests
         await AdminAsync("skep image up");
 
         await DeployTwiceAsync("ci");
-        Assert.Equal("second", (await AsAsync("ci", "skep run --no-stdin web busybox cat /version")).OrFail().Out.Trim());
+        Assert.Equal("second", (await AsAsync("ci", "skep run web busybox cat /version </dev/null")).OrFail().Out.Trim());
+        Assert.Contains("cannot read stdin", (await AsAsync("ci", "echo row | skep run web busybox cat")).Err);
+        Assert.Contains(" ci@", (await AsAsync("ci", "skep releases")).OrFail().Out);
+        Assert.Contains("for the project shop", (await AsAsync("ci", "skep releases bank")).Err);
         (await AsAsync("ci", "skep rollback --yes")).OrFail();
         foreach (var refused in (string[])["skep deploy --yes -p bank", "docker ps", "docker service rm skep-images_store", "skep access ls", "skep exec web sh"])
             Assert.NotEqual(0, (await AsAsync("ci", refused)).ExitCode);

@@ -74,6 +74,42 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_full_address_pool_refuses_isolation_until_a_project_is_removed()
+    {
+        _cluster.InitOptions = "--default-addr-pool 10.200.0.0/21";
+        await StartAsync();
+        using var folder = new ComposeFolder(_cluster);
+        Task<CommandResult> DeployAsync(string name) => folder.DeployAsync($$"""
+            name: {{name}}
+            x-isolate-routes: true
+            networks: { default: { ipam: { config: [{ subnet: 10.201.{{name.Length}}.0/24 }] } } }
+            services:
+              web:
+                image: box:1
+                init: true
+                command: [sh, -c, "mkdir -p /www; echo {{name}} >/www/who; exec httpd -f -p 8000 -h /www"]
+                x-ports: ["{{name}}.test:8000/http"]
+                deploy: { endpoint_mode: dnsrr, update_config: { monitor: 1s } }
+            """);
+        (await DeployAsync("old")).OrFail();
+        for (var number = 0; number < 8; number++)
+            await _cluster.Docker($"network create --driver overlay filler{number}");
+        var waiting = (await _cluster.Docker("network ls -q --filter name=filler")).Lines.ToList();
+        foreach (var network in waiting)
+        {
+            if (!(await _cluster.Docker($"network inspect {network}")).Out.Contains("vxlanid_list", StringComparison.Ordinal))
+                await _cluster.Docker($"network rm {network}");
+        }
+
+        Assert.Contains("no free subnet", (await DeployAsync("newer")).Err, StringComparison.Ordinal);
+        Assert.Equal("old", await GetAsync("old.test"));
+
+        await _cluster.Docker("stack rm old");
+        (await DeployAsync("newer")).OrFail();
+        Assert.Equal("newer", await GetAsync("newer.test"));
+    }
+
+    [Fact]
     public async Task A_private_CA_and_its_account_binding_are_kept_and_its_failures_reported()
     {
         await StartAsync();

@@ -62,10 +62,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         ArgumentNullException.ThrowIfNull(image);
         ArgumentNullException.ThrowIfNull(options);
         var space = await NamespaceAsync(cancellation);
-        if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
-            throw new CommandException(
-                $"namespace {space} shares the common nodes, and its own reverse proxy needs ports 80 and 443. Give it "
-                + $"a node: skep namespace move NODE {space}");
+        await RequireNodesAsync(space, cancellation);
         var (edges, control) = StacksOf(space, report);
         var networks = new ServiceNetworks(api);
         var subnets = await networks.SharedSubnetsAsync(cancellation);
@@ -111,6 +108,16 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         await (space.Length == 0
             ? objects.RemoveServiceAsync(Control, cancellation)
             : new StackObjects(cluster!, EdgeNames.ControlStackOf(space)).RemoveAllAsync(cancellation));
+    }
+
+    /// <param name="space">Empty for the common nodes.</param>
+    /// <exception cref="CommandException">That namespace cannot have a reverse proxy.</exception>
+    public async Task RequireNodesAsync(string space, CancellationToken cancellation)
+    {
+        if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
+            throw new CommandException(
+                $"namespace {space} shares the common nodes, and its own reverse proxy needs ports 80 and 443. Give it "
+                + $"a node: skep namespace move NODE {space}");
     }
 
     /// <summary>The namespace that these edges serve; empty for the common nodes.</summary>

@@ -15,6 +15,7 @@ public static partial class ClusterFile
             Mesh = mesh,
             // VXLAN listens on every address, so without the firewall strangers could send into the mesh's networks.
             HasFirewall = flag("firewall") ?? mesh is not null,
+            RemovesFirewall = flag("firewall") == false,
             Allow = root.GetValueOrDefault("allow") is { } ranges ? [.. reader.List(ranges).Select(range => RangeOf(range, reader))] : [],
             EncryptsOverlays = flag("encrypt-overlays"),
             UsesPrivateNetwork = flag("private-network"),

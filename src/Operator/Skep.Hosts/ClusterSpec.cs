@@ -57,6 +57,9 @@ public sealed record ClusterSpec
     /// <summary>Whether the cluster's own ports accept only its hosts and <see cref="Allow"/>.</summary>
     public bool HasFirewall { get; init; }
 
+    /// <summary>Whether the file turns it off. One that does not mention it may be an old copy.</summary>
+    public bool RemovesFirewall { get; init; }
+
     public IReadOnlyList<System.Net.IPNetwork> Allow { get; init; } = [];
 
     /// <summary>Whether new overlay networks are encrypted; null leaves that as it is.</summary>

@@ -38,7 +38,7 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     /// <exception cref="CommandException">None does.</exception>
     public static async Task<ManagerLink> AnyAsync(ClusterSpec spec, Ssh ssh, CancellationToken cancellation)
     {
-        var reason = "";
+        var (reason, hasAnswer) = ("", false);
         foreach (var manager in spec.Managers)
         {
             var link = new ManagerLink(DockerApi.Connect(ssh, manager.Target, spec.ManagerSocket), manager.Target);
@@ -49,7 +49,9 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
             }
             catch (CommandException e)
             {
-                reason = $": {e.Message}";
+                // A manager's own answer, such as a lost quorum, says more than another one's silence.
+                if (e.HttpStatus != 0 || !hasAnswer)
+                    (reason, hasAnswer) = ($": {e.Message}", e.HttpStatus != 0);
             }
             link.Dispose();
         }

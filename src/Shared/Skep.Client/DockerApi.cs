@@ -208,10 +208,12 @@ public sealed class DockerApi : IDisposable
         for (var tries = 1; ; tries++)
         {
             var found = await GetAsync(path, cancellation);
-            GoDocument.Edit(found["Spec"]!, change);
+            // Parsed again, to tell apart labels that differ in case.
+            var spec = JsonNode.Parse(found["Spec"]!.ToJsonString())!;
+            GoDocument.Edit(spec, change);
             try
             {
-                await PostAsync($"{path}/update?version={found["Version"]!["Index"]}{query}", found["Spec"]!, cancellation, header);
+                await PostAsync($"{path}/update?version={found["Version"]!["Index"]}{query}", spec, cancellation, header);
                 return;
             }
             catch (CommandException e) when (tries < MostTries && e.IsOutOfSequence)

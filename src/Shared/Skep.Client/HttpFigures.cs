@@ -11,7 +11,7 @@ public sealed class HttpFigures(TimeSpan limit) : IDisposable
 
     /// <param name="field">The way to the number in a JSON answer, such as queues.0.length; empty if the answer is the number.</param>
     public Task<double> NumberAsync(Uri address, string field, CancellationToken cancellation) => AskAsync(address, answer =>
-        NumberOf(field.Split('.', StringSplitOptions.RemoveEmptyEntries).Aggregate(answer, (node, key) => node is JsonArray list && int.TryParse(key, out var index) ? list.ElementAtOrDefault(index) : node?[key]))
+        NumberAt(answer, field.Split('.', StringSplitOptions.RemoveEmptyEntries))
         ?? throw new CommandException(
             $"the response from {address.Authority} "
             + $"{(field.Length == 0 ? "is not a number" : $"has no number in '{field}'")}"), cancellation);
@@ -34,6 +34,16 @@ public sealed class HttpFigures(TimeSpan limit) : IDisposable
     public void Dispose() => _http.Dispose();
 
     private static Uri Api(Uri prometheus, string call, string query, string more = "") => new($"{prometheus.AbsoluteUri.TrimEnd('/')}/api/v1/{call}?query={Uri.EscapeDataString(query)}{more}");
+
+    /// <summary>A key may have dots itself, and then takes several parts of the path.</summary>
+    private static double? NumberAt(JsonNode? node, string[] path) => node switch
+    {
+        _ when path.Length == 0 => NumberOf(node),
+        JsonArray list when int.TryParse(path[0], out var index) => NumberAt(list.ElementAtOrDefault(index), path[1..]),
+        JsonObject members => Enumerable.Range(1, path.Length)
+            .Select(parts => NumberAt(members[string.Join('.', path[..parts])], path[parts..])).FirstOrDefault(number => number is not null),
+        _ => null,
+    };
 
     private static double? NumberOf(JsonNode? node) => node is JsonValue && double.TryParse(node.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) && number >= 0 ? number : null;
 

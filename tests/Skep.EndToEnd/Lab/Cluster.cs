@@ -36,6 +36,9 @@ public sealed class Cluster : IAsyncLifetime
     /// <summary>"26" or "28"; null for the system's.</summary>
     public string? EngineVersion { get; init; }
 
+    /// <summary>Further options of docker swarm init.</summary>
+    public string InitOptions { get; set; } = "";
+
     /// <summary>The first test that needs it waits for it, so a run of a few others does not.</summary>
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -48,7 +51,7 @@ public sealed class Cluster : IAsyncLifetime
             hosts = await Hosts.Up(4);
             await Task.WhenAll(Hosts.StartEngine("h1", EngineVersion), Hosts.StartEngine("h2", EngineVersion));
             await Peer.Start(Hosts);
-            await Docker($"swarm init --advertise-addr {Hosts.Address("h1")}");
+            await Docker($"swarm init --advertise-addr {Hosts.Address("h1")} {InitOptions}");
             await Join("h2");
         }
         catch (Exception e)

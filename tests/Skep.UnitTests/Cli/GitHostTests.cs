@@ -18,6 +18,7 @@ public sealed class GitHostTests : IAsyncLifetime
     private const string Head = "1111111111111111111111111111111111111111";
 
     private readonly List<string> _statuses = [];
+    private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("skep-git-");
     private WebApplication _server = null!;
 
     private string Root => $"{_server.Urls.First()}/lab";
@@ -34,7 +35,11 @@ public sealed class GitHostTests : IAsyncLifetime
         await _server.StartAsync();
     }
 
-    public ValueTask DisposeAsync() => _server.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _files.Delete(recursive: true);
+    }
 
     [Fact]
     public async Task A_private_URL_without_its_git_suffix_is_found_but_no_other_redirect_is_followed()
@@ -68,6 +73,24 @@ public sealed class GitHostTests : IAsyncLifetime
         Assert.Equal(["skep/staging/shop", "skep"], _statuses.Select(status => status.Split('"')[7]));
     }
 
+    [Theory]
+    [InlineData("main", "second")]
+    [InlineData("light", "first")]
+    [InlineData("annotated", "first")]
+    public async Task A_branch_or_tag_is_checked_out_from_static_files(string name, string content)
+    {
+        const string Script = """
+            git init -q -b main source; cd source; git config user.name a; git config user.email a@example.com
+            echo first >file; git add file; git commit -qm first; git tag light; git tag -am a annotated; git tag main
+            echo second >file; git commit -qam second; git update-server-info
+            """;
+        await ShellCommand.RunAsync(new("sh", ["-ec", Script]) { WorkingDirectory = _files.FullName }, "git", GitRemote.Timeout, Cancellation);
+        var checkout = _files.CreateSubdirectory("checkout").FullName;
+        var git = new GitRemote(Settings("files/source/.git") with { Branch = name }, checkout);
+        await git.CheckOutAsync(await git.HeadAsync(Cancellation), Cancellation);
+        Assert.Equal($"{content}\n", await File.ReadAllTextAsync(Path.Combine(checkout, "file"), Cancellation));
+    }
+
     private FollowSettings Settings(string path) => new($"{Root}/{path}", "main", [], "token", null, "gitlab") { ForgeUrl = Root, Version = 1 };
 
     private async Task AnswerAsync(HttpContext http)
@@ -84,6 +107,10 @@ public sealed class GitHostTests : IAsyncLifetime
                 using (var body = new StreamReader(http.Request.Body))
                     _statuses.Add(await body.ReadToEndAsync());
                 await http.Response.WriteAsync("""{"pipeline_id":42}""");
+                break;
+            case { } path when path.Split("/lab/files/") is ["", var name]:
+                var file = Path.Combine(_files.FullName, name);
+                await (File.Exists(file) ? Results.File(file) : Results.NotFound()).ExecuteAsync(http);
                 break;
             default:
                 http.Response.Redirect("/lab/team/shop.git/info/refs", permanent: true);

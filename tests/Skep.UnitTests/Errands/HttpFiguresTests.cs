@@ -11,6 +11,7 @@ public sealed class HttpFiguresTests
     [Theory]
     [InlineData("42\r\n", "", 42.0)]
     [InlineData("""{"queues":[{"length":"7"}]}""", "queues.0.length", 7.0)]
+    [InlineData("""{"mail":{},"mail.out":{"ready.count":3}}""", "mail.out.ready.count", 3.0)]
     [InlineData("""{"private":1}""", "messages", null)]
     [InlineData("[1]", "messages", null)]
     [InlineData("<html>private", "", null)]

@@ -31,6 +31,10 @@ public sealed class GrantRequestTests
             new GrantRequest("alice") { Role = role, Namespace = space }.Resolve(ListWith("developer@red"))).Message);
 
     [Fact]
+    public void A_name_in_another_case_makes_no_new_admin() =>
+        Assert.Contains("there is a user alice", Assert.Throws<CommandException>(() => new GrantRequest("Alice").Resolve(ListWith("viewer"))).Message);
+
+    [Fact]
     public void A_renewal_has_the_same_kind_and_lifetime()
     {
         Assert.Equal(new("alice", Permit.Parse("viewer"), HasToken: true, Days: 30), new GrantRequest("alice").Resolve(ListWith("viewer")));

@@ -26,6 +26,24 @@ public sealed class MachineGroupTests
         Assert.Equal(["w9"], Two.ExtrasOf(["w9", "w3", "w4"]));
     }
 
+    [Theory]
+    [InlineData("", "ams3", true)]
+    [InlineData("", "nyc3", false)]
+    [InlineData("hosts: [root@192.0.2.1]", "ams3", false)]
+    [InlineData("private-network: false", "ams3", false)]
+    public void Only_a_new_cluster_in_one_region_gets_the_private_network(string line, string region, bool isShared)
+    {
+        var text = $$"""
+            name: prod
+            managers: {driver: digitalocean, region: ams3, count: 1}
+            workers: {driver: digitalocean, region: {{region}}, count: 2}
+            {{line}}
+            """;
+        var spec = ClusterFile.Parse(text, "cluster.yaml", _ => null);
+        Assert.Equal(isShared, ClusterMachines.MayShareNetwork(spec));
+        Assert.False(ClusterMachines.MayShareNetwork(spec with { ClusterId = "existing" }));
+    }
+
     [Fact]
     public void A_host_reports_its_named_local_volumes()
     {

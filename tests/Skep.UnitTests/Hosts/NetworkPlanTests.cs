@@ -74,6 +74,22 @@ public sealed class NetworkPlanTests
         Assert.Contains("{ 192.0.2.1/32, 192.0.2.2/32, 203.0.113.0/24 }", Firewall.Of(spec with { Allow = [IPNetwork.Parse("203.0.113.0/24")] }, seen).Text);
     }
 
+    [Fact]
+    public void Only_a_file_that_says_so_removes_the_firewall()
+    {
+        var spec = Parse("hosts: [192.0.2.1]") with { ClusterId = "abc" };
+        var seen = new Observation(
+            new Dictionary<SshTarget, HostFacts>
+            {
+                [spec.Hosts[0].Target] = new() { Network = new() { FirewallMark = "mark" }, Engine = new("active", "192.0.2.1", false, "") },
+            },
+            [NodeAt("192.0.2.1", $"{spec.Hosts[0].Target}")],
+            "abc");
+        Assert.Contains("would remove it", Assert.Throws<CommandException>(() => NetworkPlan.Changes(spec, seen, scope: null).ToList()).Message);
+        var change = Assert.Single(NetworkPlan.Changes(Parse("firewall: false\nhosts: [192.0.2.1]"), seen, scope: null));
+        Assert.Equal(new HostChange.SetFirewall(change.Host, null), change);
+    }
+
     [Theory]
     [InlineData("192.0.2.1", true)]
     [InlineData("2a01:4f8::1", true)]

@@ -64,6 +64,7 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
         else if (swarm.IsManagedBySkepd) details["SwarmManager"] = "skepd";
         if (context.Namespace.Length > 0) details["Namespace"] = context.Namespace;
         if (context.Asker.Permit != Permit.All) details["Permit"] = context.Asker.Permit.ToString();
+        if (context.Asker.From is not null && context.Asker.By != History.Asker.Somebody.By) details["User"] = context.Asker.By;
         components.Add((JsonNode)new JsonObject { ["Name"] = "Skep", ["Version"] = productVersion, ["Details"] = details });
         await context.WriteJsonAsync(version);
     }

@@ -30,6 +30,11 @@ public static class Movability
             return $"volume {record.Volume} has its data on {record.Hostname}";
         if (spec.Annotations.Flag($"{AutomationLabels.Rebalance}.{SharedMounts}") != true && spec.Task.Container?.Mounts.FirstOrDefault(IsData) is { } data)
             return $"it has local data in {data.Target}";
+        if (spec.Replicated.Replicas == 1 && spec.Annotations.Flag(AutomationLabels.Rebalance) != true
+            && spec.Endpoint?.Ports.FirstOrDefault(port => port.PublishMode == PortConfig.Types.PublishMode.Host) is { } published)
+        {
+            return $"clients reach its port {published.TargetPort} at its node's address. To move it anyway: x-rebalance: true";
+        }
         if (service.IsStoppedForData())
             return "it is stopped for a volume operation";
         if (service.IsUpdating() || service.UpdateStatus?.State is UpdateState.Paused or UpdateState.RollbackPaused)

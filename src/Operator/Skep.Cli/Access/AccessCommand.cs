@@ -56,6 +56,8 @@ internal static class AccessCommand
             session.Report(summary, new() { ["name"] = user }, hosts);
             hosts.ThrowIfFailed($"{user} is not in the cluster's list now, but these hosts may still accept that user", $"skep access revoke {user}");
             session.Output.WriteLine($"Revoked the access of {user}.");
+            if (users.Users.Where(other => other.Permit == Permit.All).Select(other => other.Name).SequenceEqual([user]))
+                Console.Error.WriteLine("warning: that was the last admin with TLS access. The next grant needs ssh and cluster.yaml");
         });
     }
 

@@ -52,7 +52,11 @@ internal sealed class AccessSession(ParseResult arguments, HostOptions options) 
     public async Task<UserList> ReadAsync(bool migrates, CancellationToken cancellation)
     {
         if (await Api.NamespaceAsync(cancellation) is not "" || await Api.PermitAsync(cancellation) != Permit.All)
+        {
+            // Without a quorum an admin counts as a viewer, and this call says so.
+            await Api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"));
             throw new CommandException("only admins can manage access");
+        }
         if (await Users.ReadAsync(cancellation) is { } stored)
             return stored.List;
         if (!ServesTls)

@@ -44,7 +44,10 @@ internal sealed class TaskContainer : IDisposable
         if (endpoint.Address.StartsWith("ssh://", StringComparison.Ordinal))
             return null;
         var task = choice.Running(await ThisNodeAsync(ssh, cancellation));
-        if (onlyExecs && await api.PermitAsync(cancellation) is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0, Project: "" })
+        var permit = await api.PermitAsync(cancellation);
+        if (permit.Project.Length > 0)
+            throw new CommandException("a deployer cannot enter containers. For a one-off command: skep run SERVICE COMMAND");
+        if (onlyExecs && permit is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0 })
         {
             var node = await api.ReadAsync<Types.Node>($"/nodes/{task.NodeId}", cancellation);
             var own = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);

@@ -162,6 +162,7 @@ internal sealed class DeployCommand
             throw Refusal(outline.Name, outline.Findings, sources);
         // If the context's manager is down, this switches the context to another one, which the build needs too.
         await api.IsSkepAsync(cancellation);
+        await ProjectContext.RequireAccessAsync(api, project.Name, cancellation);
         await images.BuildAsync(outline.Services, api, host, arguments.GetValue(_rebuild), cancellation);
         using var takeover = await TakeoverHook.FindAsync(api, host, outline, output, cancellation);
         var translator = new ProjectTranslator(api, store, files, output) { FindUnpushed = images.FindUnpushed, FromCompose = takeover.Data };
@@ -181,19 +182,22 @@ internal sealed class DeployCommand
             KeepReleases = arguments.GetValue(_keep),
             Approve = async (plan, cancellation) =>
             {
+                await EdgeStart.CheckAsync(api, plan, cancellation);
                 _release.Confirmation.Proceed(arguments, asks: !plan.IsEmpty || images.AreMissing);
                 await images.PushAsync(cancellation);
                 await translator.PrepareAsync(plan, cancellation);
                 // Compose may have the ports that the reverse proxy needs.
                 await takeover.StopAsync(plan, cancellation);
-                await _edges.RunAsync(api, host, store, arguments, plan, output, cancellation);
+                await _edges.RunAsync(api, store, arguments, plan, output, cancellation);
             },
         };
         try
         {
-            var engine = ReleaseOptions.EngineOf(api, store, printer);
+            var engine = await ReleaseOptions.EngineOfAsync(api, store, printer, cancellation);
             var plan = await takeover.DuringAsync(() => engine.DeployAsync(deployment, options, cancellation));
-            if (!plan.IsEmpty && !options.IsDryRun)
+            if (options.IsDryRun)
+                await EdgeStart.CheckAsync(api, plan, cancellation);
+            else if (!plan.IsEmpty)
             {
                 await images.SweepAsync(cancellation);
                 await translator.CleanUpAsync(plan, cancellation);

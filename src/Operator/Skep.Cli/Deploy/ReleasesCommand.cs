@@ -38,6 +38,7 @@ internal static class ReleasesCommand
             if (arguments.GetValue(all) && (arguments.GetValue(name) is not null || options.AreGiven(arguments)))
                 throw new CommandException($"{all.Name} cannot be used with a project");
             var project = arguments.GetValue(all) ? null : await options.FindAsync(arguments, name, cancellation);
+            await ProjectContext.RequireAccessAsync(api, project, cancellation);
             var projects = project is null ? await new ReleaseStore(api).ProjectsAsync(cancellation) : [project];
             var rows = new List<(Release Release, ReleaseHistory History)>();
             foreach (var one in projects)

@@ -39,10 +39,12 @@ internal static class RollbackCommand
             var project = await projects.FindAsync(arguments, name, cancellation) ?? throw ProjectOptions.NoProject();
             var output = CommonOptions.TextOutput(arguments.GetValue(release.Json));
             using var api = DockerApi.Connect(arguments.GetValue(host));
+            await ProjectContext.RequireAccessAsync(api, project, cancellation);
             var followed = (await FollowOptions.ListAsync(api, cancellation))
                 .FirstOrDefault(repository => repository.Project == project);
             var printer = new PlanPrinter(output) { MoreLines = plan => LinesAfter(plan, followed) };
-            var engine = ReleaseOptions.EngineOf(api, new StoreService(api, arguments.GetValue(host), output.WriteLine), printer);
+            var store = new StoreService(api, arguments.GetValue(host), output.WriteLine);
+            var engine = await ReleaseOptions.EngineOfAsync(api, store, printer, cancellation);
             var plan = await engine.RollBackAsync(project, arguments.GetValue(to), release.Of(arguments), cancellation);
             if (release.Confirmation.IsDryRun(arguments))
                 Confirmation.ReportDryRun();

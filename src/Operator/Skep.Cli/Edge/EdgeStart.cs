@@ -37,14 +37,26 @@ internal sealed class EdgeStart
             yield return $"restart {Routes.EdgeNames.Edge}  to join {network}. This closes ports 80 and 443 for some seconds, one node at a time";
     }
 
+    /// <summary>Refuses what only an admin may do to the reverse proxy, before anything is pushed.</summary>
+    public static async Task CheckAsync(DockerApi api, DeployPlan plan, CancellationToken cancellation)
+    {
+        if (plan is { StartsEdges: false, IsolatedNetwork: null })
+            return;
+        var (permit, space) = (await api.PermitAsync(cancellation), await api.NamespaceAsync(cancellation));
+        var inside = space.Length > 0 ? $"SKEP_NAMESPACE={space} " : "";
+        if (plan.StartsEdges)
+            await new EdgeStack(api).RequireNodesAsync(space, cancellation);
+        if (plan.StartsEdges && (permit != Docker.Access.Permit.All || space.Length > 0))
+            throw new CommandException($"only an admin can start the reverse proxy: {inside}skep edge up");
+        if (permit != Docker.Access.Permit.All)
+            throw new CommandException($"x-isolate-routes changes the reverse proxy, so an admin must make the first such deployment: {inside}skep deploy");
+    }
+
     public async Task RunAsync(
-        DockerApi api, string? host, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)
+        DockerApi api, StoreService store, ParseResult arguments, DeployPlan plan, TextWriter output, CancellationToken cancellation)
     {
         if (plan.StartsEdges)
-        {
-            await new EdgeStack(api).NamespaceAsync(cancellation);
             await StartAsync(api, store, arguments, output, cancellation);
-        }
         if (plan.IsolatedNetwork is not { } network)
         {
             var joined = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Spec.TaskTemplate.Networks ?? []);
@@ -52,10 +64,6 @@ internal sealed class EdgeStart
                 await new ServiceNetworks(api).AwaitRestartAsync(output.WriteLine, cancellation);
             return;
         }
-        using var cluster = DockerApi.Connect(host, leavesNamespace: true);
-        if (await cluster.NamespaceAsync(cancellation) is { Length: > 0 } space)
-            throw new CommandException("x-isolate-routes changes the namespace's reverse proxy, so an admin must make the "
-                + $"first such deployment: SKEP_NAMESPACE={space} skep deploy");
         await new ServiceNetworks(api).AttachAsync(network, output.WriteLine, cancellation);
     }
 

@@ -11,30 +11,41 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     private const string BranchPrefix = "refs/heads/";
+    private const string TagPrefix = "refs/tags/";
     private const string BranchLink = $"ref: {BranchPrefix}";
     private const string SubmoduleMode = "160000 ";
 
-    /// <summary>The commit at the head of the branch.</summary>
+    /// <summary>The commit at the head of the branch, or else of the tag with that name.</summary>
     public async Task<string> HeadAsync(CancellationToken cancellation)
     {
-        var name = settings.Branch.Length == 0 ? "HEAD" : BranchPrefix + settings.Branch;
-        var lines = await ContactAsync(["ls-remote"], name, cancellation);
-        return lines.Split('\n').Select(line => line.Split('\t')).FirstOrDefault(line => line[^1] == name)?[0]
+        // ^{} names the commit of an annotated tag.
+        string[] names = settings.Branch is [_, ..] name ? [BranchPrefix + name, $"{TagPrefix}{name}^{{}}", TagPrefix + name] : ["HEAD"];
+        var lines = await ContactAsync(["ls-remote"], names, cancellation);
+        var commits = lines.Split('\n').Select(line => line.Split('\t')).ToLookup(line => line[^1], line => line[0]);
+        return names.SelectMany(wanted => commits[wanted]).FirstOrDefault()
             ?? throw new CommandException(settings.Branch.Length == 0
                 ? "the repository has no default branch. Specify one, such as #main"
-                : $"the repository has no branch {settings.Branch}");
+                : $"the repository has no branch or tag {settings.Branch}");
     }
 
     /// <summary>The followed branch; null if that is the default one, and the server does not name it.</summary>
     public async Task<string?> BranchAsync(CancellationToken cancellation) => settings.Branch.Length > 0
         ? settings.Branch
-        : (await ContactAsync(["ls-remote", "--symref"], "HEAD", cancellation)).Split('\t', '\n')
+        : (await ContactAsync(["ls-remote", "--symref"], ["HEAD"], cancellation)).Split('\t', '\n')
             .FirstOrDefault(field => field.StartsWith(BranchLink, StringComparison.Ordinal))?[BranchLink.Length..];
 
     public async Task CheckOutAsync(string commit, CancellationToken cancellation)
     {
         await RunAsync(["init", "-q"], cancellation);
-        await ContactAsync(["fetch", "-q", "--depth=1"], commit, cancellation);
+        try
+        {
+            await ContactAsync(["fetch", "-q", "--depth=1"], [commit], cancellation);
+        }
+        catch (CommandException e) when (e.Message.Contains("does not support shallow", StringComparison.Ordinal))
+        {
+            // A repository that is served as static files.
+            await ContactAsync(["fetch", "-q"], [commit], cancellation);
+        }
         await RunAsync(["checkout", "-q", "FETCH_HEAD"], cancellation);
         ResetModes(new(folder));
     }
@@ -67,13 +78,13 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
     /// <summary>
     /// With a token, git follows no redirect, which could take the token elsewhere. GitLab redirects a URL without .git.
     /// </summary>
-    private async Task<string> ContactAsync(string[] command, string revision, CancellationToken cancellation)
+    private async Task<string> ContactAsync(string[] command, string[] revisions, CancellationToken cancellation)
     {
         foreach (var url in new[] { settings.Url, $"{FollowSettings.WithoutGit(settings.Url)}.git" }.Distinct())
         {
             try
             {
-                return await RunAsync([.. command, "--", url, revision], cancellation);
+                return await RunAsync([.. command, "--", url, .. revisions], cancellation);
             }
             catch (CommandException e) when (Redirect().IsMatch(e.Message))
             {

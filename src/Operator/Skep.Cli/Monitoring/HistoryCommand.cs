@@ -68,7 +68,22 @@ internal static class HistoryCommand
                 Console.WriteLine(JsonSerializer.Serialize(entries, HistoryJson.Default.IReadOnlyListHistoryEntry));
             else
                 await ShowAsync(api, entries, query, arguments.GetRequiredValue(since), cancellation);
+            if (await LostManagersAsync(api, cancellation) is [_, ..] lost)
+                Console.Error.WriteLine($"warning: the last requests to {lost} may be missing until it is reachable again");
         });
+    }
+
+    private static async Task<string> LostManagersAsync(DockerApi api, CancellationToken cancellation)
+    {
+        try
+        {
+            var managers = await api.IsSkepAsync(cancellation) ? await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager")) : [];
+            return string.Join(" or ", managers.Where(node => node.ManagerStatus?.Reachability == "unreachable").Select(node => node.Description.Hostname));
+        }
+        catch (CommandException e) when (e.HttpStatus == 503)
+        {
+            return "another manager";
+        }
     }
 
     /// <summary>A service of that name comes first.</summary>

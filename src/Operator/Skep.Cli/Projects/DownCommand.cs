@@ -54,6 +54,7 @@ internal sealed class DownCommand(Option<string?> host)
         var printer = new PlanPrinter(CommonOptions.TextOutput(arguments.GetValue(_json)));
         var timeout = TimeSpan.FromSeconds(arguments.GetValue(_timeout));
         using var api = DockerApi.Connect(arguments.GetValue(host));
+        await ProjectContext.RequireAccessAsync(api, project, cancellation);
         using var engines = new NodeEngines(api, arguments.GetValue(host), () => _ssh.Connect(arguments));
         var removal = new ProjectRemoval(new(api, TimeProvider.System, printer), project, engines, timeout);
 

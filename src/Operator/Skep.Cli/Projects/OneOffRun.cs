@@ -18,6 +18,9 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
     /// <summary>Its stdin ends with this program's connection, even after kill -9.</summary>
     private const string WatchdogScript = "read _; kill -TERM 1";
 
+    /// <summary>Whether stdin is a file or a pipe, which must not be dropped silently.</summary>
+    public static bool HasInput => Console.IsInputRedirected && new FileInfo("/proc/self/fd/0").LinkTarget != "/dev/null";
+
     public required TimeSpan Timeout { get; init; }
 
     /// <summary>
@@ -48,7 +51,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
                 throw StartFailure(task);
         }
 
-        if (Console.IsInputRedirected && new FileInfo("/proc/self/fd/0").LinkTarget != "/dev/null")
+        if (HasInput)
         {
             throw new CommandException(
                 $"the image of {service.Spec.Name} has no sh, so the command cannot read stdin. "

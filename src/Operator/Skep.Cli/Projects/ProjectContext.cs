@@ -15,4 +15,12 @@ internal static class ProjectContext
                 ? store.CredentialsAsync(cancellation)
                 : RegistryCredentials.FindAsync(registry, cancellation),
         };
+
+    /// <summary>A deployer sees only an outline of other projects, from which a command would draw wrong conclusions.</summary>
+    /// <param name="project">Null for all that the user sees.</param>
+    public static async Task RequireAccessAsync(DockerApi api, string? project, CancellationToken cancellation)
+    {
+        if (project is not null && (await api.PermitAsync(cancellation)).Project is [_, ..] own && own != project)
+            throw new CommandException($"this credential is for the project {own}, not {project}. To name the project: -p {own}");
+    }
 }

@@ -80,6 +80,10 @@ internal sealed class RunCommand(Option<string?> host)
         if (services[0].Spec.IsOneOff())
             throw new CommandException($"{services[0].Spec.Name} belongs to another skep run. To enter it, use skep exec");
 
+        var isDeployer = (await api.PermitAsync(cancellation)).Project.Length > 0;
+        if (isDeployer && OneOffRun.HasInput && !arguments.GetValue(_noStdin))
+            throw new CommandException($"a deployer's command cannot read stdin. Add {NoStdinOption}");
+
         var store = new StoreService(api, arguments.GetValue(host), ContainerOptions.Tell);
         var context = ProjectContext.Of(api, store, new LineProgress(ContainerOptions.Tell));
         var run = new OneOffRun(context, services[0], container => Apply(arguments, container))
@@ -88,7 +92,7 @@ internal sealed class RunCommand(Option<string?> host)
         };
         try
         {
-            var exitCode = arguments.GetValue(_noStdin)
+            var exitCode = arguments.GetValue(_noStdin) || isDeployer
                 ? await run.WithoutStdinAsync(interruption.Token)
                 : await run.AttachedAsync(
                     task => _container.FindAsync(arguments, task, isInteractive: false, interruption.Token, onlyExecs: true),

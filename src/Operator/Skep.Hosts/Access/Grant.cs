@@ -37,6 +37,8 @@ public sealed partial record GrantRequest(string Name)
         if (Days is < 1 or > MaxDays)
             throw new CommandException($"--days must be between 1 and {MaxDays}");
         var former = users.Find(Name);
+        if (former is null && users.Credentials.Keys.FirstOrDefault(other => other.Equals(Name, StringComparison.OrdinalIgnoreCase)) is { } namesake)
+            throw new CommandException($"there is a user {namesake}, and names must differ in more than case");
         if (former is null && users.Users.Count >= MaxUsers)
             throw new CommandException(
                 $"the limit of {MaxUsers} users is reached. List them with 'skep access ls', and revoke those who no longer need access");

@@ -25,8 +25,9 @@ internal static class ExposureChecks
 
     public static IEnumerable<Finding> ClearText(Examination seen)
     {
-        if (seen.Cluster is not { Nodes.Count: > 1 } cluster || seen.Spec?.Mesh is not null)
+        if (seen.Cluster is not ({ Nodes.Count: > 1 } or { EncryptsOverlays: true }) || seen.Spec?.Mesh is not null)
             yield break;
+        var cluster = seen.Cluster;
         var plain = cluster.Networks.Where(network => !network.IsEncrypted).Select(network => network.Name).ToList();
         var isPublic = cluster.Nodes.Any(node => PublicAddresses.Contains(node.Address));
         if (plain.Count > 0 && (isPublic || cluster.EncryptsOverlays))

@@ -77,10 +77,10 @@ public static class NetworkPlan
                 + "addresses. Nothing was changed. " + (found.Value.Network.Address is { } present ? $"Its address in the mesh is {present}"
                     : "In an existing cluster, use 'encrypt-overlays: true' and 'firewall: true' instead of 'wireguard'"));
         }
-        if (spec is { HasFirewall: false, ClusterId: null } && members.Find(host => host.Value.Network.FirewallMark is not null) is { Key: { } closed })
+        if (spec is { HasFirewall: false, RemovesFirewall: false } && members.Find(host => host.Value.Network.FirewallMark is not null) is { Key: { } closed })
         {
             throw new CommandException($"{closed} has Skep's firewall, and this would remove it. Nothing was changed. "
-                + "Use the cluster's cluster.yaml, or add --firewall to skep up");
+                + "Use the cluster's current cluster.yaml, or choose with 'firewall: true' or 'firewall: false' (for skep up: --firewall)");
         }
         var old = spec.Managers.FirstOrDefault(host =>
             Versions.IsOlder(spec.SkepVersion ?? seen.Hosts.GetValueOrDefault(host.Target)?.SkepVersion ?? DefaultsSince, than: DefaultsSince));

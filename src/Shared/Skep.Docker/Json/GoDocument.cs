@@ -17,7 +17,8 @@ public static class GoDocument
         Apply(document.AsObject(), before, ToObject(value));
     }
 
-    private static JsonObject ToObject<T>(T value) => JsonSerializer.SerializeToNode(value, GoJson.TypeOf<T>())!.AsObject();
+    /// <summary>By way of text, because a node with <see cref="GoJson"/>'s options takes labels that differ in case for one.</summary>
+    private static JsonObject ToObject<T>(T value) => JsonNode.Parse(JsonSerializer.SerializeToUtf8Bytes(value, GoJson.TypeOf<T>()))!.AsObject();
 
     private static void Apply(JsonObject document, JsonObject before, JsonObject after)
     {

@@ -36,6 +36,26 @@ public sealed class WriteGuardTests : IAsyncLifetime
         Assert.Equal("", await UpdateAsync("operator", "/services/of-nobody", spec => Use(spec, "")));
     }
 
+    [Theory]
+    [InlineData("shop", HttpStatusCode.Created)]
+    [InlineData("blog", HttpStatusCode.Forbidden)]
+    public async Task An_external_secret_is_shared_by_the_services_of_one_stack(string stack, HttpStatusCode expected)
+    {
+        var user = _teams.As("operator");
+        var secret = await user.PostAsync("/secrets/create", """{"Name":"external","Data":"eA=="}""", HttpStatusCode.Created);
+        await user.PostAsync("/services/create", Service("shop", "web"), HttpStatusCode.Created);
+        await user.PostAsync("/services/create", Service(stack, "worker"), expected);
+
+        string Service(string project, string name)
+        {
+            var spec = JsonNode.Parse(Given.Service($"{project}_{name}"))!;
+            spec["Labels"]!["com.docker.stack.namespace"] = project;
+            spec["TaskTemplate"]!["ContainerSpec"]!["Secrets"] =
+                JsonNode.Parse($$"""[{"SecretID":"{{secret!["ID"]}}","SecretName":"external","File":{"Name":"pw","UID":"0","GID":"0"} }]""");
+            return spec.ToJsonString();
+        }
+    }
+
     [Fact]
     public async Task An_operator_restarts_what_reaches_the_hosts_and_does_not_change_it()
     {

@@ -24,6 +24,14 @@ public sealed class GoDocumentTests
     }
 
     [Fact]
+    public void Labels_that_differ_in_case_stay_apart()
+    {
+        var spec = JsonNode.Parse("""{"Labels":{"a":"1","A":"2"}}""")!;
+        GoDocument.Edit<NodeSpec>(spec, node => node.Labels!.Remove("a"));
+        Assert.Equal("""{"Labels":{"A":"2"}}""", spec.ToJsonString());
+    }
+
+    [Fact]
     public void What_was_not_there_is_added_and_what_became_empty_goes()
     {
         var spec = JsonNode.Parse("""{"Role":"worker","Availability":"drain","Labels":null}""")!;

@@ -117,6 +117,22 @@ public sealed class RebalanceTests
         Assert.All(_cluster.State.Services.Keys, id => Assert.Distinct(_cluster.RunningTasksOf(id).Select(task => task.NodeId)));
     }
 
+    [Theory]
+    [InlineData(1, null, false)]
+    [InlineData(1, "true", true)]
+    [InlineData(2, null, true)]
+    public void A_single_task_with_a_host_port_keeps_its_address(ulong replicas, string? label, bool mayMove)
+    {
+        AddNode("b");
+        var game = Start("game", replicas, spec =>
+        {
+            spec.Endpoint = new() { Ports = { new Wire.PortConfig { TargetPort = 80, PublishedPort = 80, PublishMode = Wire.PortConfig.Types.PublishMode.Host } } };
+            if (label is not null)
+                spec.Annotations.Labels["skep.rebalance"] = label;
+        });
+        Assert.Equal(mayMove, Movability.Obstacle(_cluster.State, _cluster.State.Services[game]) is null);
+    }
+
     private void AddNode(string id, string zone = "near") =>
         _cluster.AddNode(id, node => (node.Description.Resources, node.Spec.Annotations.Labels["zone"]) = (new() { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 }, zone));
 

@@ -104,7 +104,12 @@ internal static class WriteGuard
             : null;
 
         bool IsFor(Secret secret) => !IsSkeps(secret.Spec.Annotations) && secret.Spec.Annotations.Namespace == spec.Annotations.Namespace
-            && (StackOf(secret.Spec.Annotations) is { } stack ? stack == StackOf(spec.Annotations) : !state.Services.Values.Any(other => SecretsOf(other.Spec).Contains(secret.Id)));
+            && (StackOf(secret.Spec.Annotations) is { } stack ? stack == StackOf(spec.Annotations)
+                : state.Services.Values.Where(other => SecretsOf(other.Spec).Contains(secret.Id)).All(other => IsSibling(other.Spec)));
+
+        // The operator could read the secret through such a service anyway.
+        bool IsSibling(ServiceSpec other) =>
+            StackOf(other.Annotations) is { } stack && stack == StackOf(spec.Annotations) && !Reaches.Of(state, other).Any();
     }
 
     /// <remarks>A template at the beginning of a volume's name could make any name of it.</remarks>
