@@ -62,7 +62,7 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         Assert.Equal(edges, await EdgeTasksAsync());
 
         // As an interrupted deployment leaves the proxy.
-        await _cluster.Docker("service update -d --force --update-monitor 15s skep-edge_edge");
+        await _cluster.Docker("service update -d --force --update-monitor 40s skep-edge_edge");
         var resumed = (await folder.DeployAsync($"x-isolate-routes: true\n{Wiki(port: 8000)}")).OrFail().Out;
         Assert.Contains("skep-edge_edge: restarting", resumed, StringComparison.Ordinal);
         await EdgeAsync("up", "--image", _image);

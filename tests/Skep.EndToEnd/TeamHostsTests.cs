@@ -14,7 +14,7 @@ public sealed class TeamHostsTests
         Machines.SkipUnlessPossible();
         await using var machines = await Machines.Up(2, hasEngines: true);
         (await machines.Skep($"up --accept-new-hosts root@{machines.Address("m[1:2]")}")).OrFail();
-        (await machines.Skep("access grant alice --namespace team-a --pem alice")).OrFail();
+        Assert.Contains("no namespace team-a", (await machines.Skep("access grant alice --namespace team-a --pem alice")).OrFail().Err);
         (await machines.Skep("access grant alice --pem alice")).OrFail();
         (await machines.Skep("access grant carol --role viewer --token")).OrFail();
         Assert.Contains("as developer@team-a", (await machines.Skep("access ls")).Out);

@@ -49,6 +49,9 @@ public sealed record DeployPlan
     /// <summary>The project's own network to the reverse proxy, if the edges must restart to join it.</summary>
     public string? IsolatedNetwork { get; init; }
 
+    /// <summary>Whether the project has its own network to the reverse proxy, joined or not.</summary>
+    public bool IsIsolated { get; init; }
+
     /// <summary>Whether the reverse proxy runs already.</summary>
     public bool HasEdges { get; init; }
 

@@ -55,6 +55,7 @@ public static class Planner
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
             IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),
+            IsIsolated = !deployment.IsAddon && EdgeNetworks.IsolatedOf(services, cluster) is not null,
             HasEdges = cluster.Others.Any(service => service.Spec.Name == Routes.EdgeNames.Edge),
             Managers = NeededManagers(steps, startsEdges, cluster),
             Adopted = adopted,

@@ -21,11 +21,15 @@ internal static class EdgeNetworks
     /// <summary>The network of an isolated project, if the edges are not on it yet.</summary>
     public static string? ToAttach(IEnumerable<WantedService> services, ClusterFacts cluster)
     {
-        var wanted = services.SelectMany(service => NetworksOf(service.Spec, cluster)).FirstOrDefault(EdgeNames.IsIsolatedNetwork);
+        var wanted = IsolatedOf(services, cluster);
         var edge = cluster.Others.FirstOrDefault(service => service.Spec.Name == EdgeNames.Edge);
         var attached = edge is null ? cluster.NetworkNames.Values : NetworksOf(edge.Spec, cluster);
         return wanted is null || attached.Contains(wanted) ? null : wanted;
     }
+
+    /// <returns>Null unless the project has its own network to the reverse proxy.</returns>
+    public static string? IsolatedOf(IEnumerable<WantedService> services, ClusterFacts cluster) =>
+        services.SelectMany(service => NetworksOf(service.Spec, cluster)).FirstOrDefault(EdgeNames.IsIsolatedNetwork);
 
     /// <summary>
     /// An engine looks a name up in all networks of a container, so another project's service on the shared one can hide

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Skep.Api;
 using Skep.Api.Engine;
-using Skep.Api.Swarm;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Leader;

@@ -106,6 +106,6 @@ internal sealed class GrantCommand(Option<string?> host)
             throw new CommandException("stock managers do not support roles, namespaces or tokens. To migrate to Skep's managers: skep cluster adopt");
         if (grant.Permit.Namespace is [_, ..] space && session.Spec?.Namespaces.Any(listed => listed.Name == space) != true
             && await session.Api.FindAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation) is null)
-            throw new CommandException($"there is no namespace {space}. To create it: skep namespace create {space}");
+            Console.Error.WriteLine($"warning: there is no namespace {space}, so {grant.Name} can do nothing yet. To create it: skep namespace create {space}");
     }
 }

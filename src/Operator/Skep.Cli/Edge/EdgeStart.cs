@@ -42,13 +42,14 @@ internal sealed class EdgeStart
     {
         if (plan is { StartsEdges: false, IsolatedNetwork: null })
             return;
-        var (permit, space) = (await api.PermitAsync(cancellation), await api.NamespaceAsync(cancellation));
+        var isAdmin = (await api.PermitAsync(cancellation)).Role == Docker.Access.Role.Admin;
+        var space = await api.NamespaceAsync(cancellation);
         var inside = space.Length > 0 ? $"SKEP_NAMESPACE={space} " : "";
         if (plan.StartsEdges)
             await new EdgeStack(api).RequireNodesAsync(space, cancellation);
-        if (plan.StartsEdges && (permit != Docker.Access.Permit.All || space.Length > 0))
+        if (plan.StartsEdges && (!isAdmin || space.Length > 0))
             throw new CommandException($"only an admin can start the reverse proxy: {inside}skep edge up");
-        if (permit != Docker.Access.Permit.All)
+        if (!isAdmin)
             throw new CommandException($"x-isolate-routes changes the reverse proxy, so an admin must make the first such deployment: {inside}skep deploy");
     }
 
@@ -59,8 +60,7 @@ internal sealed class EdgeStart
             await StartAsync(api, store, arguments, output, cancellation);
         if (plan.IsolatedNetwork is not { } network)
         {
-            var joined = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Spec.TaskTemplate.Networks ?? []);
-            if (joined.Any(use => Routes.EdgeNames.IsIsolatedNetwork(use.Target)))
+            if (plan is { IsIsolated: true, HasChanges: true })
                 await new ServiceNetworks(api).AwaitRestartAsync(output.WriteLine, cancellation);
             return;
         }
