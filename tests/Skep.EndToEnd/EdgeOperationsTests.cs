@@ -215,10 +215,11 @@ public sealed class EdgeOperationsTests : IAsyncDisposable
         [.. (await _cluster.Docker("service ps -q --filter desired-state=running skep-edge_edge")).Lines.Order(StringComparer.Ordinal)];
 
     /// <summary>What a name answers inside the wiki's web container; empty if it cannot be reached.</summary>
+    /// <remarks>The engine passes a foreign name with the search domain on to the host's DNS server, which takes 10 s to time out here.</remarks>
     private async Task<string> FromWikiAsync(string name)
     {
         var containers = await Eventually.SeeAsync("one web container", 30, () => _cluster.Containers("h1", "wiki_web"), found => found.Length == 1);
-        return (await _cluster.TryEngine("h1", $"exec {containers[0]} timeout 10 wget -qO- http://{name}:8000/who")).Out.Trim();
+        return (await _cluster.TryEngine("h1", $"exec {containers[0]} timeout 25 wget -qO- http://{name}:8000/who")).Out.Trim();
     }
 
     private async Task<string> GetAsync(string host, string path = "/who", string edge = "h1")

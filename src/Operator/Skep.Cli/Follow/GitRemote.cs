@@ -25,7 +25,7 @@ internal sealed partial class GitRemote(FollowSettings settings, string folder)
         return names.SelectMany(wanted => commits[wanted]).FirstOrDefault()
             ?? throw new CommandException(settings.Branch.Length == 0
                 ? "the repository has no default branch. Specify one, such as #main"
-                : $"the repository has no branch or tag {settings.Branch}");
+                : $"the repository has no branch {settings.Branch}, and no such tag");
     }
 
     /// <summary>The followed branch; null if that is the default one, and the server does not name it.</summary>
