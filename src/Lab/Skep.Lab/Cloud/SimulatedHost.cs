@@ -55,6 +55,9 @@ internal sealed class SimulatedHost : IAsyncDisposable
     /// <summary>The SHA-256 of skepd's settings, as they were written.</summary>
     public string SettingsHash { get; private set; } = "";
 
+    /// <summary>Whether skepd's settings name its TLS certificates.</summary>
+    public bool ServesTls { get; private set; }
+
     /// <summary>Says which certificates skepd has for its API with TLS; empty if it has none.</summary>
     public string TlsMark => File.Exists(Path.Combine(Certificates, "mark")) ? File.ReadAllText(Path.Combine(Certificates, "mark")) : "";
 
@@ -165,6 +168,7 @@ internal sealed class SimulatedHost : IAsyncDisposable
         {
             File.Move(next, Settings, overwrite: true);
             SettingsHash = Convert.ToHexStringLower(SHA256.HashData(settings));
+            ServesTls = settings.AsSpan().IndexOf("/etc/skep/tls/people.pem"u8) >= 0;
             return Task.CompletedTask;
         });
     }

@@ -146,6 +146,8 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
             facts.Append(CultureInfo.InvariantCulture, $"engine={host.Engine.Version}\nmember={host.Engine.State} {host.Engine.NodeId} false \n");
         if (host.SkepdVersion is { } skepd)
             facts.Append(CultureInfo.InvariantCulture, $"skepd={skepd}\nmanager={await host.SkepdMembershipAsync()}\nsettings={host.SettingsHash}\nmanager-tls={host.TlsMark}\n");
+        if (host.ServesTls)
+            facts.Append("manager-serves=true\n");
         return facts.ToString();
     }
 
