@@ -80,6 +80,37 @@ public sealed class DeployerTests : IAsyncLifetime
         await As(Deployer).PostAsync("services/create", Service("shop", "db", uses), HttpStatusCode.Created);
     }
 
+    [Theory]
+    [InlineData(""" "skep.ports":"shop.test:80/https" """, "")]
+    [InlineData(""" "skep.ports":"BANK.test/login:80/https" """, "another project has a route on")]
+    [InlineData(""" "skep.ports":"bank.test/login:80000/https" """, "another project has a route on bank.test")]
+    [InlineData(""" "caddy":"bank.test","caddy.respond":"200" """, "another project has a route on bank.test")]
+    [InlineData(""" "traefik.http.routers.r.rule":"Host(`shop.test`) || Host(`bank.test`)" """, "another project has a route on bank.test")]
+    [InlineData(""" "traefik.http.routers.r.rule":"PathPrefix(`/login`)" """, "can match the hostnames of other projects")]
+    [InlineData(""" "traefik.http.routers.r.rule":"HostRegexp(`^b.*`)" """, "can match the hostnames of other projects")]
+    [InlineData(""" "traefik.http.middlewares.login.compress":"true" """, "would close or open a route of bank_admin")]
+    public async Task It_takes_no_requests_from_other_projects(string labels, string refusal)
+    {
+        await CreateAsync("services", Routed("bank", "site", """ "skep.ports":"bank.test:80/https" """));
+        await CreateAsync("services", Routed("bank", "admin", """
+            "traefik.http.routers.a.rule":"Host(`admin.test`)","traefik.http.routers.a.middlewares":"login@file",
+            "traefik.http.services.a.loadbalancer.server.port":"80"
+            """));
+        var (code, answer) = await As(Deployer).CallAsync("POST", "services/create", Routed("shop", "site", labels));
+        Assert.Contains(refusal, answer);
+        Assert.Equal(refusal.Length == 0 ? HttpStatusCode.Created : HttpStatusCode.Forbidden, code);
+    }
+
+    [Fact]
+    public async Task It_shares_a_hostname_once_an_admin_has()
+    {
+        await CreateAsync("services", Routed("bank", "site", """ "skep.ports":"bank.test:80/https" """));
+        await CreateAsync("services", Routed("shop", "site", """ "skep.ports":"bank.test/shop:80/https" """));
+        var version = (await As(Deployer).GetAsync("services/shop_site"))["Version"]!["Index"];
+        await _host.PostAsync(
+            $"services/shop_site/update?version={version}", Routed("shop", "site", """ "skep.ports":"bank.test/shop:81/https" """));
+    }
+
     [Fact]
     public async Task It_neither_reads_nor_changes_other_projects()
     {
@@ -131,6 +162,9 @@ public sealed class DeployerTests : IAsyncLifetime
 
     private static string Service(string project, string name, string container = "\"Dir\":\"/\"", string task = "\"ForceUpdate\":0") =>
         $$"""{ {{Named(project, name)}},"TaskTemplate":{"ContainerSpec":{"Image":"app",{{container}} },{{task}} } }""";
+
+    private static string Routed(string project, string name, string labels) =>
+        Service(project, name).Replace("\"Labels\":{", $"\"Labels\":{{{labels},");
 
     private static string Record(string name, string kind, string labels = "\"a\":\"b\"") =>
         $$"""{"Name":"{{name}}","Data":"eA==","Labels":{"io.skep.record":"{{kind}}",{{labels}} } }""";

@@ -7,8 +7,8 @@ using Skep.Wire;
 namespace Skep.Api.Swarm.Access;
 
 /// <summary>
-/// Keeps a deployer's writes within its project. Another project's network, volume, secret or config counts as the project's own
-/// only while one of its services uses it, which somebody with more rights must have allowed.
+/// Keeps a deployer's writes within its project. Another project's network, volume, secret, config or hostname counts as the
+/// project's own only while one of its services uses it, which somebody with more rights must have allowed.
 /// </summary>
 /// <param name="state">That of the whole cluster.</param>
 internal sealed class ProjectGuard(ClusterState state, Permit permit)
@@ -70,9 +70,21 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
         if (permit.Namespace.Length == 0 && !Reaches.RunsTheSame(present, spec) && Reaches.Of(state, spec).FirstOrDefault().What is { } what)
             return $"only admins can create or change a service with {what}";
         var allowed = Deployed.SelectMany(UsesOf).Select(use => use.Key).ToHashSet();
-        return UsesOf(spec).FirstOrDefault(use => !use.IsOwn && !allowed.Contains(use.Key)).Name is { } foreign
-            ? $"{Foreign(foreign)}. An admin must make the first deployment that uses it"
-            : null;
+        if (UsesOf(spec).FirstOrDefault(use => !use.IsOwn && !allowed.Contains(use.Key)).Name is { } foreign)
+            return $"{Foreign(foreign)}. An admin must make the first deployment that uses it";
+        return RouteConflict(spec.Annotations) is { } conflict ? $"{conflict}. An admin must make the first such deployment" : null;
+    }
+
+    private string? RouteConflict(Annotations wanted)
+    {
+        if (!wanted.Labels.Keys.Any(RouteLabels.Matter))
+            return null;
+        static List<RoutedService> Routed(IEnumerable<Annotations> services) =>
+            [.. services.Select(service => RoutedService.Of(Short(service), service.Labels)).OfType<RoutedService>()];
+        var isOwn = state.Services.Values.Select(service => service.Spec.Annotations)
+            .Where(service => service.Namespace == permit.Namespace).ToLookup(_scope.Owns);
+        return new RouteClaims(Routed(isOwn[false]))
+            .Conflict(Routed(isOwn[true]), Routed(isOwn[true].Where(service => service.Name != wanted.Name).Append(wanted)));
     }
 
     private IEnumerable<(string Key, string Name, bool IsOwn)> UsesOf(ServiceSpec spec)
