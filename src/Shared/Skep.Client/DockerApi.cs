@@ -336,6 +336,20 @@ public sealed class DockerApi : IDisposable
     public async Task<Permit> PermitAsync(CancellationToken cancellation) =>
         (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Permit") is { } permit ? Permit.Parse(permit) : Permit.All;
 
+    /// <summary>Whether this user may run and enter containers on the manager's engine. Some roles may only inspect them.</summary>
+    public async Task<bool> MayUseEngineAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
+            return true;
+        }
+        catch (CommandException e) when (e.HttpStatus != 0)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The namespace in which this connection lives; empty for the whole cluster.</summary>
     public async Task<string> NamespaceAsync(CancellationToken cancellation) => (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Namespace") ?? "";
 

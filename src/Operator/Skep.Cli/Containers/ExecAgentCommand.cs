@@ -10,6 +10,8 @@ namespace Skep.Cli.Containers;
 /// <summary>The program of <see cref="ExecAgent"/>.</summary>
 internal sealed class ExecAgentCommand(HelperKey key)
 {
+    private const int MaxHandshakes = 100;
+
     private static readonly TimeSpan s_handshakeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly List<Task> _connections = [];
@@ -26,12 +28,13 @@ internal sealed class ExecAgentCommand(HelperKey key)
     private async Task RunAsync(CancellationToken cancellation)
     {
         using var listener = new TcpListener(IPAddress.Any, ExecAgent.Port);
+        using var handshakes = new PendingHandshakes(MaxHandshakes, s_handshakeTimeout);
         listener.Start();
         for (var accepting = listener.AcceptSocketAsync(cancellation).AsTask(); !IsIdle();)
         {
             if (await Task.WhenAny(accepting, Task.Delay(s_handshakeTimeout, cancellation)) != accepting)
                 continue;
-            _connections.Add(ServeAsync(await accepting, cancellation));
+            _connections.Add(ServeAsync(await accepting, handshakes.Begin(), cancellation));
             accepting = listener.AcceptSocketAsync(cancellation).AsTask();
         }
 
@@ -43,7 +46,7 @@ internal sealed class ExecAgentCommand(HelperKey key)
         }
     }
 
-    private async Task ServeAsync(Socket socket, CancellationToken cancellation)
+    private async Task ServeAsync(Socket socket, CancellationToken handshake, CancellationToken cancellation)
     {
         await using var connection = new NetworkStream(socket, ownsSocket: true);
         try
@@ -51,9 +54,7 @@ internal sealed class ExecAgentCommand(HelperKey key)
             // A manager that is lost closes nothing.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            limit.CancelAfter(s_handshakeTimeout);
-            await using var manager = await key.AcceptAsync(connection, limit.Token);
+            await using var manager = await key.AcceptAsync(connection, handshake);
             await using var engine = await SocketStream.OpenAsync(new UnixDomainSocketEndPoint(ExecAgent.EngineSocket), cancellation);
             await Relay.JoinAsync(manager, engine, cancellation);
             Volatile.Write(ref _lastUse, TimeProvider.System.GetTimestamp());

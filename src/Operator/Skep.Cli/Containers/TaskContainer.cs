@@ -56,10 +56,8 @@ internal sealed class TaskContainer : IDisposable
         try
         {
             var manager = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
-            if (manager.Swarm.NodeID != task.NodeId)
+            if (manager.Swarm.NodeID != task.NodeId || !await api.MayUseEngineAsync(cancellation))
                 return null;
-            // Roles that may inspect a container but not enter it are refused here.
-            await api.FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
             var facts = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
             return new(ssh, host: null, facts, $"{task.Name} on {manager.Name}") { Manager = endpoint, ManagerHost = host };
         }

@@ -28,7 +28,7 @@ internal sealed class LocalDocker(string? address)
     /// <param name="host">The value of -H, which only says where to deploy.</param>
     public static async Task<LocalDocker> ForAsync(DockerApi cluster, string? host, CancellationToken cancellation) =>
         new(Environment.GetEnvironmentVariable(HostVariable) is [_, ..] chosen ? chosen
-            : host is null && await cluster.PermitAsync(cancellation) != Docker.Access.Permit.All && !await MayUseEngineAsync(cluster, cancellation) ? ""
+            : host is null && await cluster.PermitAsync(cancellation) != Docker.Access.Permit.All && !await cluster.MayUseEngineAsync(cancellation) ? ""
             : null);
 
     /// <exception cref="CommandException">It cannot be reached.</exception>
@@ -121,20 +121,6 @@ internal sealed class LocalDocker(string? address)
         {
             process.Kill();
             throw;
-        }
-    }
-
-    /// <summary>Roles that may inspect a container but not run one are refused here.</summary>
-    private static async Task<bool> MayUseEngineAsync(DockerApi cluster, CancellationToken cancellation)
-    {
-        try
-        {
-            await cluster.FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
-            return true;
-        }
-        catch (CommandException e) when (e.HttpStatus != 0)
-        {
-            return false;
         }
     }
 
