@@ -44,6 +44,20 @@ public sealed class ClusterMachines : IDisposable
     public static bool MayShareNetwork(ClusterSpec spec) => spec is { ClusterId: null, Hosts: [], UsesPrivateNetwork: null }
         && spec.Groups.DistinctBy(group => (group.Driver, group.Settings.Settings.GetValueOrDefault("region"))).Count() == 1;
 
+    /// <summary>The same for machines that were created by name, when the first of them joins.</summary>
+    public static bool MayShareNetwork(ClusterSpec spec, IReadOnlyList<Machine> machines) =>
+        spec is { ClusterId: null, Hosts: [], UsesPrivateNetwork: null }
+        && machines.DistinctBy(machine => machine.Region).Count() == 1
+        && machines.Where(machine => machine.Address is not null).All(machine => machine.PrivateAddress is not null);
+
+    /// <summary>Only a warning, because some providers' private networks span regions.</summary>
+    /// <returns>Null unless machines of several regions are to use their private addresses.</returns>
+    public static string? RegionWarning(ClusterSpec spec, IReadOnlyList<Machine> machines) =>
+        spec?.UsesPrivateNetwork == true && machines.Select(machine => machine.Region).Distinct().ToList() is [_, _, ..] regions
+            ? $"this cluster uses private addresses, so the private networks of {string.Join(" and ", regions)} must be connected. "
+                + "Otherwise, create a cluster with 'private-network: false' in its cluster.yaml"
+            : null;
+
     /// <summary>The machines that are wanted and do not exist.</summary>
     public IEnumerable<(MachineGroup Group, string Name)> Missing => _groups.SelectMany(pair => pair.Group.MissingBeside(Names).Select(name => (pair.Group, name)));
 

@@ -44,6 +44,21 @@ public sealed class MachineGroupTests
         Assert.False(ClusterMachines.MayShareNetwork(spec with { ClusterId = "existing" }));
     }
 
+    [Theory]
+    [InlineData("ams3", "10.0.0.2", true)]
+    [InlineData("nyc3", "10.1.0.2", false)]
+    [InlineData("ams3", null, false)]
+    public void Named_machines_get_it_only_if_all_are_on_one(string region, string? privateAddress, bool isShared)
+    {
+        var first = new Machine("1", "mg0", MachineState.Active, "192.0.2.1") { Region = "ams3", PrivateAddress = "10.0.0.1" };
+        Machine[] machines = [first, first with { Name = "node1", Region = region, PrivateAddress = privateAddress }];
+        var spec = new ClusterSpec { Name = "prod" };
+        Assert.Equal(isShared, ClusterMachines.MayShareNetwork(spec, machines));
+        Assert.False(ClusterMachines.MayShareNetwork(spec with { UsesPrivateNetwork = false }, machines));
+        Assert.Null(ClusterMachines.RegionWarning(spec, machines));
+        Assert.Equal(region != "ams3", ClusterMachines.RegionWarning(spec with { UsesPrivateNetwork = true }, machines) is not null);
+    }
+
     [Fact]
     public void A_host_reports_its_named_local_volumes()
     {

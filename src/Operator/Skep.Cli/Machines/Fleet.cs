@@ -40,7 +40,7 @@ internal sealed class Fleet(string file, string cluster, IMachineDriver driver) 
             var tag = ClusterFile.NewMachineTag(cluster, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4)));
             if (IsDryRun)
                 return new ClusterSpec { Name = cluster, MachineTag = tag };
-            TextFile.Write(File, ClusterFile.Set(ClusterFile.Set(ClusterFile.Write(new ClusterSpec { Name = cluster }), "machines", tag), "private-network", "true"));
+            TextFile.Write(File, ClusterFile.Set(ClusterFile.Write(new ClusterSpec { Name = cluster }), "machines", tag));
         }
         return ClusterFile.Open(File);
     }

@@ -73,13 +73,21 @@ internal static class JoinCommands
             var present = fleet.Spec();
             if (fleet.IsDryRun && name == "init" && arguments.GetValue<bool>("--stock"))
                 present = present with { HasStockManagers = true };
+            var machines = (await fleet.OwnAsync(cancellation)).Concat(isUp[true]).ToList();
+            var startsPrivate = ClusterMachines.MayShareNetwork(present, machines);
+            if (startsPrivate)
+                present = present with { UsesPrivateNetwork = true };
+            if (ClusterMachines.RegionWarning(present, machines) is { } warning)
+                await Console.Error.WriteLineAsync($"warning: {warning}");
             var added = isUp[true].ExceptBy(present.Hosts.Select(host => host.Target), fleet.TargetOf)
                 .Select(machine => new HostSpec(fleet.TargetOf(machine), role) { Address = present.UsesPrivateNetwork == true ? machine.PrivateAddress : null }).ToList();
             await new HostRun(arguments, options, present with { Hosts = [.. present.Hosts, .. added] }, fleet.File)
             {
                 Identity = fleet.Driver.Identity,
                 HasNewHosts = true,
-                Edit = (text, answered) => ClusterFile.Add(text!, added.Where(host => answered.Contains(host.Target))),
+                Edit = (text, answered) => ClusterFile.Add(
+                    startsPrivate ? ClusterFile.Set(text!, "private-network", "true") : text!,
+                    added.Where(host => answered.Contains(host.Target))),
                 Retry = _ =>
                     $"skep machine {name}{(role == HostRole.Manager && name == "join" ? " --manager" : "")} "
                     + $"{string.Join(' ', patterns)}",
