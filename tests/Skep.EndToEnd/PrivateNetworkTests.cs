@@ -3,23 +3,18 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>The WireGuard mesh and the firewall on whole machines. lab/encryption has what needs another kernel.</summary>
+/// <summary>Private networks and the firewall on whole machines. lab/encryption and lab/conversion need another kernel.</summary>
 [Trait("Category", "long")]
 public sealed class PrivateNetworkTests
 {
     [Theory]
     [InlineData("plain")]
     [InlineData("wireguard")]
-    public Task A_capture_has_the_markers_only_without_the_mesh(string mode) => RunAsync("eavesdrop", mode);
+    public Task A_capture_has_the_markers_only_without_the_mesh(string mode) => LabScript.RunAsync("eavesdrop", mode);
 
     [Fact]
-    public Task The_mesh_and_the_firewall_outlast_interruptions_reboots_and_changes_of_hosts() => RunAsync("wireguard");
+    public Task The_mesh_and_the_firewall_outlast_interruptions_reboots_and_changes_of_hosts() => LabScript.RunAsync("wireguard");
 
-    private static async Task RunAsync(string script, params string[] arguments)
-    {
-        Machines.SkipUnlessPossible();
-        var run = await Command.Run($"{Hosts.Repository}/lab/{script}", arguments, TimeSpan.FromMinutes(30));
-        Assert.SkipWhen(run.ExitCode == 3, run.Err.Trim());
-        Assert.Contains(run.OrFail().Lines, line => line.StartsWith($"{script}: ok", StringComparison.Ordinal));
-    }
+    [Fact]
+    public Task Machines_of_one_region_join_over_their_providers_private_network() => LabScript.RunAsync("provider-network");
 }

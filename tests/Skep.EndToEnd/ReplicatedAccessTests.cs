@@ -30,6 +30,8 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
 
         (await _machines.Lab("kill", "m3")).OrFail();
         await Eventually.SeeAsync("the revocation", 30, () => AsAsync("alice", "m2", SkepTool.Program, "access revoke fred"), done => done.ExitCode == 0);
+        await Eventually.SeeAsync("the history's warning", 30, () => AsAsync("gina", "m2", SkepTool.Program, "history"),
+            history => history.ExitCode == 0 && history.Err.Contains("requests to m3 may be missing"));
         (await _machines.Lab("start", "m3")).OrFail();
         await Eventually.SeeAsync("the third manager", 60, () => AsAsync("alice", "m3", Cluster.DockerCli, "ps"), list => list.ExitCode == 0);
         foreach (var manager in s_managers)
@@ -48,7 +50,10 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
 
         await Task.WhenAll(s_managers.Skip(1).Select(manager => _machines.Lab("kill", manager)));
         await Eventually.SeeAsync("the refusal", 60, () => AsAsync("alice", "m1", Cluster.DockerCli, "ps"), list => list.Err.Contains("cannot confirm users"));
-        (await AsAsync("alice", "m1", SkepTool.Program, "history")).OrFail();
+        Assert.Contains("may be missing", (await AsAsync("alice", "m1", SkepTool.Program, "history")).OrFail().Err);
+        var refused = await AsAsync("alice", "m1", SkepTool.Program, "access revoke gina");
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Matches("quorum|leader", refused.Err);
     }
 
     [Fact]
