@@ -57,7 +57,10 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
                 : row.Wanted > 0 ? row.Trouble : "")
             .Concat((await unresolved).Select(host => $"{host} has no DNS record yet. Point it at your nodes"));
         if (probed.Count > 0 && addresses.Probes?.Version < version)
-            warnings = warnings.Append($"the routes were not probed. See: docker service ps {EdgeNames.Control}");
+        {
+            warnings = warnings.Append("the reverse proxy has not confirmed these routes, and may still use the former rules and logins. "
+                + $"See: docker service ps {EdgeNames.Control}");
+        }
         foreach (var warning in warnings.Where(text => text.Length > 0).Distinct())
             report($"warning: {warning}");
     }

@@ -15,7 +15,7 @@ internal static class ServiceSteps
         var (spec, present) = (ServiceSpecs.Copy(wanted.Spec), cluster.FindService(wanted.Name));
         List<string> kept = present is null
             ? []
-            : [.. KeepLabels(spec, present, cluster.Releases), .. KeepReplicas(spec, present)];
+            : [.. KeepLabels(spec, present, cluster.Releases), .. EdgeNetworks.Keep(spec, present.Spec, cluster), .. KeepReplicas(spec, present)];
         // A hostname would also match a reinstalled host. Release 0.2.0 added no pin to one, and that alone is no change.
         var isPinnedByFile = VolumeLabels.NodeIn(spec.Constraints()) is { } named
             && (named == node?.Id || !Compare(wanted, ServiceSpecs.Copy(spec), present, cluster).IsChange);

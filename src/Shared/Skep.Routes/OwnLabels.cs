@@ -33,6 +33,18 @@ internal static partial class OwnLabels
         }
     }
 
+    /// <inheritdoc cref="RouteTable.Notes"/>
+    public static IEnumerable<string> NotesOf(RoutedService service)
+    {
+        if (service.Labels.GetValueOrDefault(Ports) is not { } ports)
+            yield break;
+        if (service.Labels.Keys.Any(label => label.StartsWith(Prefix, StringComparison.Ordinal))
+            && RouteLabels.IsRouted(service.Labels.Where(label => label.Key != Ports).ToDictionary()))
+            yield return $"its {Prefix}* labels, such as a login, do not apply to its Traefik and Caddy routes";
+        foreach (var text in LabelValue.List(ports).Where(text => PortText().Match(text).Groups["path"].Value.Contains('*', StringComparison.Ordinal)))
+            yield return $"the * in the path of {text} is no wildcard. Remove it: a path includes all below it";
+    }
+
     /// <summary>Services may share a name, so each has its own cookie.</summary>
     public static SessionCookie CookieOf(string service) => new($"skep-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(service)))[..8]}", SameSite: "Lax");
 

@@ -15,13 +15,21 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
         var added = HostsOf(rules).Except(HostsOf(held), StringComparer.OrdinalIgnoreCase);
         if (added.Intersect(HostsOf(RulesOf(others)), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } shared)
             return $"another project has a route on {shared}";
+        return SideEffects(new([.. others, .. present]), new([.. others, .. wanted]), name => others.Any(other => other.Name == name))
+            .FirstOrDefault();
+    }
 
-        // Middlewares, snippets and Traefik services are found by name in all projects.
-        var changed = FaultsBeside(present);
-        changed.SymmetricExceptWith(FaultsBeside(wanted));
-        return changed.Order(StringComparer.Ordinal).FirstOrDefault() is { } fault
-            ? $"these labels would close or open a route of {fault[..fault.IndexOf(':', StringComparison.Ordinal)]}"
-            : null;
+    /// <summary>Middlewares, snippets and login services are found by name in all projects, so a new name can close or open a route.</summary>
+    /// <param name="isForeign">Whether a service is another project's.</param>
+    public static IEnumerable<string> SideEffects(RouteTable before, RouteTable after, Func<string, bool> isForeign)
+    {
+        ArgumentNullException.ThrowIfNull(before);
+        ArgumentNullException.ThrowIfNull(after);
+        static string OwnerOf(string fault) => fault.Split(": ")[0];
+        var closed = after.Faults.Except(before.Faults).Where(fault => isForeign(OwnerOf(fault))).ToList();
+        var opened = before.Faults.Except(after.Faults).Select(OwnerOf).Where(isForeign).Except(closed.Select(OwnerOf));
+        return closed.Select(fault => $"these labels close a route of another project's {fault}")
+            .Concat(opened.Select(service => $"these labels open a closed route of another project's {service}"));
     }
 
     /// <summary>Closed routes count, because they take requests too.</summary>
@@ -29,10 +37,4 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
         [.. RouteLabels.Of(services).Routes.Select(route => route.Rule)];
 
     private static IEnumerable<string> HostsOf(List<RequestRule> rules) => rules.SelectMany(rule => rule.Hosts);
-
-    private HashSet<string> FaultsBeside(IReadOnlyList<RoutedService> own) =>
-    [
-        .. new RouteTable([.. others, .. own]).Faults
-            .Where(fault => !own.Any(service => fault.StartsWith($"{service.Name}: ", StringComparison.Ordinal))),
-    ];
 }

@@ -27,6 +27,8 @@ public static class RouteLabels
         foreach (var service in services)
         {
             routes.AddRange(OwnLabels.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
+            foreach (var text in OwnLabels.NotesOf(service))
+                note(service.Name, text);
             routes.AddRange(traefik.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
         }
         routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add($"{service}: {fault}"), note));

@@ -74,6 +74,56 @@ public sealed class RoutePlanTests : PlanFixture
         StartEdges();
         RunOther("prod_web", labels);
         Assert.Empty(Plan(Labelled("web", labels)).Refusals);
+        Assert.Contains(Plan(Labelled("web", labels)).Findings, note => note.Text.Contains("the two share", StringComparison.Ordinal));
+
+        var guarded = Labelled("web", [.. labels, ("traefik.http.routers.p.middlewares", "office"),
+            ("traefik.http.middlewares.office.ipallowlist.sourcerange", "10.0.0.0/8")]);
+        Assert.Contains(Plan(guarded).Findings, note => note.Text.Contains("only one of the two", StringComparison.Ordinal));
+        var table = new RouteTable([RoutedService.Of("a", labels.ToDictionary())!, RoutedService.Of("b", guarded.Spec.Labels)!]);
+        Assert.Equal("b", table.Find(new("prod.test", "/", "GET"))!.Service);
+    }
+
+    [Theory]
+    [InlineData("traefik.http.routers.r.rule", "PathPrefix(`/static`)", "can take requests from other projects")]
+    [InlineData("traefik.http.routers.r.rule", "Host(`b.test`)", "do not apply to its Traefik and Caddy routes")]
+    [InlineData("traefik.http.middlewares.shared.compress", "true", "open a closed route of another project's prod_admin")]
+    [InlineData("skep.egde.login", "ann:x", "skep.egde.login has no effect")]
+    [InlineData("Skep.Edge.Sticky", "true", "Skep.Edge.Sticky has no effect")]
+    [InlineData(RouteLabels.Ports, "a.test/api/*:80", "is no wildcard")]
+    public void What_may_surprise_is_noted(string label, string value, string note)
+    {
+        StartEdges();
+        RunOther("prod_web", (RouteLabels.Ports, "prod.test:80"));
+        RunOther("prod_admin", ("traefik.http.routers.p.rule", "Host(`admin.test`)"), ("traefik.http.routers.p.middlewares", "shared"),
+            ("traefik.http.services.p.loadbalancer.server.port", "80"));
+        var plan = Plan(Labelled("web", (RouteLabels.Ports, "a.test:80"), ("skep.edge.sticky", "true"),
+            ("traefik.http.services.s.loadbalancer.server.port", "80"), (label, value)));
+        Assert.Contains(plan.Findings, finding => finding.Text.Contains(note, StringComparison.Ordinal));
+        Assert.Empty(plan.Refusals);
+    }
+
+    [Fact]
+    public void Renaming_the_login_service_does_not_hand_the_logins_to_another_project()
+    {
+        StartEdges();
+        RunOther("prod_auth", (RouteLabels.Ports, "prod.test:80"));
+        var web = Labelled("web", ("traefik.http.routers.w.rule", "Host(`a.test`)"), ("traefik.http.routers.w.middlewares", "sso"),
+            ("traefik.http.middlewares.sso.forwardauth.address", "http://auth:80/"), ("traefik.http.services.w.loadbalancer.server.port", "80"));
+        Assert.Contains(Plan(web).Findings, finding => !finding.IsRefusal && finding.Text.Contains("prod_auth", StringComparison.Ordinal));
+        Deploy(web, Labelled("auth", (RouteLabels.Ports, "auth.test:80")));
+        Assert.Contains("write prod_auth", Refusal(Plan(web, Labelled("authelia", (RouteLabels.Ports, "auth.test:80")))), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_route_that_was_added_by_hand_keeps_its_network()
+    {
+        StartEdges();
+        Deploy(Wanted("web"));
+        var web = Services[^1].Spec;
+        (web.Labels![RouteLabels.Ports], web.TaskTemplate.Networks) = ("a.test:80", [new() { Target = "edge" }]);
+        var step = Plan(Wanted("web")).Services[0];
+        Assert.False(step.IsChange);
+        Assert.Equal(["the label skep.ports", $"the network {EdgeNames.Network}"], step.Kept);
     }
 
     [Fact]

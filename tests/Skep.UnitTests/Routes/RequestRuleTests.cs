@@ -41,6 +41,7 @@ public sealed class RequestRuleTests
     [InlineData("Gopher(`a`)", "Gopher(…) is not supported")]
     [InlineData("Host(``)", "Host(…) needs a non-empty argument")]
     [InlineData("Header(`a`)", "Header(…) needs a name and a value")]
+    [InlineData("ClientIP(`10.82`)", "invalid IP address or range '10.82'")]
     [InlineData("ClientIP(`10.0.0.0/99`)", "invalid IP address or range '10.0.0.0/99'")]
     [InlineData("PathRegexp(`(`)", "invalid or unsupported regular expression '('")]
     [InlineData("PathRegexp(`^(?!/api)`)", "invalid or unsupported regular expression")]

@@ -26,7 +26,8 @@ internal static partial class RouteChecks
 
         var others = cluster.Others.Select(service => service.Spec).ToList();
         var present = cluster.Services.Select(service => service.Spec).ToList();
-        var deployed = ProblemsOf(TableOf([.. present, .. others]), present, others).Select(problem => problem.Text).ToHashSet();
+        var before = TableOf([.. present, .. others]);
+        var deployed = ProblemsOf(before, present, others).Select(problem => problem.Text).ToHashSet();
         List<ServiceSpec> planned = [.. plan.FinalSpecs, .. present.Where(spec => plan.Release.Inactive.Contains(spec.Name))];
         var table = TableOf([.. planned, .. others]);
         foreach (var (service, text) in isServed ? table.Notes : [])
@@ -34,11 +35,25 @@ internal static partial class RouteChecks
             if (plan.Services.FirstOrDefault(step => step.Name == service) is { IsChange: true } step)
                 yield return new($"services.{step.Wanted.Key}", text, IsRefusal: false);
         }
-        foreach (var (service, text) in ProblemsOf(table, planned, others))
+        var problems = ProblemsOf(table, planned, others).ToList();
+        foreach (var (service, text) in problems)
         {
             if (plan.Services.FirstOrDefault(step => step.Name == service) is { } step)
                 yield return new($"services.{step.Wanted.Key}", text, IsRefusal: isServed && !deployed.Contains(text));
         }
+        if (!isServed)
+            yield break;
+        var shared = new SharedRouteChecks(table, before, others.Select(spec => spec.Name).ToHashSet());
+        foreach (var step in plan.Services.Where(step => !problems.Exists(problem => problem.Service == step.Name)))
+        {
+            foreach (var (text, isRefusal) in shared.Of(step.Name).Concat(MisspeltLabels(step.Spec)).Distinct())
+            {
+                if (isRefusal || step.IsChange)
+                    yield return new($"services.{step.Wanted.Key}", text, isRefusal);
+            }
+        }
+        foreach (var text in RouteClaims.SideEffects(before, table, service => others.Exists(other => other.Name == service)))
+            yield return new("services", text, IsRefusal: false);
     }
 
     /// <summary>Whether two services have a route in common.</summary>
@@ -65,6 +80,14 @@ internal static partial class RouteChecks
             }
         }
     }
+
+    /// <summary>A login that is not recognized leaves its route open.</summary>
+    private static IEnumerable<(string Text, bool IsRefusal)> MisspeltLabels(ServiceSpec spec) =>
+        from label in (spec.Labels ?? []).Keys
+        let lower = label.ToLowerInvariant()
+        where !RouteLabels.Matter(label) && lower.StartsWith("skep", StringComparison.Ordinal)
+            && (RouteLabels.Matter(lower) || lower.EndsWith("login", StringComparison.Ordinal))
+        select ($"the label {label} has no effect. Route settings begin with skep.edge., as in skep.edge.login", false);
 
     private static RouteTable TableOf(IEnumerable<ServiceSpec> services) =>
         new(services.Select(spec => RoutedService.Of(spec.Name, spec.Labels)).OfType<RoutedService>());

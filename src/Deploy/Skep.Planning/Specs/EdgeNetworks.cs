@@ -18,6 +18,16 @@ internal static class EdgeNetworks
         MarkVersion(service, "-edge");
     }
 
+    /// <summary>A route that was added by hand, and is kept, needs the network that was added with it.</summary>
+    public static IEnumerable<string> Keep(ServiceSpec spec, ServiceSpec present, ClusterFacts cluster)
+    {
+        if (spec.Labels?.ContainsKey(RouteLabels.Ports) != true || NetworksOf(spec, cluster).Any(EdgeNames.IsServiceNetwork)
+            || NetworksOf(present, cluster).FirstOrDefault(EdgeNames.IsServiceNetwork) is not { } network)
+            return [];
+        spec.TaskTemplate.Networks = [.. spec.TaskTemplate.Networks ?? [], new() { Target = network }];
+        return [$"the network {network}"];
+    }
+
     /// <summary>The network of an isolated project, if the edges are not on it yet.</summary>
     public static string? ToAttach(IEnumerable<WantedService> services, ClusterFacts cluster)
     {
