@@ -46,6 +46,8 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
         (await AsAsync("alice", "m1", SkepTool.Program, "access grant alice --pem .")).OrFail();
         Assert.Equal(["alice", "gina"], (await AsAsync("alice", "m3", SkepTool.Program, "access ls")).OrFail().Lines.Select(line => line.Split(' ')[0]));
         await SkepAsync("apply --yes");
+        await File.WriteAllLinesAsync($"{_machines.Home}/old.yaml", File.ReadLines(_machines.File).Where(line => !line.StartsWith("tls", StringComparison.Ordinal)));
+        Assert.Contains("would lock its users out", (await _machines.Skep("apply --yes -f old.yaml")).Err);
         Assert.Contains("was revoked", (await AsAsync("fred", "m1", Cluster.DockerCli, "service ls")).Err);
 
         await Task.WhenAll(s_managers.Skip(1).Select(manager => _machines.Lab("kill", manager)));

@@ -60,6 +60,7 @@ public static partial class ClusterFile
             EngineVersion = Text("engine"),
             Settings = root.GetValueOrDefault("settings") is { } settings ? reader.Texts(settings) : null,
             Tls = OneOf("tls", "none", "managers", "all") switch { "managers" => TlsPlaces.Managers, "all" => TlsPlaces.All, _ => TlsPlaces.None },
+            RemovesTls = Text("tls") == "none",
             MachineTag = Text("machines"),
             Groups = [.. Groups("managers", HostRole.Manager), .. Groups("workers", HostRole.Worker)],
             Hosts = root.GetValueOrDefault("hosts") is { } hosts ? [.. reader.List(hosts).SelectMany(host => HostsOf(host, reader))] : [],

@@ -45,10 +45,10 @@ public static class ClusterPlan
         return [.. changes.OrderBy(change => change.Phase)];
     }
 
-    /// <summary>A new cluster.yaml for an existing cluster knows nothing of its users, and must not lock them out.</summary>
+    /// <summary>A new or outdated cluster.yaml knows nothing of the cluster's users, and must not lock them out.</summary>
     private static void CheckAccessIsKept(ClusterSpec spec, Observation seen, List<HostChange> changes)
     {
-        if (spec.ClusterId is not null || spec.Tls != TlsPlaces.None || seen.ClusterId is null)
+        if (spec.RemovesTls || spec.Tls != TlsPlaces.None || seen.ClusterId is null)
             return;
         var closing = changes.Find(change => change is HostChange.ChangeEngineTls { IsServed: false }
             || (change is HostChange.Configure && seen.Hosts[change.Host.Target].SkepdTls is not null));
@@ -56,8 +56,10 @@ public static class ClusterPlan
             return;
         throw new CommandException(
             $"{closing.Host.Target} serves the Docker API over TLS, and this would lock its users out. Nothing was changed. "
-            + "Run skep in the directory with the cluster's cluster.yaml, or pass that file with -f. If it is lost, write one "
-            + $"with the cluster's name and hosts, 'cluster: {seen.ClusterId}' and 'tls: managers'");
+            + (spec.ClusterId is not null
+                ? "Add 'tls: managers' to cluster.yaml, or 'tls: none' to turn it off"
+                : "Run skep in the directory with the cluster's cluster.yaml, or pass that file with -f. If it is lost, write one "
+                    + $"with the cluster's name and hosts, 'cluster: {seen.ClusterId}' and 'tls: managers'"));
     }
 
     /// <summary>The hosts that are no longer in the file and stay for now, because others of the file, which may be meant to take their place, have not joined.</summary>
@@ -222,6 +224,14 @@ public static class ClusterPlan
                 yield return new HostChange.Stuck(host,
                     "its engine belongs to another swarm. To manage that cluster, name its cluster.yaml with -f. If "
                     + "that swarm is no longer in use, run on the host: docker swarm leave --force");
+                yield break;
+            }
+            if (facts.Engine.IsUnconnected && seen.ClusterId is not null)
+            {
+                yield return new HostChange.Stuck(host, seen.IsReconnecting(host.Target)
+                    ? "its engine is a node, but has not reconnected yet. Try again. If it stays so, run on the host: systemctl restart docker"
+                    : "its engine is still trying to join a swarm. Try again. If its node was removed, run on the host: docker swarm leave --force",
+                    Phase.JoinWorker);
                 yield break;
             }
             // The first manager of a new cluster does not join it.

@@ -45,6 +45,9 @@ public sealed record ClusterSpec
 
     public TlsPlaces Tls { get; init; }
 
+    /// <inheritdoc cref="RemovesFirewall"/>
+    public bool RemovesTls { get; init; }
+
     /// <summary>The certificates for <see cref="Tls"/>, which are not in the file; null without TLS, and until the cluster exists.</summary>
     public HostAccess? Access { get; init; }
 

@@ -46,7 +46,8 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     public virtual string Goal => "";
 
     /// <summary>The host is in a state that only its operator can repair.</summary>
-    public sealed record Stuck(HostSpec Host, string Reason) : HostChange(Phase.Engine, Host)
+    /// <param name="At">A later phase lets the earlier ones try to repair it.</param>
+    public sealed record Stuck(HostSpec Host, string Reason, Phase At = Phase.Engine) : HostChange(At, Host)
     {
         public override string Text => Reason;
     }

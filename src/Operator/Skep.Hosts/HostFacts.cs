@@ -141,6 +141,9 @@ public sealed record SwarmPart(string State, string NodeId, bool IsManager, stri
 
     public bool IsActive => State == "active";
 
+    /// <summary>Whether it has joined a swarm, or begun to, but does not reach it.</summary>
+    public bool IsUnconnected => State is "pending" or "error";
+
     internal static SwarmPart From(Types.Info swarm) => Of(swarm is { LocalNodeState: "error", Error: "" } ? "active" : swarm.LocalNodeState, swarm.NodeID, swarm.ControlAvailable, swarm.Cluster?.ID ?? "");
 
     internal static SwarmPart Parse(string? text) => (text ?? "").Split(' ') switch

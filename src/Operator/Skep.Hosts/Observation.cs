@@ -20,6 +20,10 @@ public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts
     public NodeFacts? NodeOf(SshTarget host) =>
         !Hosts.TryGetValue(host, out var facts) ? _byHost.GetValueOrDefault(host.ToString()) : facts.Engine.IsActive ? _byId.GetValueOrDefault(facts.Engine.NodeId) : null;
 
+    /// <summary>Whether a host's engine has started as a node of this cluster, and has not reached it yet.</summary>
+    public bool IsReconnecting(SshTarget host) =>
+        Hosts.GetValueOrDefault(host)?.Engine.IsUnconnected == true && _byHost.ContainsKey(host.ToString());
+
     private static Dictionary<string, NodeFacts> ByKey(IReadOnlyList<NodeFacts> nodes, Func<NodeFacts, string?> key) =>
         nodes.Where(node => key(node) is not null).DistinctBy(key).ToDictionary(node => key(node)!);
 }

@@ -33,13 +33,29 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
-    public void Only_the_file_of_a_cluster_turns_its_tls_off()
+    public void Only_a_file_that_says_so_turns_tls_off()
     {
         var spec = Spec("m1");
         var seen = Cluster(spec);
         seen = seen with { Hosts = seen.Hosts.ToDictionary(host => host.Key, host => host.Value with { SkepdTls = "certificate" }) };
         Assert.Contains("would lock its users out", Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, seen)).Message, StringComparison.Ordinal);
-        Assert.IsType<HostChange.Configure>(Assert.Single(ClusterPlan.Changes(spec with { ClusterId = "abc" }, seen)));
+        spec = spec with { ClusterId = "abc" };
+        Assert.Contains("'tls: none'", Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, seen)).Message, StringComparison.Ordinal);
+        Assert.IsType<HostChange.Configure>(Assert.Single(ClusterPlan.Changes(spec with { RemovesTls = true }, seen)));
+    }
+
+    [Fact]
+    public void A_node_whose_engine_is_reconnecting_does_not_join_again()
+    {
+        var spec = Spec("m1", "w1");
+        var (seen, worker) = (Cluster(spec), spec.Hosts[1].Target);
+        var hosts = seen.Hosts.ToDictionary();
+        hosts[worker] = hosts[worker] with { Engine = SwarmPart.None with { State = "pending" } };
+        var change = Assert.Single(ClusterPlan.Changes(spec, seen with { Hosts = hosts }), change => change.Host.Target == worker);
+        Assert.Contains("has not reconnected", change.Text, StringComparison.Ordinal);
+        Assert.True(change.Phase > Phase.Firewall, "the mesh and the firewall are repaired first");
+        Assert.Contains(ClusterPlan.Changes(spec, seen with { Hosts = hosts, Nodes = [seen.Nodes[0]] }),
+            change => change.Text.Contains("docker swarm leave --force", StringComparison.Ordinal));
     }
 
     [Fact]

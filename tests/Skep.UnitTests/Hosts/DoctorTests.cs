@@ -76,6 +76,9 @@ public sealed class DoctorTests
         ["data in another site, with Skep's managers"] = (
             seen => Tasks(Node(Node(seen with { Cluster = seen.Cluster! with { IsSkep = true } }, "w1", Site("ams")), "w2", Site("fra")), Task("db", "w1"), Task("web", "w2")),
             "web", "1 of its 2 tasks run in fra", "skep cluster rebalance web"),
+        ["a host that never joined"] = (
+            seen => Host(seen, "w1", host => host with { Facts = host.Facts with { Engine = SwarmPart.None with { State = "inactive" } } }),
+            "w1", "not in the cluster", "skep apply"),
         ["data in another site"] = (seen => Tasks(Node(Node(seen, "w1", Site("ams")), "w2", Site("fra")), Task("db", "w1"), Task("web", "w2")), "web", "1 of its 2 tasks run in fra", "node.labels.site==ams web"),
     };
 

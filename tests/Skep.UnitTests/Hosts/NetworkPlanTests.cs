@@ -90,6 +90,15 @@ public sealed class NetworkPlanTests
         Assert.Equal(new HostChange.SetFirewall(change.Host, null), change);
     }
 
+    [Fact]
+    public void An_interrupted_mesh_is_not_continued_without_it()
+    {
+        var spec = Parse("hosts: [192.0.2.1]");
+        var facts = new HostFacts { Network = new() { Address = IPAddress.Parse("198.18.0.1"), FirewallMark = "mark" } };
+        var seen = new Observation(new Dictionary<SshTarget, HostFacts> { [spec.Hosts[0].Target] = facts }, [], null);
+        Assert.Contains("add --wireguard", Assert.Throws<CommandException>(() => NetworkPlan.Changes(spec, seen, scope: null).ToList()).Message);
+    }
+
     [Theory]
     [InlineData("192.0.2.1", true)]
     [InlineData("2a01:4f8::1", true)]

@@ -47,7 +47,15 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             var credentials = await new Registries(context).CredentialsAsync(spec.Image(), cancellation);
             _name = spec.Name;
             (string, string)? header = credentials is null ? null : ("X-Registry-Auth", credentials.Header);
-            await _api.SendAsync("/services/create", spec, CancellationToken.None, header);
+            try
+            {
+                await _api.SendAsync("/services/create", spec, CancellationToken.None, header);
+            }
+            catch (CommandException e) when (e.HttpStatus == 403)
+            {
+                _name = null;
+                throw;
+            }
         }
 
         for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))

@@ -11,8 +11,8 @@ public readonly record struct Reaching(string Kind, string What);
 /// <summary>Finds what reaches beyond the containers of a service.</summary>
 public static class Reaches
 {
-    /// <summary>ssh, the Docker API, the cluster port, overlay networks and their gossip, the registry, the exec agent. A published port takes them from the host.</summary>
-    private static readonly uint[] s_hostPorts = [22, 2375, 2376, 2377, 4789, 7946, 9326, Docker.ExecAgent.Port];
+    /// <summary>ssh, the Docker API, the cluster port, overlay networks and their gossip, the registry, the exec agent, WireGuard. A published port takes them from the host.</summary>
+    private static readonly uint[] s_hostPorts = [22, 2375, 2376, 2377, 4789, 7946, 9326, Docker.ExecAgent.Port, 51377];
 
     /// <summary>What every container has. Careful people drop all, and add some of these again.</summary>
     private static readonly string[] s_usualCapabilities =

@@ -79,6 +79,11 @@ internal sealed class GrantCommand(Option<string?> host)
         var former = users.Find(grant.Name);
         if (former is null && request is { Role: null } && grant.Permit == Permit.All)
             Console.Error.WriteLine($"warning: {grant.Name} is a new user without --role, and so is an admin, with root access to all hosts. If that was a typo: skep access revoke {grant.Name}");
+        if (former is null && request.Namespace is null && Environment.GetEnvironmentVariable("SKEP_NAMESPACE") is [_, ..] current)
+        {
+            Console.Error.WriteLine($"warning: SKEP_NAMESPACE does not apply here, so {grant.Name} has the whole cluster. "
+                + $"To limit that user, repeat this with: --namespace {current}");
+        }
         session.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{grant.Name} is {grant.Permit} until {user.Expires:yyyy-MM-dd}")
             + (former is null ? "." : $"{(former.Permit == grant.Permit ? "" : $", and was {former.Permit}")}. The former {(former.HasToken ? "token" : "certificate")} no longer works."));
         session.Output.WriteLine(files.Usage);

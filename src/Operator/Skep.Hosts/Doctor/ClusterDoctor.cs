@@ -28,6 +28,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
         var silent = new ConcurrentDictionary<SshTarget, bool>();
         var (hosts, unreachable) = await LookAsync(silent, cancellation);
         var (cluster, silence) = await AskAsync(hosts, unseen, cancellation);
+        if (spec is null && cluster is not null && (await Api!.PermitAsync(cancellation)).Project.Length > 0)
+            throw new CommandException("a deployer sees only its own project, so it cannot check the cluster. Use: skep ps");
         if (spec is null)
             unseen.Add("the hosts, because no cluster.yaml was found (name one with -f, or create one with 'skep up')");
         return new Examination

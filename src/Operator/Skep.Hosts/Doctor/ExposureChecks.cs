@@ -12,7 +12,7 @@ internal static class ExposureChecks
         if (seen.Spec?.HasFirewall == true && open.Count > 0)
         {
             yield return new(Severity.Trouble, Checks.Some(open.Select(host => host.Name)),
-                "Skep's firewall is not loaded, so the cluster's ports are open. Something may have flushed all nftables rules", "skep apply");
+                "Skep's firewall is not loaded, or will not be after a reboot. Something may have flushed all nftables rules", "skep apply");
         }
         else if (open.FindAll(host => host.Facts.Addresses.Any(IsPublicIPv4)) is [_, ..] exposed)
         {
@@ -49,7 +49,7 @@ internal static class ExposureChecks
             var outdated = NetworkPlan.Changes(spec, ObservationOf(seen, cluster), scope: new HashSet<SshTarget>())
                 .Where(change => change is HostChange.SetPeers || (change is HostChange.SetFirewall && HasRules(change.Host.Target)));
             return outdated.Select(change => seen.Hosts.First(host => host.Target == change.Host.Target).Name).ToList() is [_, ..] hosts
-                ? [new(Severity.Trouble, Checks.Some(hosts), "WireGuard is down, or its peers or the firewall's rules do not match cluster.yaml", "skep apply")]
+                ? [new(Severity.Trouble, Checks.Some(hosts), "WireGuard is down or disabled, or its peers or the firewall's rules do not match cluster.yaml", "skep apply")]
                 : [];
         }
         catch (CommandException e)

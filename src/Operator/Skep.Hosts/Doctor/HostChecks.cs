@@ -31,6 +31,9 @@ internal static class HostChecks
                     "Docker Engine is not "
                     + $"responding{(leads ? ", although this host is the leader. The cluster may look healthy while this host's containers are down" : "")}", $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker", new Repair.Run(host.Target, HostScripts.StartEngine));
         }
+        var outside = seen.Hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.State: "inactive", Spec.Machine: null }).ToList();
+        if (seen.Cluster is not null && outside.Count > 0)
+            yield return new Finding(Severity.Trouble, Checks.Some(outside.Select(host => host.Name)), "in cluster.yaml, but not in the cluster", "skep apply");
         foreach (var node in seen.Cluster?.Nodes.Where(node => !node.IsReady) ?? [])
         {
             // The reason was named above.

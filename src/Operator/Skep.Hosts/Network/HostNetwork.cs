@@ -8,17 +8,19 @@ public sealed record HostNetwork
     /// <summary>The <see cref="FirewallMark"/> of a host that has the rules on disk, but not in its kernel.</summary>
     public const string Unloaded = "unloaded";
 
-    /// <summary>A mark counts only while the interface or the table is there. Only managers list the peers.</summary>
+    /// <summary>A mark counts only while the interface or the table is there, and will be after a reboot. Only managers list the peers.</summary>
     public const string Script = $$"""
         wireguard={{MeshScripts.Files}}
         if [ -s $wireguard.key ]; then
             echo "mesh-key=$(wg pubkey <$wireguard.key 2>/dev/null)"
             echo "mesh-self=$(sed -n 's/^# self //p' $wireguard.conf 2>/dev/null)"
-            ! wg show {{Mesh.Device}} public-key >/dev/null 2>&1 || echo "mesh-mark=$(cat $wireguard.mark 2>/dev/null)"
+            ! wg show {{Mesh.Device}} public-key >/dev/null 2>&1 || ! systemctl is-enabled --quiet wg-quick@{{Mesh.Device}} ||
+                echo "mesh-mark=$(cat $wireguard.mark 2>/dev/null)"
             ! command -v skepd >/dev/null || echo "mesh-peers=$(sed -n 's/^# peer //p' $wireguard.conf 2>/dev/null | tr '\n' ';')"
         fi
         if [ -e {{FirewallScripts.Rules}} ]; then
-            echo "firewall=$(PATH=$PATH:/usr/sbin:/sbin nft -t list table inet skep >/dev/null 2>&1 && sha256sum <{{FirewallScripts.Rules}} | cut -d' ' -f1 || echo {{Unloaded}})"
+            echo "firewall=$(PATH=$PATH:/usr/sbin:/sbin nft -t list table inet skep >/dev/null 2>&1 &&
+                systemctl is-enabled --quiet skep-firewall && sha256sum <{{FirewallScripts.Rules}} | cut -d' ' -f1 || echo {{Unloaded}})"
         fi
         echo "mtus=$(ip -o -4 addr show scope global 2>/dev/null | while read -r _ device _ address _; do printf '%s:%s ' "${address%/*}" "$(cat "/sys/class/net/$device/mtu" 2>/dev/null)"; done)"
         """;

@@ -17,7 +17,8 @@ public static class NetworkPlan
         var firewall = spec.HasFirewall ? Firewall.Of(spec, seen) : null;
         var peers = mesh?.Peers.ToDictionary(peer => peer.Key) ?? [];
         var hosts = spec.Hosts.Where(host => seen.Hosts.ContainsKey(host.Target))
-            .Where(host => scope?.Contains(host.Target) != false || seen.NodeOf(host.Target) is not null).ToList();
+            .Where(host => scope?.Contains(host.Target) != false || seen.NodeOf(host.Target) is not null
+                || seen.IsReconnecting(host.Target)).ToList();
         // A dry run shows the peers that change once the new hosts have their keys.
         var isGrowing = hosts.Exists(host => seen.Hosts[host.Target].Network.Key is null);
         foreach (var host in hosts)
@@ -69,6 +70,11 @@ public static class NetworkPlan
             {
                 throw new CommandException($"{member} is in a WireGuard mesh, and nodes cannot change their addresses. Nothing was changed. "
                     + "Use the cluster's cluster.yaml with its line 'wireguard:', or add --wireguard to skep up");
+            }
+            if (spec.Hosts.FirstOrDefault(host => seen.Hosts.GetValueOrDefault(host.Target)?.Network.Address is not null) is { } prepared)
+            {
+                throw new CommandException($"{prepared.Target} was set up for a WireGuard mesh. Nothing was changed. To finish that, add --wireguard "
+                    + $"to skep up. To do without, run there: systemctl disable --now wg-quick@{Mesh.Device} && rm {MeshScripts.Files}.*");
             }
         }
         else if (members.Find(host => host.Value.Network.Address is not { } address || !subnet.Contains(address)) is { Key: { } outside } found)

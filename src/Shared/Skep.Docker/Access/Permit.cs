@@ -53,7 +53,7 @@ public sealed partial record Permit
         if (role?.Split(':', 2) is [Deployer, .. var rest])
         {
             return rest is [var project] && ProjectName().IsMatch(project) ? new(Role.Developer, space ?? "") { Project = project }
-                : throw new FormatException("a deployer needs the name of a Compose project (--project), which does not begin with skep-");
+                : throw new FormatException("a deployer needs the name of a Compose project (--project): lowercase, and not beginning with skep-");
         }
         var found = (Role)Array.IndexOf(s_roles, role ?? (space is null ? "admin" : "developer"));
         if (found < 0)
