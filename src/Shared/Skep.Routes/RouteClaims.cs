@@ -15,8 +15,12 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
         var added = HostsOf(rules).Except(HostsOf(held), StringComparer.OrdinalIgnoreCase);
         if (added.Intersect(HostsOf(RulesOf(others)), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } shared)
             return $"another project has a route on {shared}";
-        return SideEffects(new([.. others, .. present]), new([.. others, .. wanted]), name => others.Any(other => other.Name == name))
-            .FirstOrDefault();
+        var (before, after) = (new RouteTable([.. others, .. present]), new RouteTable([.. others, .. wanted]));
+        var foreign = others.Select(other => other.Name).ToHashSet();
+        IEnumerable<(string Service, string Rule)> WaysIn(RouteTable table) =>
+            table.Routes.Where(route => foreign.Contains(route.Service)).Select(route => (route.Service, route.Rule.Text));
+        return SideEffects(before, after, foreign.Contains).FirstOrDefault()
+            ?? WaysIn(after).Except(WaysIn(before)).Select(way => $"{way.Rule} routes to another project's {way.Service}").FirstOrDefault();
     }
 
     /// <summary>Middlewares, snippets and login services are found by name in all projects, so a new name can close or open a route.</summary>

@@ -31,6 +31,8 @@ public static class RouteLabels
                 note(service.Name, text);
             routes.AddRange(traefik.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
         }
+        // Among equal priorities, a copy without the login must not win. Caddy's routes have an order of their own.
+        routes = [.. routes.OrderByDescending(route => route.Steps.Any(step => step.IsGuard))];
         routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add($"{service}: {fault}"), note));
         return (ClosedRoutes.Confine(routes), faults);
     }

@@ -24,14 +24,14 @@ public sealed class RouteTable
         var (routes, faults) = RouteLabels.Of(
             [.. services.OrderBy(service => service.Name, StringComparer.Ordinal)], (service, note) => notes.Add((service, note)));
         Notes = [.. notes.Distinct()];
-        var all = InOrder(routes).ToList();
+        var all = routes.OrderByDescending(route => route.Priority).ToList();
         Routes = [.. all.Where(route => !route.IsClosed)];
         Faults = faults;
         SecureHosts = [.. all.Where(route => route is { IsHttps: true, IsGuessed: false }).SelectMany(route => route.Rule.Hosts).Select(host => host.ToLowerInvariant()).Distinct()];
         AsksDetails = all.Any(route => route.Rule.AsksDetails);
         _others = [.. all.Where(route => !route.Rule.IsForHosts)];
         _byHost = all.Where(route => route.Rule.IsForHosts).SelectMany(route => route.Rule.Hosts.Select(host => (Host: host, Route: route))).GroupBy(one => one.Host, one => one.Route, StringComparer.OrdinalIgnoreCase)
-            .ToFrozenDictionary(host => host.Key, host => InOrder(host.Concat(_others)).ToArray(), StringComparer.OrdinalIgnoreCase);
+            .ToFrozenDictionary(host => host.Key, host => host.Concat(_others).OrderByDescending(route => route.Priority).ToArray(), StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Those that count first come first. Closed routes are not listed: only <see cref="Find"/> returns them.</summary>
@@ -62,10 +62,6 @@ public sealed class RouteTable
             _ => s_ambiguous,
         };
     }
-
-    /// <summary>Of two with one priority, a copy without the login must not win.</summary>
-    private static IEnumerable<Route> InOrder(IEnumerable<Route> routes) =>
-        routes.OrderByDescending(route => route.Priority).ThenByDescending(route => route.Steps.Any(step => step.IsGuard));
 
     /// <summary>
     /// Traefik's static configuration decided whether a router with implied protocols served HTTPS. So it yields to an
