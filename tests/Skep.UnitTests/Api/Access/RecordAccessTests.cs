@@ -90,8 +90,9 @@ public sealed class RecordAccessTests : IAsyncLifetime
         var waits = new Waits();
         await using var next = new Leases(context with { Progress = waits }, "next");
         var locking = LockAsync(next);
+        // The clock stands still until it has seen all leases, however slow the manager is.
         while (await Task.WhenAny(locking, Task.Delay(50, cancellation)) != locking)
-            clock.Advance(TimeSpan.FromSeconds(2));
+            clock.Advance(TimeSpan.FromSeconds(waits.Count > 0 ? 2 : 0));
         await locking;
         Assert.EndsWith("project shop", Assert.Single(waits), StringComparison.Ordinal);
     }
