@@ -115,6 +115,18 @@ public sealed class RoutePlanTests : PlanFixture
     }
 
     [Fact]
+    public void A_deployed_problem_does_not_hide_a_renamed_login_service()
+    {
+        var web = Labelled("web", ("traefik.http.routers.w.rule", "Host(`a.test`)"), ("traefik.http.routers.w.middlewares", "sso"),
+            ("traefik.http.middlewares.sso.forwardauth.address", "http://auth:80/"), ("traefik.http.services.w.loadbalancer.server.port", "80"),
+            ("traefik.http.routers.broken.priority", "1"));
+        Deploy(web, Labelled("auth", (RouteLabels.Ports, "auth.test:80")));
+        StartEdges();
+        RunOther("prod_auth", (RouteLabels.Ports, "prod.test:80"));
+        Assert.Contains("write prod_auth", Refusal(Plan(web, Labelled("authelia", (RouteLabels.Ports, "auth.test:80")))), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_route_that_was_added_by_hand_keeps_its_network()
     {
         StartEdges();

@@ -43,16 +43,17 @@ internal static partial class RouteChecks
         }
         if (!isServed)
             yield break;
-        var shared = new SharedRouteChecks(table, before, others.Select(spec => spec.Name).ToHashSet());
-        foreach (var step in plan.Services.Where(step => !problems.Exists(problem => problem.Service == step.Name)))
+        var foreign = others.Select(spec => spec.Name).ToHashSet();
+        var shared = new SharedRouteChecks(table, before, foreign);
+        foreach (var step in plan.Services)
         {
             foreach (var (text, isRefusal) in shared.Of(step.Name).Concat(MisspeltLabels(step.Spec)).Distinct())
             {
-                if (isRefusal || step.IsChange)
+                if (isRefusal || (step.IsChange && !problems.Exists(problem => problem.Service == step.Name)))
                     yield return new($"services.{step.Wanted.Key}", text, isRefusal);
             }
         }
-        foreach (var text in RouteClaims.SideEffects(before, table, service => others.Exists(other => other.Name == service)))
+        foreach (var text in RouteClaims.SideEffects(before, table, foreign.Contains))
             yield return new("services", text, IsRefusal: false);
     }
 
