@@ -9,5 +9,5 @@ public sealed class FirstDeploymentTests
 {
     [Fact]
     public Task Two_commands_take_bare_hosts_to_https_and_the_system_image_outlasts_the_registry() =>
-        LabScript.RunAsync("first-deployment");
+        LabScript.RunAsync("first-deployment", minutes: 20);
 }

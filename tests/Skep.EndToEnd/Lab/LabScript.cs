@@ -7,10 +7,10 @@ public static class LabScript
 {
     private const int MissingProgram = 3;
 
-    public static async Task RunAsync(string name, params string[] arguments)
+    public static async Task RunAsync(string name, int minutes, params string[] arguments)
     {
         Machines.SkipUnlessPossible();
-        var run = await Command.Run($"{Hosts.Repository}/lab/{name}", arguments, TimeSpan.FromMinutes(30));
+        var run = await Command.Run($"{Hosts.Repository}/lab/{name}", arguments, TimeSpan.FromMinutes(minutes));
         Assert.SkipWhen(run.ExitCode == MissingProgram, run.Err.Trim());
         var results = run.Lines.Where(line => line.StartsWith($"{name}: ok", StringComparison.Ordinal)).ToList();
         results.ForEach(line => Console.WriteLine($"    {line}"));
