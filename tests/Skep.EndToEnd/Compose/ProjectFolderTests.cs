@@ -175,7 +175,21 @@ public sealed class ProjectFolderTests : IAsyncLifetime
                 deploy: { restart_policy: { delay: 100ms } }
             """);
         Assert.Contains("site_web did not become ready: ", broken.Err, StringComparison.Ordinal);
-        Assert.Contains("health check", broken.Err, StringComparison.Ordinal);
+        Assert.True(broken.Err.Contains("health check", StringComparison.Ordinal), broken.Err);
+
+        // The third task fails for another reason.
+        var mixed = await _folder.DeployAsync("""
+            name: mixed
+            services:
+              web:
+                image: box:1
+                command: sh -c 'echo >>/data/starts; [ `wc -l </data/starts` != 3 ] || exit 7; trap "exit 0" TERM; while :; do sleep 0.2; done'
+                volumes: ["data:/data"]
+                healthcheck: { test: [CMD, curl, localhost], interval: 1s, retries: 1 }
+                deploy: { restart_policy: { delay: 100ms } }
+            volumes: { data: {} }
+            """);
+        Assert.True(mixed.Err.Contains("health check", StringComparison.Ordinal), mixed.Err);
     }
 
     /// <summary>Stock managers leave the containers of a removed job.</summary>

@@ -16,6 +16,9 @@ internal sealed class ServiceFailedException(ServiceStep step, string message) :
 internal sealed class ServiceWait(
     DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout)
 {
+    private const string CleanExits = "its tasks exit with code 0, as servers do that are stopped for a failed health check. "
+        + "Try the check's command in the container";
+
     /// <summary>Managers that elect a leader do not answer for a moment. That says nothing against a service.</summary>
     private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
 
@@ -170,11 +173,9 @@ internal sealed class ServiceWait(
             && !tasks.Any(task => task.IsWanted() && task.Status.State is "new" or "pending"))
             return new(step, $"{what}: {StateOf(step, progress)[(step.Name.Length + 2)..]}");
 
-        if (progress.Failed.Count > 0 && progress.Failed.All(task => task.Status.State == "complete"))
-        {
-            return new(step, $"{what}: its tasks exit with code 0, as servers do that are stopped for a failed health check. "
-                + "Try the check's command in the container");
-        }
+        var hasCleanExits = progress.Failed.Any(task => task.Status.State == "complete");
+        if (hasCleanExits && !progress.Failed.Any(task => task.HasFailed()))
+            return new(step, $"{what}: {CleanExits}");
 
         var reasons = await ReasonsAsync(service, tasks, cancellation);
         var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
@@ -191,6 +192,9 @@ internal sealed class ServiceWait(
             why = $"{why.TrimEnd('.')}. Looking it up in its registry failed: {answer.Error}. If it is private, "
                 + $"run 'docker login {View.ImageName.RegistryOf(step.Spec.Image())}' and deploy again";
         }
+        // One task that an engine failed to start must not hide why the others ended.
+        if (hasCleanExits)
+            why = $"{CleanExits}. Also: {why}";
         return new(step, $"{what}: {why}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
     }
 
