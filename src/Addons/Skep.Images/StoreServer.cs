@@ -173,6 +173,10 @@ public sealed class StoreServer : IAsyncDisposable
         {
             await SendFileAsync(http, blob.File, cancellation);
         }
+        else if (RangeStart(request) is > 0 and var from)
+        {
+            await SendUnpackedRestAsync(response, blob, from, cancellation);
+        }
         else if (request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.Ordinal))
         {
             response.Headers.ContentEncoding = "gzip";
@@ -190,14 +194,43 @@ public sealed class StoreServer : IAsyncDisposable
     private static async Task SendFileAsync(HttpContext http, string file, CancellationToken cancellation)
     {
         var (response, size) = (http.Response, new FileInfo(file).Length);
-        var from = http.Request.Headers.Range.ToString() is ['b', 'y', 't', 'e', 's', '=', .. var range] && long.TryParse(range.Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var start) && start < size ? start : 0;
+        var from = BeginRange(response, RangeStart(http.Request), size);
+        await response.SendFileAsync(file, from, size - from, cancellation);
+    }
+
+    /// <summary>The offset of a range counts unpacked bytes, whose number is known only after unpacking them.</summary>
+    private static async Task SendUnpackedRestAsync(HttpResponse response, StoredBlob blob, long from, CancellationToken cancellation)
+    {
+        long size;
+        await using (var whole = blob.Open())
+            size = await SkipAsync(whole, long.MaxValue, cancellation);
+        await using var content = blob.Open();
+        await SkipAsync(content, BeginRange(response, from, size), cancellation);
+        await content.CopyToAsync(response.Body, cancellation);
+    }
+
+    /// <returns>How many bytes there were.</returns>
+    private static async Task<long> SkipAsync(Stream content, long count, CancellationToken cancellation)
+    {
+        var (buffer, left) = (new byte[64 << 10], count);
+        while (left > 0 && await content.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, left)), cancellation) is > 0 and var read)
+            left -= read;
+        return count - left;
+    }
+
+    private static long RangeStart(HttpRequest request) => request.GetTypedHeaders().Range?.Ranges.FirstOrDefault()?.From ?? 0;
+
+    /// <returns>The offset at which the body begins.</returns>
+    private static long BeginRange(HttpResponse response, long from, long size)
+    {
+        from = from < size ? from : 0;
         if (from > 0)
         {
             response.StatusCode = StatusCodes.Status206PartialContent;
             response.Headers.ContentRange = string.Create(CultureInfo.InvariantCulture, $"bytes {from}-{size - 1}/{size}");
         }
         response.ContentLength = size - from;
-        await response.SendFileAsync(file, from, size - from, cancellation);
+        return from;
     }
 
     /// <summary>An image counts as pushed when another store has it too, if there is one.</summary>

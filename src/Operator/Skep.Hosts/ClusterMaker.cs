@@ -97,7 +97,10 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         var (_, changes, later, _, _) = await AssessAsync(await SeeClusterAsync(isDryRun: true, cancellation), scope, cancellation);
         CheckPackages(changes);
         await PrepareAsync(changes, isDryRun: true, cancellation);
-        await HostLoop.AskAsync(changes.Where(change => change is HostChange.Configure && _facts[change.Host.Target].SkepVersion is not null), change => change.Host.Target,
+        // skepd would reject settings that name certificates which the run has yet to install.
+        var uncertified = changes.OfType<HostChange.CertifySkepd>().Select(change => change.Host.Target).Where(host => _facts[host].SkepdTls is null);
+        var settings = changes.Where(change => change is HostChange.Configure && _facts[change.Host.Target].SkepVersion is not null);
+        await HostLoop.AskAsync(settings.ExceptBy(uncertified, change => change.Host.Target), change => change.Host.Target,
             (change, stop) => new HostWork(spec, ssh, packages).CheckSettingsAsync(change.Host, _facts[change.Host.Target], stop), Fail, cancellation);
         return [.. changes.Concat(later).Where(change => !_failures.ContainsKey(change.Host.Target))];
     }

@@ -11,6 +11,11 @@ internal static class HostScripts
         set -e
         wanted=$1 step=$2
         fail() { echo "$*" >&2; exit 1; }
+        # A second engine would take the socket, and hide the containers of the first.
+        if ! command -v dockerd >/dev/null; then
+            ! snap list docker >/dev/null 2>&1 || fail "its Docker Engine is a snap, which Skep does not support. Save its data, then run: snap remove docker"
+            ! timeout 10 docker -H unix:///var/run/docker.sock version >/dev/null 2>&1 || fail "an engine answers on /var/run/docker.sock, but dockerd is not in root's PATH. Add it, or remove that engine"
+        fi
         # Machines that were made a moment ago install updates by themselves for some minutes.
         apt() {
             end=$(($(date +%s) + 300))
@@ -35,10 +40,22 @@ internal static class HostScripts
             # From Debian 13 on, the command is a package of its own.
             [ -n "$step" ] || command -v docker >/dev/null || apt install -y docker-cli
         elif command -v dnf >/dev/null; then
-            for package in docker-ce moby-engine docker; do
-                versions=$(dnf -q list --showduplicates $package 2>/dev/null | awk '$1 ~ /\./ && $2 ~ /^[0-9]/ { print $2 }')
-                [ -z "$versions" ] || break
-            done
+            find_package() {
+                for package in docker-ce moby-engine docker; do
+                    versions=$(dnf -q -y list --showduplicates $package 2>/dev/null | awk '$1 ~ /\./ && $2 ~ /^[0-9]/ { print $2 }')
+                    [ -z "$versions" ] || break
+                done
+            }
+            find_package
+            # RHEL and its relatives have no engine of their own.
+            if [ -z "$versions$step" ] && major=$(rpm -E %rhel 2>/dev/null | grep -x '[0-9][0-9]*'); then
+                dnf install -y -q dnf-plugins-core >/dev/null 2>&1 || true
+                log=$(dnf config-manager --add-repo https://download.docker.com/linux/rhel/docker-ce.repo 2>&1) ||
+                    fail "cannot add Docker's package repository: $(echo "$log" | tail -n 1)"
+                # Minimal hosts lack the netfilter modules.
+                [ "$major" -lt 10 ] || dnf install -y -q "kernel-modules-extra-$(uname -r)" >/dev/null 2>&1 || true
+                find_package
+            fi
             [ -n "$versions" ] || fail "dnf found no Docker Engine. Install it by hand: https://docs.docker.com/engine/install/"
             [ -z "$wanted" ] || version="-$(echo "$versions" | fitting)"
             [ "$step" != check ] || exit 0

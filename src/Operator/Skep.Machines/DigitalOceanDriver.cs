@@ -53,6 +53,9 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
     {
         if (order.Names.FirstOrDefault(name => !HostName().IsMatch(name)) is { } wrong)
             throw new CommandException($"invalid machine name '{wrong}': use letters, digits, dashes and dots");
+        // DigitalOcean leaves them out of lists by tag, so they would be ordered again and again, and never destroyed.
+        if ((order.Size ?? _settings["size"]) is var size && size.StartsWith("gpu-", StringComparison.OrdinalIgnoreCase))
+            throw new CommandException($"GPU droplets such as {size} are not supported. Create them by hand, and add them with skep up");
         return new Fulfilment(this, order, new Ordering(NamesPerCall, MostRounds, _pause * 5), (names, stop) => MakeAsync(order, names, stop)).RunAsync(cancellation);
     }
 

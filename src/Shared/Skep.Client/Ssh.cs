@@ -15,10 +15,13 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     /// <summary>Two threads for each of the hosts that are worked on at the same time, and some for the work itself.</summary>
     private const int Threads = 256;
 
+    /// <summary>sshd drops connections at random while ten others are logging in (MaxStartups), as on a jump host.</summary>
+    private const int MaxLoginAttempts = 10;
+
     private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(5);
 
-    // This folder has the sockets of shared connections. Its name must be short, and nobody else may open it.
-    private readonly DirectoryInfo _connections = Directory.CreateTempSubdirectory("skep-");
+    // This folder has the sockets of shared connections.
+    private readonly DirectoryInfo _connections = SocketFolder.Create();
 
     static Ssh()
     {
@@ -33,7 +36,24 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     /// <exception cref="SshException">The host cannot be reached, or the script failed. The message says why, and what to do where that is known.</exception>
     public async Task<string> RunAsync(SshTarget target, string script, IReadOnlyList<string>? arguments = null, Stream? input = null, CancellationToken cancellation = default)
     {
-        using var process = Start(target, AsRoot(script, arguments ?? []));
+        var start = input is { CanSeek: true } ? input.Position : 0;
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await RunOnceAsync(target, AsRoot(script, arguments ?? []), input, cancellation);
+            }
+            catch (SshException e) when (e.WasDroppedBeforeLogin && attempt < MaxLoginAttempts && input?.CanSeek != false)
+            {
+                input?.Position = start;
+                await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400) * attempt), cancellation);
+            }
+        }
+    }
+
+    private async Task<string> RunOnceAsync(SshTarget target, string command, Stream? input, CancellationToken cancellation)
+    {
+        using var process = Start(target, command);
         try
         {
             var output = ProcessText.ReadAsync(process, process.StandardOutput, cancellation);
@@ -108,7 +128,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         if (acceptsNewHosts)
             arguments.AddRange(["-o", "StrictHostKeyChecking=accept-new"]);
         if (identity is not null)
-            arguments.AddRange(["-i", identity]);
+            arguments.AddRange(["-i", identity, "-o", "IdentitiesOnly=yes"]);
         if (target.User is { } user)
             arguments.AddRange(["-l", user]);
         if (target.Port is { } port)

@@ -11,6 +11,9 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
 
     private const string TimedOut = "timed out";
     private const string NoRoute = "No route to host";
+    private const string NoSudoer = "the user is not allowed to use sudo. Use another user, or root@{1}";
+    private const string NeedsSudo =
+        "the user needs passwordless sudo. Run on the host: echo \"$USER ALL=(ALL) NOPASSWD: ALL\" | sudo tee /etc/sudoers.d/skep";
 
     /// <summary>Parts of ssh's messages, and what the user should do. Placeholders: 0 the target as the user wrote it, 1 the host alone, 2 the name of its key.</summary>
     private static readonly (string Sign, string Remedy)[] OfSsh =
@@ -33,11 +36,12 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
     [
         ("permission denied while trying to connect to the docker",
             "this user has no permission to use the Docker API. Use root@{1}, or run on the host: usermod -aG docker USER"),
-        ("a password is required",
-            "the user needs passwordless sudo. Run on the host: echo \"$USER ALL=(ALL) NOPASSWD: ALL\" | sudo tee "
-            + "/etc/sudoers.d/skep"),
+        ("a password is required", NeedsSudo),
         ("sudo: not found", "sudo is not installed. Use root@{1}"),
-        ("not in the sudoers file", "the user is not allowed to use sudo. Use another user, or root@{1}"),
+        ("not in the sudoers file", NoSudoer),
+        // The words of sudo-rs, which Ubuntu has from 25.10 on.
+        ("interactive authentication is required", NeedsSudo),
+        ("I'm afraid I can't do that", NoSudoer),
     ];
 
     public override string Reason { get; } = reason;
@@ -46,6 +50,9 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
 
     /// <summary>Whether nothing at all came from the host, as when it is switched off.</summary>
     public bool IsSilent { get; private init; }
+
+    /// <summary>Whether the host or a jump host closed the connection before its first word, so that another try may work.</summary>
+    internal bool WasDroppedBeforeLogin { get; private init; }
 
     internal static SshException From(SshTarget target, int exitCode, string errors)
     {
@@ -56,6 +63,10 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
         }
         var lines = errors.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         return new SshException(target, lines.Length > 0 ? lines[^1]
-            : $"a remote command exited with code {exitCode} and no error message", exitCode == SshFailed);
+            : $"a remote command exited with code {exitCode} and no error message", exitCode == SshFailed)
+        {
+            WasDroppedBeforeLogin = exitCode == SshFailed
+                && ((string[])["_exchange_identification", "Connection closed by UNKNOWN"]).Any(errors.Contains),
+        };
     }
 }

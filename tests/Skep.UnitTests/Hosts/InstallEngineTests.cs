@@ -71,6 +71,33 @@ public sealed class InstallEngineTests : IDisposable
         Assert.Equal((1, "apt-get install docker.io failed: E: You do not have enough free space"), await RunAsync(""));
     }
 
+    [Theory]
+    [InlineData("snap", "snap remove docker")]
+    [InlineData("docker", "an engine answers")]
+    public async Task No_second_engine_is_installed(string present, string reason)
+    {
+        Managers("apt-get");
+        Program(present, "");
+        Assert.Contains(reason, (await RunAsync("")).Reason, StringComparison.Ordinal);
+        Assert.DoesNotContain("apt-get", File.ReadAllText(Log), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("9", false)]
+    [InlineData("10", true)]
+    public async Task Rhel_gets_Dockers_repository(string major, bool needsModules)
+    {
+        Program("rpm", $"echo {major}");
+        Program("uname", "echo 6.12");
+        Program("dnf", $"""
+            case "$*" in "install -y -q docker-ce") exit 1 ;; esac
+            grep -q add-repo {Log} || exit 0
+            {Dnf}
+            """);
+        Assert.StartsWith("dnf could not install docker-ce", (await RunAsync("", step: "")).Reason, StringComparison.Ordinal);
+        Assert.Equal(needsModules, File.ReadAllText(Log).Contains("kernel-modules-extra-6.12", StringComparison.Ordinal));
+    }
+
     private string Log => Path.Combine(_programs.FullName, "log");
 
     private void Managers(string manager)
@@ -92,9 +119,9 @@ public sealed class InstallEngineTests : IDisposable
     }
 
     /// <returns>The exit code, and the last line of errors.</returns>
-    private async Task<(int Code, string Reason)> RunAsync(string version)
+    private async Task<(int Code, string Reason)> RunAsync(string version, string step = "download")
     {
-        using var script = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", HostScripts.InstallEngine, "sh", version, "download"]) { Environment = { ["PATH"] = _programs.FullName }, RedirectStandardError = true })!;
+        using var script = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", HostScripts.InstallEngine, "sh", version, step]) { Environment = { ["PATH"] = _programs.FullName }, RedirectStandardError = true })!;
         var errors = await script.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         await script.WaitForExitAsync(TestContext.Current.CancellationToken);
         return (script.ExitCode, errors.TrimEnd().Split('\n')[^1]);

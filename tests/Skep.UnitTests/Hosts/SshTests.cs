@@ -52,6 +52,8 @@ public sealed class SshTests
     [InlineData("Host key verification failed.", "--accept-new-hosts")]
     [InlineData("ssh: connect to host h1 port 22: Connection refused", "Check that sshd is running")]
     [InlineData("sudo: a password is required", "sudoers.d", 1)]
+    [InlineData("sudo-rs: interactive authentication is required", "sudoers.d", 1)]
+    [InlineData("sudo-rs: I'm sorry bob. I'm afraid I can't do that", "not allowed to use sudo", 1)]
     [InlineData("Got permission denied while trying to connect to the Docker daemon socket at unix:///run/skep.sock", "usermod -aG docker", 1)]
     [InlineData("cat: /x: Permission denied", "cat: /x: Permission denied", 1)]
     [InlineData("warning\nE: no space left\n", "E: no space left")]

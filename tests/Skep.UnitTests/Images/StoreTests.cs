@@ -71,6 +71,21 @@ public sealed class StoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_rest_of_a_packed_layer_is_sent_unpacked()
+    {
+        var layer = new string('a', 200_000) + "end";
+        using var client = Client();
+        Assert.InRange((await PushAsync(client, "web", "1", SampleArchive.Docker(layer))).Sent, 1, 10_000);
+        using var engine = Engine(_key.ReadPassword);
+        using var rest = new HttpRequestMessage(HttpMethod.Get, $"/v2/web/blobs/{Manifest.DigestOf(Encoding.UTF8.GetBytes(layer))}");
+        rest.Headers.Range = new(199_999, null);
+        rest.Headers.AcceptEncoding.Add(new("gzip"));
+        using var part = await engine.SendAsync(rest, Cancellation);
+        Assert.Equal("bytes 199999-200002/200003", $"{part.Content.Headers.ContentRange}");
+        Assert.Equal((HttpStatusCode.PartialContent, "aend"), (part.StatusCode, await part.Content.ReadAsStringAsync(Cancellation)));
+    }
+
+    [Fact]
     public async Task What_had_a_tag_before_stays_for_the_services_that_need_it()
     {
         using var client = Client();

@@ -61,6 +61,16 @@ public class DigitalOceanDriverTests
     }
 
     [Fact]
+    public async Task A_droplet_that_no_list_would_show_is_not_ordered()
+    {
+        await using var cloud = Cloud(Quick);
+        using var driver = Open(cloud);
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => driver.CreateAsync(Order(1) with { Size = "gpu-h100x1-80gb" }, default));
+        Assert.Contains("GPU droplets", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(cloud.Machines);
+    }
+
+    [Fact]
     public async Task A_machine_is_destroyed_also_while_it_is_being_made()
     {
         await using var cloud = Cloud(Quick with { Boot = TimeSpan.FromMilliseconds(300), Lag = TimeSpan.Zero });

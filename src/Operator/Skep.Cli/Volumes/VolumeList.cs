@@ -25,6 +25,9 @@ internal sealed record VolumeRow(string Volume, string Node, long? Size, bool Is
     /// <summary>The name of a kept copy; null for the volume itself.</summary>
     public string? Kept { get; init; }
 
+    /// <summary>Whether it is the registry's or the proxy's, whose content is in the cluster's own backup.</summary>
+    public bool IsSkeps => Backup is null && (Volume == BuiltInRegistry.Stack || Volume.StartsWith($"{Routes.EdgeNames.Stack}_", StringComparison.Ordinal));
+
     public string UsedBy => this switch
     {
         { Services.Count: > 0 } => string.Join(", ", Services) + (VolumeLabels.IsFiles(Volume) ? " (shipped folder)" : ""),
@@ -148,7 +151,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "CURRENT", "USED BY"], Rows.Select(row => new[]
         {
             row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? Quantities.Size(size) : "?",
-            row.Services.Count == 0 || VolumeLabels.IsFiles(row.Volume) ? "" : Ago(row.Backup?.Saved),
+            row.Services.Count == 0 || row.IsSkeps || VolumeLabels.IsFiles(row.Volume) ? "" : Ago(row.Backup?.Saved),
             row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
             row.IsCurrent switch { true => row.IsIncomplete ? "incomplete" : "yes", false => "no", null => "" },
             row.UsedBy,
