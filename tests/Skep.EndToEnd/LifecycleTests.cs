@@ -3,52 +3,22 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>A host goes in and out of clusters as fast as somebody types, and is never stuck between them.</summary>
-[Trait("Category", "slow")]
-public sealed class LifecycleTests(Cluster cluster) : ClusterTest(cluster)
+/// <summary>A cluster on whole machines, from the first hour to the worst day.</summary>
+[Trait("Category", "long")]
+public sealed class LifecycleTests
 {
-    private const string Host = "h3";
-
-    private string Init => $"swarm init --advertise-addr {Cluster.Hosts.Address(Host)}";
+    [Fact]
+    public Task The_tutorial_works_as_printed() => LabScript.RunAsync("tutorial", minutes: 40);
 
     [Fact]
-    public async Task Whatever_was_half_done_a_forced_leave_brings_the_host_back_to_nothing()
-    {
-        OnlySkepd("its engine joins by itself");
-        await Cluster.Hosts.NeedEngine(Host);
-        await Command.Run(Cluster.DockerCli, ["-H", Cluster.Hosts.EngineSocket(Host), "swarm", "leave", "--force"], TimeSpan.FromSeconds(30));
-        try
-        {
-            await SkepdPeer.StartBeside(Cluster.Hosts, Host);
-            for (var i = 0; i < 4; i++)
-            {
-                (await Docker(Init)).OrFail();
-                (await Docker("swarm leave --force")).OrFail();
-                (await Docker(Init)).OrFail();
-                // In the middle of whatever the manager is doing by then.
-                var cutShort = Docker("swarm leave --force");
-                await Task.Delay(100 * i);
-                var again = Docker(Init);
-                await Task.WhenAll(cutShort, again);
-                await Eventually.SeeAsync("the host to be in no swarm", 40, async () =>
-                {
-                    await Docker("swarm leave --force");
-                    return $"{await StateOf(SkepdPeer.SocketOn(Cluster.Hosts, Host))} {await StateOf(Cluster.Hosts.EngineSocket(Host))}";
-                }, states => states == "inactive inactive");
-            }
-            (await Docker(Init + " --autolock")).OrFail();
-            Assert.StartsWith("SWMKEY-1-", (await Docker("swarm unlock-key -q")).OrFail().Out, StringComparison.Ordinal);
-        }
-        finally
-        {
-            await Docker("swarm leave --force");
-            await SkepdPeer.StopAndForget(Cluster.Hosts, Host);
-        }
-    }
+    public Task The_last_release_is_upgraded_with_its_addons_under_load() => LabScript.RunAsync("upgrade", minutes: 40);
 
-    private Task<CommandResult> Docker(string line) => DockerAt(SkepdPeer.SocketOn(Cluster.Hosts, Host), line);
+    [Fact]
+    public Task One_command_recovers_a_destroyed_cluster_and_can_be_killed() => LabScript.RunAsync("disaster", minutes: 40);
 
-    private static async Task<string> StateOf(string socket) => (await DockerAt(socket, "info --format '{{.Swarm.LocalNodeState}}'")).Out.Trim();
+    [Fact]
+    public Task Logs_and_images_are_bounded_and_uninstalling_keeps_the_data() => LabScript.RunAsync("upkeep", minutes: 30);
 
-    private static Task<CommandResult> DockerAt(string socket, string line) => Command.Run(Cluster.DockerCli, ["-H", socket, .. Command.Words(line)], TimeSpan.FromSeconds(60));
+    [Fact]
+    public Task The_macos_archives_install_and_the_release_workflow_is_valid() => LabScript.RunAsync("macos", minutes: 30);
 }

@@ -30,15 +30,18 @@ public sealed class Manifest(byte[] content)
     public bool IsIndex => _json["manifests"] is JsonArray;
 
     /// <summary>The images of an index.</summary>
-    public IEnumerable<JsonObject> Images => Parts("manifests");
+    public IEnumerable<JsonObject> Images => Entries("manifests");
 
     /// <summary>The digests of all that it names.</summary>
     public IEnumerable<string> Needs => Descriptors.Select(part => Text(part, "digest"));
 
-    /// <summary>The bytes of all that it names.</summary>
-    public long Size => Descriptors.Sum(part => part["size"] is JsonValue size && size.TryGetValue<long>(out var bytes) ? bytes : 0);
+    /// <summary>The same with their sizes.</summary>
+    public IEnumerable<(string Digest, long Size)> Parts => Descriptors.Select(part => (Text(part, "digest"), SizeOf(part)));
 
-    private IEnumerable<JsonObject> Descriptors => IsIndex ? Images : Parts("layers").Prepend(_json["config"] as JsonObject ?? throw new InvalidDataException("this manifest names no config"));
+    /// <summary>The bytes of all that it names.</summary>
+    public long Size => Descriptors.Sum(SizeOf);
+
+    private IEnumerable<JsonObject> Descriptors => IsIndex ? Images : Entries("layers").Prepend(_json["config"] as JsonObject ?? throw new InvalidDataException("this manifest names no config"));
 
     public static string DigestOf(ReadOnlySpan<byte> content) => $"sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}";
 
@@ -55,10 +58,12 @@ public sealed class Manifest(byte[] content)
     public JsonObject Describe(JsonNode? platform) =>
         new() { ["mediaType"] = Type, ["digest"] = Digest, ["size"] = content.Length, ["platform"] = platform };
 
+    private static long SizeOf(JsonObject part) => part["size"] is JsonValue size && size.TryGetValue<long>(out var bytes) ? bytes : 0;
+
     private static string Text(JsonObject part, string name) =>
         part[name] is JsonValue value && value.TryGetValue<string>(out var text) ? text : throw new InvalidDataException($"a part of this manifest has no {name}");
 
-    private IEnumerable<JsonObject> Parts(string name) => (_json[name] as JsonArray ?? []).Select(part => part as JsonObject ?? throw new InvalidDataException($"{name} has an entry that is no object"));
+    private IEnumerable<JsonObject> Entries(string name) => (_json[name] as JsonArray ?? []).Select(part => part as JsonObject ?? throw new InvalidDataException($"{name} has an entry that is no object"));
 
     private static JsonObject Parse(byte[] content)
     {

@@ -113,6 +113,14 @@ public sealed class StoreClient : IDisposable
         return await answer.Content.ReadAsByteArrayAsync(cancellation);
     }
 
+    /// <summary>Reads a blob of any size.</summary>
+    internal async Task ReadBlobAsync(string name, string digest, Func<Stream, Task> read, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"/v2/{name}/blobs/{digest}");
+        using var answer = await AskAsync(request, cancellation, HttpCompletionOption.ResponseHeadersRead);
+        await read(await answer.Content.ReadAsStreamAsync(cancellation));
+    }
+
     internal async Task PutBlobAsync(string name, byte[] content, CancellationToken cancellation)
     {
         var path = $"/v2/{name}/blobs/uploads/?digest={Manifest.DigestOf(content)}";
@@ -164,9 +172,10 @@ public sealed class StoreClient : IDisposable
     }
 
     /// <exception cref="CommandException">The store does not answer, or refuses. The message says why.</exception>
-    private async Task<HttpResponseMessage> AskAsync(HttpRequestMessage request, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> AskAsync(
+        HttpRequestMessage request, CancellationToken cancellation, HttpCompletionOption completion = HttpCompletionOption.ResponseContentRead)
     {
-        var answer = await CallAsync(() => _client.SendAsync(request, cancellation));
+        var answer = await CallAsync(() => _client.SendAsync(request, completion, cancellation));
         if (answer.IsSuccessStatusCode)
             return answer;
         using (answer)

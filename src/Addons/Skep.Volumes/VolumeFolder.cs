@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 using Skep.Volumes.Restoring;
 using Skep.Volumes.Worker;
@@ -61,6 +62,7 @@ public sealed record NodeVolumes(long Free, IReadOnlyList<VolumeFacts> Volumes)
 }
 
 /// <summary>The folder in which an engine has its volumes.</summary>
+[SupportedOSPlatform("linux")]
 public static class VolumeFolder
 {
     public static NodeVolumes Read(string folder)

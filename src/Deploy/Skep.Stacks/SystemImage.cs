@@ -51,6 +51,16 @@ public sealed record SystemImage(IReadOnlyList<SystemImageArchive> Archives)
     public static string? TagOf(string name) =>
         name.StartsWith(NameOf(""), StringComparison.Ordinal) ? name[NameOf("").Length..] : null;
 
+    /// <summary>The version of Skep in an add-on's image, also in a copy under another name. Those of 0.2.0 have only a hash.</summary>
+    /// <returns>Null for an image that the user has named otherwise.</returns>
+    public static string? VersionOf(string image) => image.Split('@')[0].Split(':')[^1].Split('-') switch
+    {
+        [var version, { Length: 12 }] when System.Version.TryParse(version, out _) => version,
+        _ when image.StartsWith("127.0.0.1:932", StringComparison.Ordinal) => "0.2.0",
+        [{ Length: 12 }] when image.StartsWith("skep-", StringComparison.Ordinal) => "0.2.0",
+        _ => null,
+    };
+
     /// <summary>The name that images and packages use for an architecture of the kernel.</summary>
     public static string ArchitectureOf(string machine) => machine switch
     {

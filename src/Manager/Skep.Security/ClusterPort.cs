@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using System.Security.Authentication;
 using Skep.Rpc.Polling;
 using Skep.Rpc.Server;
@@ -15,6 +16,7 @@ namespace Skep.Security;
 /// node has none yet. If the client presents one, it must be of this cluster, or the handshake fails, as with stock managers.
 /// </summary>
 /// <param name="isLockedOut">Whether a node was removed. Its connections get the limits of a stranger.</param>
+[SupportedOSPlatform("linux")]
 public sealed class ClusterPort(ManagerCertificate certificate, ClusterTrust trust, Func<NodeIdentity, bool> isLockedOut, RefusalLog refusals, ILogger<ClusterPort> logger)
 {
     /// <summary>Two for each thread of <see cref="Pollers.Door"/>: the one that it works on, and the next.</summary>

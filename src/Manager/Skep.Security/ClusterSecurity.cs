@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Leader.Nodes;
 using Skep.Rpc.Server;
 using Skep.Security.Managers;
@@ -7,6 +8,7 @@ using Task = System.Threading.Tasks.Task;
 namespace Skep.Security;
 
 /// <summary>The security of the cluster port: the check of connections, the check of calls, and the services that issue certificates.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class ClusterSecurity(IManager manager, ManagerCertificate certificate, Func<ulong, bool> isRaftMember, TimeProvider time, ILoggerFactory loggers) : IDisposable
 {
     /// <summary>The messages hold a signing request, a token and little else.</summary>

@@ -40,7 +40,7 @@ public static class DurableFile
 
     private static class NativeMethods
     {
-        public const int ReadOnlyCloseOnExec = 0x80000; // O_RDONLY | O_CLOEXEC
+        public static readonly int ReadOnlyCloseOnExec = OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000; // O_RDONLY | O_CLOEXEC
 
         [DllImport("libc", EntryPoint = "open", SetLastError = true)]
         public static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);

@@ -4,5 +4,13 @@ namespace Skep.Storage;
 /// <param name="Credentials">The credentials of the manager that saved the cluster; null when they are not needed.</param>
 public sealed record SavedCluster(StateStore Store, ManagerCredentials? Credentials) : IDisposable
 {
+    /// <summary>Sets a label of the cluster, which then holds from the restored manager's first moment.</summary>
+    public void SetLabel(string name, string value, DateTimeOffset now)
+    {
+        var cluster = Store.Read(state => state.Cluster)!.Clone();
+        cluster.Spec.Annotations.Labels[name] = value;
+        Store.Apply(new() { Format = 1, Time = SwarmTime.ToLog(now), Mutations = { new Mutation { PutCluster = new() { Cluster = cluster } } } });
+    }
+
     public void Dispose() => Store.Dispose();
 }

@@ -13,22 +13,27 @@ internal static class BackupCommand
 
     public static Command Create(Option<string?> host)
     {
-        var file = new Argument<string>("FILE")
+        var file = new Argument<string?>("FILE")
         {
             Description = "File to write (mode 0600). An existing file is replaced only by a complete backup",
+            Arity = ArgumentArity.ZeroOrOne,
         };
         var json = CommonOptions.Json();
         var command = new Command("backup", """
-            Back up the cluster state to a file. The backup has services, nodes, secrets, configs, the root CA and
-            tokens, but no volume data (see 'skep volume backup'). Keep it secret: it contains the cluster's keys.
-            With autolock, it is encrypted with the unlock key.
+            Back up the cluster state. The backup has services, nodes, secrets, configs, the root CA and tokens, but no
+            volume data (see 'skep volume backup'). Without FILE, it goes to the backup storage with the images in use,
+            as the scheduler's backups do. Keep a file secret: it contains the cluster's keys. With autolock, it is
+            encrypted with the unlock key.
 
             Examples:
+              skep cluster backup
               skep cluster backup /var/backups/swarm.skep
               skep -H tcp://192.0.2.10:2376 cluster backup swarm.skep --json
               skep cluster backup verify /var/backups/swarm.skep
             """) { file, json };
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() => RunAsync(arguments.GetValue(host), arguments.GetRequiredValue(file), arguments.GetValue(json), cancellation), BackupReport.IsDamage));
+        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() => arguments.GetValue(file) is { } path
+            ? RunAsync(arguments.GetValue(host), path, arguments.GetValue(json), cancellation)
+            : Recovery.StorageCommands.BackUpAsync(arguments.GetValue(host), arguments.GetValue(json), cancellation), BackupReport.IsDamage));
         command.Subcommands.Add(CreateVerify());
         return command;
     }

@@ -56,6 +56,7 @@ internal static class RestoreCommand
         {
             Description = "IP[:PORT] to listen on (default: 0.0.0.0 and the advertised port)",
         };
+        var recovery = new Option<string?>("--recovery") { Description = "Pause automation and backups, for skep cluster recover", Hidden = true };
         var json = CommonOptions.Json();
         var command = new Command("restore", $"""
             Restore a cluster from a backup or a manager's data directory. This works offline, and creates a single
@@ -69,13 +70,14 @@ internal static class RestoreCommand
               skep cluster restore swarm.skep --data-dir /var/lib/skep --advertise-addr 192.0.2.20
               skep cluster restore --from-data-dir /mnt/old-disk/var/lib/skep --data-dir /var/lib/skep
               skep cluster restore --from-swarm-dir /mnt/old-disk/var/lib/docker/swarm --list
-            """) { file, cold, stock, list, target, advertise, listen, json };
+            """) { file, cold, stock, list, target, advertise, listen, recovery, json };
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(() =>
         {
             var source = new Source(arguments.GetValue(file), arguments.GetValue(cold), arguments.GetValue(stock));
             return arguments.GetValue(list)
                 ? List(source, arguments.GetValue(json))
-                : Run(source, arguments.GetValue(target), arguments.GetValue(advertise), arguments.GetValue(listen), arguments.GetValue(json), cancellation);
+                : Run(source, arguments.GetValue(target), arguments.GetValue(advertise), arguments.GetValue(listen),
+                    arguments.GetValue(recovery), arguments.GetValue(json), cancellation);
         }, BackupReport.IsDamage));
         return command;
     }
@@ -88,7 +90,8 @@ internal static class RestoreCommand
         return Task.CompletedTask;
     }
 
-    private static async Task Run(Source source, string? dataDirectory, string? advertise, string? listen, bool asJson, CancellationToken cancellation)
+    private static async Task Run(
+        Source source, string? dataDirectory, string? advertise, string? listen, string? recovery, bool asJson, CancellationToken cancellation)
     {
         if (new[] { source.File, source.DataDirectory, source.SwarmDirectory }.Count(given => given is not null) != 1)
             throw new CommandException("specify one of: a backup FILE, --from-data-dir DIR, --from-swarm-dir DIR");
@@ -106,6 +109,11 @@ internal static class RestoreCommand
                 throw new CommandException("--advertise-addr must be an address that other hosts can reach");
             var any = advertised.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any;
             var listening = listen is null ? new IPEndPoint(any, advertised.Port) : Parse(listen, "--listen-addr", advertised.Port);
+            if (recovery is not null)
+            {
+                saved.SetLabel(Wire.AutomationLabels.Paused, "true", TimeProvider.System.GetUtcNow());
+                saved.SetLabel(Docker.VolumeLabels.Recovery, recovery, TimeProvider.System.GetUtcNow());
+            }
             var made = LoneCluster.Restore(saved, target, listening.ToString(), advertised.ToString(), TimeProvider.System.GetUtcNow(), NullLogger.Instance);
             var isTakenUp = await IsTakenUpAsync(saved.Store.Read(state => state.Cluster!.Id), cancellation);
             Print(saved.Store, made, target, isTakenUp, asJson);

@@ -11,6 +11,7 @@ using Skep.Cli.Machines;
 using Skep.Cli.Monitoring;
 using Skep.Cli.Namespaces;
 using Skep.Cli.Projects;
+using Skep.Cli.Recovery;
 using Skep.Cli.Top;
 using Skep.Cli.Volumes;
 using Skep.Lab;
@@ -50,12 +51,13 @@ internal static class SkepCommand
                 StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),
                 DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),
             ("Cluster", [
-                UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(), Cluster(host),
-                NodeCommand.Create(host), Machine(), Access.AccessCommand.Create(host), NamespaceCommand.Create(host)]),
+                UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(host), Cluster(host),
+                NodeCommand.Create(host), Machine(), Access.AccessCommand.Create(host), NamespaceCommand.Create(host),
+                UninstallCommand.Create(host)]),
             ("Add-ons", [
                 EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host),
                 MonitorCommand.Create(host)]),
-            ("Experiments", [LabCommand.Create()]),
+            ("Experiments", [OperatingSystem.IsLinux() ? LabCommand.Create() : LinuxOnly.Command("lab")]),
         ];
         foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()).Append(ExecAgentCommand.Create()))
             root.Subcommands.Add(command);
@@ -76,19 +78,25 @@ internal static class SkepCommand
         ScaleCommand.Create(host), StatsCommand.Create(host), CopyCommand.Create(host), PortForwardCommand.Create(host),
     };
 
-    private static Command Cluster(Option<string?> host) => new("cluster", """
-        Back up, restore, migrate and rebalance the cluster.
-
-        Examples:
-          skep cluster backup /var/backups/swarm.skep
-          skep cluster rebalance --dry-run
-        """)
+    private static Command Cluster(Option<string?> host)
     {
-        NameCommand.Create(host), BackupCommand.Create(host), RestoreCommand.Create(),
-        ExchangeCommands.Adopt(host), ExchangeCommands.Return(host),
-        RebalanceCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host),
-        NetworksCommand.Create(host), PlanCommand.Create(),
-    };
+        var command = new Command("cluster", """
+            Back up, restore, migrate and rebalance the cluster.
+
+            Examples:
+              skep cluster backup /var/backups/swarm.skep
+              skep cluster rebalance --dry-run
+            """)
+        {
+            NameCommand.Create(host), BackupCommand.Create(host), RestoreCommand.Create(), RecoverCommand.Create(host),
+            ExchangeCommands.Adopt(host), ExchangeCommands.Return(host),
+            RebalanceCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host),
+            NetworksCommand.Create(host), OperatingSystem.IsLinux() ? PlanCommand.Create() : LinuxOnly.Command("plan"),
+        };
+        foreach (var hidden in StorageCommands.CreateHidden(host))
+            command.Add(hidden);
+        return command;
+    }
 
     private static Command Machine() => new("machine", """
         Create and manage machines at a cloud provider. The commands act on the cluster whose template is selected.

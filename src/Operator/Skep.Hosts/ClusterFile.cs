@@ -14,7 +14,7 @@ public static partial class ClusterFile
 
     private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost",
-        "wireguard", "firewall", "allow", "encrypt-overlays", "private-network", "managers", "workers", "machines", "namespaces", "hosts"];
+        "wireguard", "firewall", "allow", "encrypt-overlays", "private-network", "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels"];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
@@ -62,6 +62,7 @@ public static partial class ClusterFile
             Tls = OneOf("tls", "none", "managers", "all") switch { "managers" => TlsPlaces.Managers, "all" => TlsPlaces.All, _ => TlsPlaces.None },
             RemovesTls = Text("tls") == "none",
             MachineTag = Text("machines"),
+            Addons = AddonsOf(root.GetValueOrDefault("addons"), reader),
             Groups = [.. Groups("managers", HostRole.Manager), .. Groups("workers", HostRole.Worker)],
             Hosts = root.GetValueOrDefault("hosts") is { } hosts ? [.. reader.List(hosts).SelectMany(host => HostsOf(host, reader))] : [],
         };
@@ -171,6 +172,23 @@ public static partial class ClusterFile
 
     /// <summary>Removes one of the values at the top.</summary>
     public static string Unset(string text, string key) => string.Join('\n', text.Split('\n').Where(line => !line.StartsWith(key + ":", StringComparison.Ordinal)));
+
+    /// <summary>Removes keys at the top, each with the lines of its value.</summary>
+    public static string Without(string text, params string[] keys)
+    {
+        var lines = text.Split('\n').ToList();
+        var entries = keys.Select(key => Find(text, key)).Where(entry => entry.Key is not null).OrderByDescending(entry => entry.Key!.Start.Line);
+        foreach (var (key, value) in entries)
+        {
+            var first = (int)key!.Start.Line - 1;
+            var last = value is YamlScalarNode { Value: null or "" } ? first : Math.Max(first, LastLine(value!) - 1);
+            // The bracket that ends a value may have a line of its own.
+            while (last + 1 < lines.Count && lines[last + 1].TrimStart() is [']' or '}', ..])
+                last++;
+            lines.RemoveRange(first, Math.Min(last, lines.Count - 1) - first + 1);
+        }
+        return string.Join('\n', lines);
+    }
 
     private static (YamlNode? Key, YamlNode? Value) Find(string text, string key)
     {

@@ -36,9 +36,11 @@ public static class ClusterPlan
             return stopped;
         var present = spec.Hosts.Where(host => seen.Hosts.ContainsKey(host.Target) && scope?.Contains(host.Target) != false).ToList();
         var changes = present.SelectMany(host => OfHost(spec, host, seen.Hosts[host.Target], seen)).ToList();
-        if (seen.ClusterId is null)
+        if (seen.ClusterId is null && !spec.OnlyInstalls)
             changes.AddRange(FirstManager(spec, seen));
         changes.AddRange(NetworkPlan.Changes(spec, seen, scope));
+        if (spec.OnlyInstalls)
+            return [.. changes.OrderBy(change => change.Phase)];
         changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
         changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
         CheckAccessIsKept(spec, seen, changes);
@@ -165,6 +167,9 @@ public static class ClusterPlan
             yield return new HostChange.InstallEngine(host, spec.EngineVersion);
         else if (facts.EngineVersion == "stopped")
             yield return new HostChange.StartEngine(host);
+        // The restart must disturb nobody. Other hosts get advice from skep doctor.
+        else if (facts is { HasUnboundedLogs: true, HasLogFlags: false, HasContainers: false, Engine.State: "inactive" })
+            yield return new HostChange.RotateLogs(host);
         else if (seen.NodeOf(host.Target) is null && EngineTls(spec, host, facts, node: null) is { } tls)
             yield return tls;
         var neighbours = NeighboursFor(spec.Size);
@@ -245,6 +250,7 @@ public static class ClusterPlan
         var labels = host.Labels.Select(label => KeyValuePair.Create(label.Key, (string?)label.Value))
             .Concat([KeyValuePair.Create(NodeFacts.HostLabel, (string?)host.Target.ToString()), KeyValuePair.Create(NodeFacts.DrainedLabel, drained)])
             .Append(KeyValuePair.Create(SpareManagers.MaintenanceLabel, (string?)null))
+            .Concat(node.IsNew && !host.Labels.ContainsKey(DockerLabels.PruneImages) ? [KeyValuePair.Create(DockerLabels.PruneImages, (string?)"true")] : [])
             .Concat(host.Machine is { } machine ? [KeyValuePair.Create(NodeFacts.MachineLabel, (string?)machine)] : [])
             .Concat(!host.Labels.ContainsKey(DockerLabels.Namespace) && spec.Namespaces.Any(space => space.Name == node.Labels.GetValueOrDefault(DockerLabels.Namespace)) ? [KeyValuePair.Create(DockerLabels.Namespace, (string?)null)] : [])
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();

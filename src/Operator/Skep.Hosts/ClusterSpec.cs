@@ -54,6 +54,9 @@ public sealed record ClusterSpec
     /// <summary>Whether the run is one of skep access, which leaves all else as it is.</summary>
     public bool ChangesOnlyAccess { get; init; }
 
+    /// <summary>Whether the run installs all that the hosts need, and forms no cluster.</summary>
+    public bool OnlyInstalls { get; init; }
+
     /// <summary>The subnet of the WireGuard mesh; null for none.</summary>
     public System.Net.IPNetwork? Mesh { get; init; }
 
@@ -75,6 +78,8 @@ public sealed record ClusterSpec
     public SystemImage? SystemImage { get; init; }
 
     public IReadOnlyList<Types.NamespaceSpec> Namespaces { get; init; } = [];
+
+    public IReadOnlyList<Addons.AddonSpec> Addons { get; init; } = [];
 
     public IReadOnlyList<HostSpec> Hosts { get; init; } = [];
 

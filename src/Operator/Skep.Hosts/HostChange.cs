@@ -62,6 +62,11 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public override string Text => "start Docker Engine, which is not responding";
     }
 
+    public sealed record RotateLogs(HostSpec Host) : HostChange(Phase.Engine, Host)
+    {
+        public override string Text => "enable log rotation";
+    }
+
     public sealed record RaiseNeighbourLimit(HostSpec Host, int Limit) : HostChange(Phase.Engine, Host)
     {
         public override string Text =>
@@ -141,6 +146,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public bool Moves => Labels.ContainsKey(DockerLabels.Namespace);
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
+            .Where(label => label.Key != DockerLabels.PruneImages || Host.Labels.ContainsKey(label.Key))
             .Select(label => label.Key switch
             {
                 SpareManagers.MaintenanceLabel => "end the interrupted maintenance",

@@ -21,6 +21,10 @@ public sealed record HostFacts
         if command -v dockerd >/dev/null; then
             echo "engine=$(timeout 10 docker -H unix://$engine version --format '{{.Server.Version}}' 2>/dev/null | grep . || echo stopped)"
             echo "member=$(swarm $engine)"
+            flags=/proc/$(pidof dockerd | cut -d' ' -f1)/cmdline
+            [ ! -d /run/systemd/system ] || grep -qs max-size /etc/docker/daemon.json "$flags" ||
+                echo "logs=$(timeout 10 docker -H unix://$engine info --format '{{.LoggingDriver}} {{.ContainersRunning}}' 2>/dev/null)"
+            ! grep -qs -e --log-opt "$flags" || echo log-flags=true
         fi
         if command -v skepd >/dev/null; then
             echo "skepd=$(skepd --version | cut -d' ' -f3)"
@@ -95,6 +99,15 @@ public sealed record HostFacts
 
     public bool LacksIptables { get; init; }
 
+    /// <summary>Whether the engine writes container logs to files that it never rotates.</summary>
+    public bool HasUnboundedLogs { get; init; }
+
+    /// <summary>Whether dockerd has log options as flags. It then refuses any in daemon.json.</summary>
+    public bool HasLogFlags { get; init; }
+
+    /// <summary>Whether containers run. It is known only with <see cref="HasUnboundedLogs"/>.</summary>
+    public bool HasContainers { get; init; }
+
     /// <summary>Whether skepd's settings name the certificates of <see cref="SkepdTls"/>.</summary>
     public bool SkepdServesTls { get; init; }
 
@@ -125,6 +138,9 @@ public sealed record HostFacts
             SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
             Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
             Routes = Value("routes")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],
+            HasUnboundedLogs = Value("logs")?.Split(' ') is ["json-file", _],
+            HasLogFlags = Value("log-flags") is not null,
+            HasContainers = Value("logs")?.Split(' ') is [_, not "0"],
             LacksIptables = Value("iptables") == "none",
             NeighbourLimit = int.TryParse(Value("neighbours"), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) ? limit : null,
         };

@@ -11,7 +11,7 @@ namespace Skep.Hosts;
 /// <summary>Makes single changes on hosts. Each of them may be cut off at any moment and be made again.</summary>
 internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? packages)
 {
-    private const int ClusterPort = 2377;
+    public const int ClusterPort = 2377;
 
     /// <summary>Null as long as there is no cluster.</summary>
     public NodeDrain? Drain { get; init; }
@@ -48,6 +48,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         HostChange.Stuck stuck => throw new CommandException(stuck.Reason),
         HostChange.InstallEngine install => RunAsync(change, HostScripts.InstallEngine, [install.Version ?? ""], cancellation),
         HostChange.StartEngine => RunAsync(change, HostScripts.StartEngine, [], cancellation),
+        HostChange.RotateLogs => RotateLogsAsync(change, cancellation),
         HostChange.RaiseNeighbourLimit raise => RunAsync(change, HostScripts.RaiseNeighbourLimit, [raise.Limit.ToString(CultureInfo.InvariantCulture)], cancellation),
         HostChange.InstallWireGuard => RunAsync(change, MeshScripts.Install, [], cancellation),
         HostChange.SetPeers { Mesh: var mesh } peers => SendAsync(change, MeshScripts.SetPeers,
@@ -112,24 +113,15 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     private async Task ChangeEngineTlsAsync(HostChange.ChangeEngineTls change, HostFacts facts, ManagerLink? managers, CancellationToken cancellation)
     {
         var host = change.Host.Target;
-        var settings = EngineSettings(await ssh.RunAsync(host, "cat /etc/docker/daemon.json 2>/dev/null || true", cancellation: cancellation), change.IsServed);
+        var settings = EngineSettings(await ssh.RunAsync(host, EngineFile.Read, cancellation: cancellation), change.IsServed);
         await using var files = change.IsServed ? spec.Access!.FilesFor(NamesOf(change.Host, facts), CaFile.Admins, facts.EngineTls, ("daemon.json", settings)) : new MemoryStream(Encoding.UTF8.GetBytes(settings));
         Task RestartAsync() => ssh.RunAsync(host, change.IsServed ? HostScripts.ServeEngine : HostScripts.HideEngine, input: files, cancellation: cancellation);
         await (change.Node is null ? RestartAsync() : RestartEngineAsync(change.Node, managers!, RestartAsync, cancellation));
     }
 
     /// <summary>The engine's own settings file with the keys for TLS, or without them.</summary>
-    internal static string EngineSettings(string present, bool isServed)
+    internal static string EngineSettings(string present, bool isServed) => EngineFile.Edit(present, settings =>
     {
-        JsonObject settings;
-        try
-        {
-            settings = string.IsNullOrWhiteSpace(present) ? [] : JsonNode.Parse(present)!.AsObject();
-        }
-        catch (Exception e) when (e is System.Text.Json.JsonException or InvalidOperationException)
-        {
-            throw new CommandException($"its /etc/docker/daemon.json is invalid: {e.Message}");
-        }
         foreach (var (key, value) in ((string, JsonNode)[])[("tlsverify", true), ("tlscacert", "/etc/docker/tls/people.pem"), ("tlscert", "/etc/docker/tls/cert.pem"), ("tlskey", "/etc/docker/tls/key.pem")])
         {
             if (isServed)
@@ -137,7 +129,12 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
             else
                 settings.Remove(key);
         }
-        return settings.ToJsonString(new System.Text.Json.JsonSerializerOptions { WriteIndented = true }) + "\n";
+    });
+
+    private async Task RotateLogsAsync(HostChange change, CancellationToken cancellation)
+    {
+        var present = await RunAsync(change, EngineFile.Read, [], cancellation);
+        await SendAsync(change, EngineLogs.Script, [], EngineFile.Edit(present, EngineLogs.AddTo), cancellation);
     }
 
     private static IEnumerable<string> NamesOf(HostSpec host, HostFacts facts) =>

@@ -102,7 +102,8 @@ public sealed class PackageFolder
     }
 
     private static bool IsArchive(string file) =>
-        file.StartsWith("skep-", StringComparison.Ordinal) && file.EndsWith(".tar.gz", StringComparison.Ordinal);
+        file.StartsWith("skep-", StringComparison.Ordinal) && file.Contains("-linux-", StringComparison.Ordinal)
+        && file.EndsWith(".tar.gz", StringComparison.Ordinal);
 
     private static UstarTarEntry Entry(string name, byte[] content) =>
         new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) };

@@ -12,6 +12,9 @@ public static class DockerLabels
     /// <summary>Skep's own, on a node: where ssh reaches it.</summary>
     public const string Host = "skep.host";
 
+    /// <summary>Skep's own, "true" on a node from which Skep removes the old images that it has deployed.</summary>
+    public const string PruneImages = "skep.prune-images";
+
     /// <summary>The constraint that keeps a service of the whole cluster on the own nodes of one namespace.</summary>
     public static string OnNodesOf(string space) => $"node.labels.{Namespace}=={space}";
 

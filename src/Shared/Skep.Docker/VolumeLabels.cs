@@ -79,6 +79,20 @@ public static class VolumeLabels
     /// <summary>Begins the names of the jobs that ask the nodes for a volume. Their tasks are rejected on purpose.</summary>
     public const string ProbePrefix = $"{Stack}_probe-";
 
+    /// <summary>The secret with the key to all backups. Its labels say when the cluster itself was saved.</summary>
+    public const string KeySecret = $"{Stack}_backup-key";
+
+    /// <summary>
+    /// Of a recovered cluster: <see cref="Drill"/>, or "unfinished" until it has its data. It must not write to the
+    /// storage, where it would pass for the original.
+    /// </summary>
+    public const string Recovery = "skep.recovery";
+
+    public const string Drill = "drill";
+
+    /// <summary>The repository with the cluster's state and images.</summary>
+    public const string ClusterRepository = $"{Stack}_cluster";
+
     /// <summary>The service that makes backups, and what starts it.</summary>
     public const string Scheduler = $"{Stack}_scheduler";
     public const string UpCommand = "skep volume enable-backups --to STORAGE --key-file FILE";

@@ -69,6 +69,11 @@ public sealed record BackupState(string Volume, string Repository)
         BackupFailure? FailureOf(string label) => Text(label).Split(' ', 2) is [var time, var reason] && TimeOf(time) is { } at ? new(at, reason) : null;
     }
 
+    /// <summary>That of the cluster's own backup.</summary>
+    /// <param name="labels">Those of <see cref="VolumeLabels.KeySecret"/>.</param>
+    public static BackupState OfCluster(IReadOnlyDictionary<string, string>? labels) =>
+        Of(new Dictionary<string, string>(labels ?? new Dictionary<string, string>()) { [VolumeLabels.Backup] = VolumeLabels.ClusterRepository })!;
+
     /// <param name="secrets">The labels of each secret.</param>
     public static IReadOnlyDictionary<string, BackupState> ByVolume(IEnumerable<IReadOnlyDictionary<string, string>?> secrets) =>
         secrets.Select(Of).OfType<BackupState>().DistinctBy(state => state.Volume).ToDictionary(state => state.Volume);

@@ -26,6 +26,20 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void Log_rotation_restarts_only_an_engine_that_nobody_uses()
+    {
+        var spec = Spec("m1", "m2", "m3", "w1");
+        var idle = Bare with { EngineVersion = "26.1.5", Engine = SwarmPart.None with { State = "inactive" }, HasUnboundedLogs = true };
+        var changes = ClusterPlan.Changes(spec, Seen(spec, host => idle with { HasContainers = host.Host != "w1" }));
+        Assert.Equal("w1", Assert.Single(changes.OfType<HostChange.RotateLogs>()).Host.Target.Host);
+        var running = Cluster(spec);
+        Assert.Empty(ClusterPlan.Changes(spec, running with
+        {
+            Hosts = running.Hosts.ToDictionary(host => host.Key, host => host.Value with { HasUnboundedLogs = true }),
+        }));
+    }
+
+    [Fact]
     public void A_cluster_that_is_as_wanted_needs_no_change()
     {
         var spec = Spec("m1", "m2", "m3", "w1", "w2");

@@ -44,6 +44,10 @@ public sealed class ClusterSchemaTests
     [InlineData("hosts: [{role: manager}]", false)]
     [InlineData("hosts: [{ssh: b, rolle: manager}]", false)]
     [InlineData("hosts: a", false)]
+    [InlineData("addons: {registry: true, edge: {email: a@b.test, constraint: [a==b]}, monitor: false}", true)]
+    [InlineData("addons: {registry: false}", false)]
+    [InlineData("addons: {edge: maybe}", false)]
+    [InlineData("addons: {proxy: true}", false)]
     [InlineData("workres: 1", false)]
     public void The_schema_and_the_reader_agree(string text, bool isValid)
     {

@@ -61,6 +61,11 @@ public sealed class DoctorTests
         ["an engine without routes"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "28.2.2" }), "w1", "overlay networks have no routes", "another version"),
         ["an engine that cannot reach itself"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "29.8.0" }), "w1", "their own host's address", "another version"),
         ["published ports over IPv6"] = (seen => Cluster(Node(seen, "w1", node => node with { Address = "fd00::7" }), cluster => cluster with { Services = [cluster.Services[0] with { IsPublished = true }] }), "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
+        ["logs without rotation"] = (seen => Host(seen, "w1", host => host with { Facts = host.Facts with { HasUnboundedLogs = true } }), "w1", "not rotated", "daemon.json"),
+        ["log options as flags"] = (seen => Host(seen, "w1", host => host with { Facts = host.Facts with { HasUnboundedLogs = true, HasLogFlags = true } }),
+            "w1", "not rotated", "--log-opt max-size"),
+        ["an old skepd"] = (seen => seen with { Hosts = [.. seen.Hosts.Select(host => host with { Facts = host.Facts with { SkepVersion = "0.2.0" } })] },
+            "managers", "skepd 0.2.0", "skep upgrade"),
         ["two versions of skepd"] = (seen => Host(seen, "m2", host => host with { Facts = host.Facts with { SkepVersion = "0.2.0" } }), "managers", "m2 0.2.0", "skep apply"),
         ["a service that fails"] = (seen => Tasks(seen, [.. Enumerable.Repeat(Task("web", "w1") with { State = "failed", Error = "exit 1" }, 3)]), "web", "exit 1", "docker service logs web"),
         ["a task without a node"] = (seen => Tasks(seen, Task("web", "") with { State = "pending", Error = "no suitable node" }), "web", "no suitable node", "add nodes"),
@@ -169,7 +174,7 @@ public sealed class DoctorTests
         string[] names = ["m1", "m2", "m3", "w1", "w2", "w3"];
         var hosts = names.Select(name => new SeenHost(
             new HostSpec(SshTarget.Parse(name), name[0] == 'm' ? HostRole.Manager : HostRole.Worker),
-            new HostFacts { Hostname = name, EngineVersion = "28.5.2", SkepVersion = name[0] == 'm' ? "0.1.0" : null, Engine = new SwarmPart("active", name, false, ""), Skepd = new SwarmPart("active", name, name[0] == 'm', ""), Addresses = [$"10.0.0.{name[1]}"] },
+            new HostFacts { Hostname = name, EngineVersion = "28.5.2", SkepVersion = name[0] == 'm' ? Skep.Stacks.SystemImage.Version : null, Engine = new SwarmPart("active", name, false, ""), Skepd = new SwarmPart("active", name, name[0] == 'm', ""), Addresses = [$"10.0.0.{name[1]}"] },
             new HostSigns
             {
                 Advertised = $"10.0.0.{name[1]}",

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text;
 using Skep.Client;
 using Skep.Images;
+using Skep.Images.Archiving;
 using Skep.Planning;
 using Skep.Planning.Releases;
 using Xunit;
@@ -68,6 +69,32 @@ public sealed class StoreTests : IAsyncLifetime
         using var rest = new HttpRequestMessage(HttpMethod.Get, $"/v2/web/blobs/{Manifest.DigestOf("some layer"u8)}") { Headers = { Range = new RangeHeaderValue(5, null) } };
         using var part = await engine.SendAsync(rest, Cancellation);
         Assert.Equal((HttpStatusCode.PartialContent, "layer"), (part.StatusCode, await part.Content.ReadAsStringAsync(Cancellation)));
+    }
+
+    [Fact]
+    public async Task An_archive_gives_a_new_registry_its_images_unless_it_is_cut_off_or_damaged()
+    {
+        using var client = Client();
+        await PushAsync(client, "shop/web", "1", SampleArchive.Docker("shared", "a"));
+        await PushAsync(client, "shop/web", "2", SampleArchive.Docker("shared", "b"));
+        var images = await client.ListAsync(Cancellation);
+        using var written = new MemoryStream();
+        await RegistryArchive.WriteAsync(client, images, written, Cancellation);
+        var (archive, folder) = (written.ToArray(), Path.Combine(_folder.FullName, "1"));
+
+        var damaged = archive.ToArray();
+        damaged[512] ^= 1;
+        await Assert.ThrowsAsync<InvalidDataException>(() => RegistryArchive.UnpackAsync(new MemoryStream(damaged), folder, Cancellation));
+        byte[] cut = [.. archive[..(archive.AsSpan().IndexOf("images.json"u8))], .. new byte[1024]];
+        await Assert.ThrowsAsync<InvalidDataException>(() => RegistryArchive.UnpackAsync(new MemoryStream(cut), folder, Cancellation));
+        await RegistryArchive.UnpackAsync(new MemoryStream(archive), folder, Cancellation);
+
+        Start(1, startsFromCopy: true);
+        using var restored = Client(1);
+        Assert.Equal(images, await restored.ListAsync(Cancellation));
+        using var again = new MemoryStream();
+        await RegistryArchive.WriteAsync(restored, images, again, Cancellation);
+        Assert.Equal(archive, again.ToArray());
     }
 
     [Fact]

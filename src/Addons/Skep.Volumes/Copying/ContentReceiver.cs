@@ -1,9 +1,11 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Skep.Volumes.Copying;
 
 /// <summary>Gets the contents that one pass needs. See <see cref="ContentSender"/>.</summary>
 /// <param name="progress">Is told how many more bytes are done, on two threads.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class ContentReceiver(
     TargetFiles target, long seed, BinaryReader input, BinaryWriter output, Action<long> progress)
 {

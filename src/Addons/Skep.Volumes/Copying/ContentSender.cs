@@ -1,9 +1,11 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
 
 /// <summary>Answers the requests of one pass for digests and contents. See <see cref="ContentReceiver"/>.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed class ContentSender(SourceListing listing, Blocks blocks, BinaryReader input, BinaryWriter output)
 {
     public void SendDigests()

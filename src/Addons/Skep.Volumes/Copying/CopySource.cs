@@ -1,7 +1,10 @@
+using System.Runtime.Versioning;
+
 namespace Skep.Volumes.Copying;
 
 /// <summary>The side with the data, which it only reads. See <see cref="CopyMessage"/> for the protocol.</summary>
 /// <param name="folders">The directory of each volume, as <see cref="Files.OpenFolder.At"/> takes it.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class CopySource(IReadOnlyDictionary<string, string> folders, BinaryReader input, BinaryWriter output)
 {
     private SourceListing.History? _history;

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 
 namespace Skep.Volumes.Copying;
@@ -16,6 +17,7 @@ public sealed record PassResult(long Files, long Size, long Sent);
 /// The directory of each volume, as <see cref="Files.OpenFolder.At"/> takes it. What is only in it is removed. Between
 /// passes, nothing else may change it.
 /// </param>
+[SupportedOSPlatform("linux")]
 internal sealed class CopyTarget(IReadOnlyDictionary<string, string> folders, BinaryReader input, BinaryWriter output)
 {
     private readonly long _seed = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));

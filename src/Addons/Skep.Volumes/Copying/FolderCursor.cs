@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
@@ -7,6 +8,7 @@ namespace Skep.Volumes.Copying;
 /// its parents open, because files are visited in the order of the listing.
 /// </summary>
 /// <param name="folders">The directory of each volume.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class FolderCursor(IReadOnlyDictionary<string, string> folders) : IDisposable
 {
     private readonly Stack<(string Path, OpenFolder Folder)> _open = [];

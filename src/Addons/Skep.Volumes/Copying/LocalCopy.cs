@@ -1,9 +1,11 @@
 using System.IO.Pipes;
+using System.Runtime.Versioning;
 
 namespace Skep.Volumes.Copying;
 
 /// <summary>A copy on the same node. Both sides are in this process.</summary>
 /// <remarks>Closing the end of a pipe waits for a thread that is blocked on it, so each side closes its own ends.</remarks>
+[SupportedOSPlatform("linux")]
 internal sealed class LocalCopy : IDisposable
 {
     private const int BufferSize = 1 << 20;

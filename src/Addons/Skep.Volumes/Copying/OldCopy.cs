@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
@@ -7,6 +8,7 @@ namespace Skep.Volumes.Copying;
 /// files that are still the same, and has only a <see cref="Patch"/> for large ones that have changed a little.
 /// </summary>
 /// <remarks>The source may be lost during a move, so only the merge changes the old copy.</remarks>
+[SupportedOSPlatform("linux")]
 internal sealed class OldCopy
 {
     private readonly Dictionary<(string Folder, string Name), Patch> _patches = [];

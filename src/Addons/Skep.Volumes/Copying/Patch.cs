@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
@@ -7,6 +8,7 @@ namespace Skep.Volumes.Copying;
 /// the old copy's file. So a database's changed pages are written, and not its whole files.
 /// </summary>
 /// <param name="oldSize">The new file has everything from the end of the last whole block on.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class Patch(long oldSize)
 {
     private readonly bool[] _isWritten = new bool[oldSize / Blocks.Size];

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
@@ -9,6 +10,7 @@ namespace Skep.Volumes.Copying;
 /// first, because only the first write to a clean mapped page sets the ctime.
 /// </remarks>
 /// <param name="previous">Null for the first pass.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class SourceListing(FolderCursor cursor, BinaryWriter output, SourceListing.History? previous)
 {
     private readonly List<(string Folder, string Name, ulong Inode)> _entries = [];

@@ -1,9 +1,11 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
 
 /// <summary>An open file of the target.</summary>
 /// <param name="patched">Null if it has all of its content itself.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class TargetFile(OpenFile file, (Patch Patch, OpenFile Old)? patched) : IFileContent, IDisposable
 {
     public int Read(Span<byte> buffer, long at) =>

@@ -1,9 +1,11 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
 
 /// <summary>Opens the files of the target, in its new copy and its old one, for one thread.</summary>
 /// <param name="folders">The directory of each volume in the new copy.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class TargetFiles(IReadOnlyDictionary<string, string> folders, OldCopy old) : IDisposable
 {
     public FolderCursor Cursor { get; } = new(folders);

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Copying;
@@ -9,6 +10,7 @@ namespace Skep.Volumes.Copying;
 internal sealed record NeededFile(CopyEntry Entry, long Present, UInt128[]? Hashes, bool IsOld);
 
 /// <summary>Makes the target like the listing of one pass, except for the content of files.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed class TargetTree(TargetFiles target, KnownHashes hashes)
 {
     private readonly FolderCursor _cursor = target.Cursor;

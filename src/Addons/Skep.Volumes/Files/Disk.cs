@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 using static Skep.Volumes.Files.Libc;
 
@@ -11,6 +12,7 @@ namespace Skep.Volumes.Files;
 /// Symlinks are followed in all but the last component of a path. Below a directory that an application can write to,
 /// use <see cref="OpenFolder"/>.
 /// </remarks>
+[SupportedOSPlatform("linux")]
 internal static class Disk
 {
     private static OpenFolder Working => OpenFolder.Working;

@@ -1,9 +1,11 @@
+using System.Runtime.Versioning;
 using static Skep.Volumes.Files.Libc;
 
 namespace Skep.Volumes.Files;
 
 /// <summary>The extended attributes of one file, including its ACLs. A symlink is not followed.</summary>
 /// <param name="shownPath">The path for messages.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class ExtendedAttributes(string path, string shownPath)
 {
     /// <summary>Linux allows no longer value, and no longer list of names.</summary>

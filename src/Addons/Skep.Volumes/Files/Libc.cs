@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 
 namespace Skep.Volumes.Files;
 
 /// <summary>The C library on x64 and arm64. Paths are as in <see cref="Disk"/>.</summary>
 #pragma warning disable IDE1006, CA1707 // These are the names of the C library.
+[SupportedOSPlatform("linux")]
 internal static unsafe partial class Libc
 {
     public const int EPERM = 1;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 using static Skep.Volumes.Files.Libc;
 
@@ -11,6 +12,7 @@ internal interface IFileContent
 }
 
 /// <summary>The content of a file. Unlike .NET's own errors for a bare handle, these name the path.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed class OpenFile(SafeFileHandle handle, string path) : IFileContent, IDisposable
 {
     private const int CopyBufferSize = 1 << 20;

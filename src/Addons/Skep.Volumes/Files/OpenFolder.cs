@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 using static Skep.Volumes.Files.Libc;
 
@@ -12,6 +13,7 @@ namespace Skep.Volumes.Files;
 /// openat2 would need Linux 5.6. Extended attributes and chmod have no such calls on older kernels either, so they go
 /// through /proc/self/fd.
 /// </remarks>
+[SupportedOSPlatform("linux")]
 internal sealed class OpenFolder : IDisposable
 {
     /// <summary>As deep as a path can reach. Each level takes a file descriptor and some stack.</summary>

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Runtime.ExceptionServices;
+using System.Runtime.Versioning;
 
 namespace Skep.Volumes.Files;
 
 /// <summary>The size of some files and folders, and a fingerprint that changes with any of them.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed class TreeSummary
 {
     /// <summary>Directories down to this level are read in parallel.</summary>

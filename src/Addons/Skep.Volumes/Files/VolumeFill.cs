@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Runtime.Versioning;
 
 namespace Skep.Volumes.Files;
 
@@ -7,6 +8,7 @@ namespace Skep.Volumes.Files;
 /// Unpacks a project's files into a volume. One file is renamed into place last, when all others are on the disk, and so
 /// says that the volume is complete.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public static class VolumeFill
 {
     /// <summary>Exists while the volume is being filled, and then becomes its last file.</summary>

@@ -45,6 +45,8 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
         HelperRequest<TReply> request, HelperListener listener, CancellationToken cancellation) =>
         NodeWatch.DuringAsync(context, [node], async stop =>
         {
+            if (request is HelperRequest.OpenRepository { Writes: true } or HelperRequest.Forget)
+                await RefuseDuringRecoveryAsync(stop);
             try
             {
                 return await connection.AskAsync(request, listener, stop);
@@ -71,4 +73,13 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
     }
 
     public ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    private async Task RefuseDuringRecoveryAsync(CancellationToken cancellation)
+    {
+        if ((await context.Api.FindAsync<Types.Swarm>("/swarm", cancellation))?.Spec.Labels?.GetValueOrDefault(VolumeLabels.Recovery) is not { } recovery)
+            return;
+        throw new CommandException(recovery == VolumeLabels.Drill
+            ? "this cluster is a drill's copy, and must not change the real cluster's backups"
+            : "this cluster makes no backups until its recovery is finished. Run the same skep cluster recover again");
+    }
 }

@@ -26,6 +26,7 @@ namespace Skep.Volumes.Helpers;
 [JsonDerivedType(typeof(AddRepository), nameof(AddRepository))]
 [JsonDerivedType(typeof(OpenRepository), nameof(OpenRepository))]
 [JsonDerivedType(typeof(Upload), nameof(Upload))]
+[JsonDerivedType(typeof(UploadOutput), nameof(UploadOutput))]
 [JsonDerivedType(typeof(Measure), nameof(Measure))]
 [JsonDerivedType(typeof(Download), nameof(Download))]
 [JsonDerivedType(typeof(Dump), nameof(Dump))]
@@ -103,6 +104,10 @@ internal abstract record HelperRequest
     /// <param name="Excluded">Folders whose content is left out, each with its volume in front.</param>
     public sealed record Upload(
         string Volume, DateTimeOffset Time, bool IsStaged, SnapshotTags Tags, IReadOnlyList<string> Excluded)
+        : HelperRequest<UploadReport>;
+
+    /// <summary>Backs up what a command of skep prints, as one file. If the command fails, there is no snapshot.</summary>
+    public sealed record UploadOutput(string Volume, DateTimeOffset Time, SnapshotTags Tags, string File, IReadOnlyList<string> Arguments)
         : HelperRequest<UploadReport>;
 
     /// <returns>The bytes of a snapshot that does not state them.</returns>

@@ -1,9 +1,11 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Importing;
 
 /// <summary>A local folder, as it was at one moment.</summary>
 /// <param name="LastChange">The latest change of any file, in nanoseconds since 1970.</param>
+[SupportedOSPlatform("linux")]
 public sealed record ImportFolder(string Path, long Files, long Size, long LastChange)
 {
     /// <summary>The path for <see cref="Disk"/>. The dot makes it follow a link to the folder.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Planning;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
@@ -13,6 +14,7 @@ namespace Skep.Volumes.Importing;
 /// </summary>
 /// <param name="host">The address of the cluster's API; null for docker's own choice.</param>
 /// <param name="replaces">Whether data in the volume may be replaced. It is kept all the same.</param>
+[SupportedOSPlatform("linux")]
 public sealed class VolumeImport(DeployContext context, string? host, bool replaces)
 {
     private const int BufferSize = 256 << 10;

@@ -99,7 +99,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
     internal Task NoteAsync(DockerApi api, CancellationToken cancellation, params (string Label, object? Value)[] notes) =>
         api.UpdateAsync<Types.SecretSpec>($"/secrets/{Id}", spec => Set(spec.Labels ??= [], notes), cancellation);
 
-    private static void Set(Dictionary<string, string> labels, (string Label, object? Value)[] notes)
+    internal static void Set(Dictionary<string, string> labels, (string Label, object? Value)[] notes)
     {
         foreach (var (label, value) in notes)
         {

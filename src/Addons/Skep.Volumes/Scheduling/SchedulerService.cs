@@ -13,7 +13,7 @@ public sealed class SchedulerService(DockerApi api)
     public const string StoragePath = "/run/secrets/backup-storage";
 
     private const string Name = "scheduler";
-    private const string KeyName = $"{VolumeProgram.Stack}_backup-key";
+    private const string KeyName = VolumeLabels.KeySecret;
     private const string StorageName = $"{VolumeProgram.Stack}_backup-storage-";
 
     /// <summary>Of the key's secret: tells whether a key is the same.</summary>
@@ -55,6 +55,10 @@ public sealed class SchedulerService(DockerApi api)
         }
         await MakeSecretAsync(KeyName, key, Fingerprint, Passwords.FingerprintOf(key), cancellation);
     }
+
+    /// <summary>Changes the storage without starting the scheduler.</summary>
+    public Task PutStorageAsync(BackupStorage storage, CancellationToken cancellation) =>
+        MakeSecretAsync(StorageName + Passwords.Make()[..8], storage.Text, VolumeLabels.Repository, storage.Address, cancellation);
 
     private static bool IsKey(Types.Secret secret, string key) => secret.Spec.Labels?.GetValueOrDefault(Fingerprint) == Passwords.FingerprintOf(key);
 

@@ -14,6 +14,8 @@ public sealed class ClusterStorage(BackupStorage storage, string origin, string 
 
     public string Key => key;
 
+    public string Origin => origin;
+
     /// <param name="record">It stays if it was made by hand, or for this storage.</param>
     public BackupLocation LocationOf(string volume, BackupRecord? record) => record?.IsUpToDate(origin) == true
         ? BackupLocation.Of(record)

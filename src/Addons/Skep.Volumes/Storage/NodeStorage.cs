@@ -6,6 +6,7 @@ namespace Skep.Volumes.Storage;
 /// <summary>A node of the cluster as storage: a <see cref="RestServer"/> there, which only helpers reach.</summary>
 public static class NodeStorage
 {
+    public const int Port = 9328;
     public const string KeyPath = "/run/storage-key";
     public const string Folder = "/backups";
 
@@ -45,7 +46,7 @@ public static class NodeStorage
         ArgumentNullException.ThrowIfNull(storage);
         var (plan, key) = await DeployAsync(api, program, node, isDryRun, report, cancellation);
         storage.Settings[BackupStorage.ServerKey] = key;
-        storage.Settings[BackupStorage.Server] = $"{VolumeProgram.Objects(api).FullName(NameOn(node))}:{RestServer.Port}";
+        storage.Settings[BackupStorage.Server] = $"{VolumeProgram.Objects(api).FullName(NameOn(node))}:{Port}";
         return plan;
     }
 

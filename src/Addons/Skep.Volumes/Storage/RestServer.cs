@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -9,10 +10,9 @@ using Skep.Web;
 namespace Skep.Volumes.Storage;
 
 /// <summary>Keeps repositories for restic, by version 2 of its REST protocol. Each opens with its own password, and lies on the disk as restic itself would write it.</summary>
+[SupportedOSPlatform("linux")]
 public sealed partial class RestServer : IAsyncDisposable
 {
-    public const int Port = 9328;
-
     private const int MostConnections = 100;
     private const long LargestFile = 1L << 30;
 

@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using System.Text.Json;
 using Skep.Volumes.Helpers;
 
 namespace Skep.Volumes.Worker;
 
 /// <summary>The program of a helper. It ends with its command's connection, so a killed command leaves nothing running.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class HelperProgram
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);

@@ -1,9 +1,11 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Worker;
 
 /// <summary>The kept copies of a node, each in the folder VOLUME/NAME. A copy gets its name when it is complete.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed class KeptCopies(string root) : IDisposable
 {
     private const string Partial = "partial";

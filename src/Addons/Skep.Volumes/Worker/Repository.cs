@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using Skep.Volumes.Files;
 using Skep.Volumes.Helpers;
@@ -6,6 +7,7 @@ using Skep.Volumes.Saving;
 namespace Skep.Volumes.Worker;
 
 /// <summary>The restic repository of one volume. Each snapshot has one folder, with the volume's name.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed class Repository(string volume, Restic restic)
 {
     private const int DumpBufferSize = 48 << 10;
@@ -57,9 +59,7 @@ internal sealed class Repository(string volume, Restic restic)
         JsonNode? summary = null;
         var result = restic.Try(new(
         [
-            "backup", "--json", "--no-scan", .. s_host,
-            .. (upload.Tags with { Cluster = restic.Cluster }).ToList().Select(tag => $"--tag={tag}"),
-            "--time", upload.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture),
+            .. BackupArguments(upload.Time, upload.Tags), "--no-scan",
             .. excluded.Select(path => $"--exclude={folder}/{path}"),
             "--", volume,
         ])
@@ -74,6 +74,29 @@ internal sealed class Repository(string volume, Restic restic)
             throw Reject(id, SnapshotTags.Incomplete, $"the backup of {volume} is incomplete: {result.Unreadable ?? result.Reason}");
         return new(new(id, upload.Time, upload.Tags) { Size = (long?)summary["total_bytes_processed"] }, (long?)summary["data_added"] ?? 0);
     }
+
+    /// <inheritdoc cref="HelperRequest.UploadOutput"/>
+    public UploadReport Upload(HelperRequest.UploadOutput upload, string program)
+    {
+        JsonNode? summary = null;
+        restic.Run(new([.. BackupArguments(upload.Time, upload.Tags), "--stdin-filename", upload.File, "--stdin-from-command", "--", program, .. upload.Arguments])
+        {
+            Output = output => summary = ReadProgress(output, "bytes_done", (_, _) => { }),
+        });
+        return (string?)summary?["snapshot_id"] is { } id
+            ? new(new(id, upload.Time, upload.Tags) { Size = (long?)summary["total_bytes_processed"] }, (long?)summary["data_added"] ?? 0)
+            : throw new IOException("restic did not say what it backed up");
+    }
+
+    /// <summary>Reads the file of a snapshot that <see cref="HelperRequest.UploadOutput"/> has made.</summary>
+    public void ReadOutput(string snapshot, string file, Action<Stream> read) => restic.Run(new("dump", "--no-lock", snapshot, $"/{file}")
+    {
+        Output = output =>
+        {
+            read(output.BaseStream);
+            output.BaseStream.CopyTo(Stream.Null);
+        },
+    });
 
     public long Measure(string snapshot)
     {
@@ -115,6 +138,13 @@ internal sealed class Repository(string volume, Restic restic)
         if (prunes)
             restic.Run(new("prune"));
     }
+
+    private string[] BackupArguments(DateTimeOffset time, SnapshotTags tags) =>
+    [
+        "backup", "--json", .. s_host,
+        .. (tags with { Cluster = restic.Cluster }).ToList().Select(tag => $"--tag={tag}"),
+        "--time", time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture),
+    ];
 
     private List<Snapshot> Snapshots()
     {

@@ -121,9 +121,10 @@ internal sealed class Restic(string settings, WorkerFolders folders)
             PrepareSsh(folders.Home, key, hosts);
         foreach (var (name, value) in variables)
         {
-            environment[name] = value;
             if (name.StartsWith(BackupStorage.FilePrefix, StringComparison.Ordinal))
                 environment[name[BackupStorage.FilePrefix.Length..]] = WritePrivate($"{folders.Home}/{name}", value);
+            else
+                environment[name] = value;
         }
         environment["RESTIC_CACHE_DIR"] = folders.Cache;
         environment["RESTIC_PROGRESS_FPS"] = "1";

@@ -99,8 +99,8 @@ internal sealed class ResticErrors
         }
         else if (line.StartsWith(Fatal, StringComparison.Ordinal) || line.Contains("already locked", StringComparison.Ordinal))
         {
-            // Advice follows the reason. What ssh has said comes before it.
-            _fatal = _previous?.StartsWith("subprocess ssh:", StringComparison.Ordinal) == true ? $"{_previous} {line}" : line;
+            // Advice follows the reason. What ssh or a command has said comes before it.
+            _fatal = _previous?.StartsWith("subprocess ", StringComparison.Ordinal) == true ? $"{_previous} {line}" : line;
         }
         else
         {

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Files;
 
 namespace Skep.Volumes.Worker;
@@ -6,6 +7,7 @@ namespace Skep.Volumes.Worker;
 /// restic opens files by their paths. An application that swaps a folder for a link meanwhile can make it back up the
 /// helper's secrets. The snapshot shows that, because it has the device of each file.
 /// </summary>
+[SupportedOSPlatform("linux")]
 internal static class SnapshotDevices
 {
     private const string Secrets = "/run/secrets";

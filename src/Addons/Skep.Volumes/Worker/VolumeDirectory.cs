@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
 using Skep.Volumes.Helpers;
@@ -5,6 +6,7 @@ using Skep.Volumes.Helpers;
 namespace Skep.Volumes.Worker;
 
 /// <summary>A volume on this node. Files can be renamed only within a volume, so new data arrives in a folder of it.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed record VolumeDirectory(string Name, string Path)
 {
     private const string DefaultAcl = "system.posix_acl_default";

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.Versioning;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
 using Skep.Volumes.Helpers;
@@ -23,6 +24,7 @@ internal sealed record WorkerFolders(string Volumes, string Scratch, string Stag
 
 /// <summary>Carries out the requests of a command, one at a time.</summary>
 /// <param name="acceptSource">Waits for the sending side of a copy.</param>
+[SupportedOSPlatform("linux")]
 internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listener, Func<Stream> acceptSource) : IDisposable
 {
     private const int BufferSize = 64 << 10;
@@ -66,6 +68,8 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 return RepositoryOf(open.Volume).Open(open.Writes, open.Creates);
             case Upload upload:
                 return RepositoryOf(upload.Volume).Upload(upload.IsStaged ? folders.Staging : folders.Volumes, upload, _progress);
+            case UploadOutput output:
+                return RepositoryOf(output.Volume).Upload(output, Environment.ProcessPath!);
             case Measure measure:
                 return RepositoryOf(measure.Volume).Measure(measure.Snapshot);
             case ReadSecret secret:

@@ -36,9 +36,11 @@ public static class ServiceSpecs
     public static string Image(this ServiceSpec spec) => spec?.TaskTemplate.ContainerSpec?.Image ?? "";
 
     /// <summary>Its image without tag and digest.</summary>
-    public static string Repository(this ServiceSpec spec)
+    public static string Repository(this ServiceSpec spec) => RepositoryOf(spec.Image());
+
+    public static string RepositoryOf(string image)
     {
-        var name = WithoutDigest(spec.Image());
+        var name = WithoutDigest(image);
         return name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
     }
 

@@ -65,7 +65,7 @@ public sealed class DiskFileSystem : IFileSystem
 
     private static class NativeMethods
     {
-        public const int ReadOnlyDirectoryCloseOnExec = 0x80000; // O_RDONLY | O_CLOEXEC
+        public static readonly int ReadOnlyDirectoryCloseOnExec = OperatingSystem.IsMacOS() ? 0x1000000 : 0x80000; // O_RDONLY | O_CLOEXEC
 
         [DllImport("libc", EntryPoint = "open", SetLastError = true)]
         public static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);

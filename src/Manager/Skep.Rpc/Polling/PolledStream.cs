@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using System.Runtime.Versioning;
 
 namespace Skep.Rpc.Polling;
 
@@ -82,6 +83,7 @@ public sealed class PolledStream : Stream
     /// <param name="socket">A new socket. If this fails, the caller must dispose it.</param>
     /// <param name="ownsSocket">Whether the stream disposes the socket.</param>
     /// <exception cref="SocketException">The connection could not be made.</exception>
+    [SupportedOSPlatform("linux")]
     public static async Task<PolledStream> ConnectAsync(
         Socket socket, IPEndPoint to, bool ownsSocket, CancellationToken cancellation, Pollers? pollers = null)
     {

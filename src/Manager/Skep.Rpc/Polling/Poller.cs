@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Skep.Rpc.Polling;
 
@@ -33,6 +34,7 @@ internal sealed partial class Poller
     private int _used;
 
     /// <param name="name">The thread's name in ps and top; up to 15 characters.</param>
+    [SupportedOSPlatform("linux")]
     public Poller(string name)
     {
         _epoll = epoll_create1(CloseOnExec);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using Microsoft.Extensions.Logging;
 using Skep.Rpc.Polling;
 using Skep.Work;
@@ -48,6 +49,7 @@ public sealed class RpcServer(IPEndPoint listen, AdmitPeer admit, MethodTable me
     internal ILogger Logger => logger;
 
     /// <exception cref="IOException">The port is taken, or the address is not this machine's.</exception>
+    [SupportedOSPlatform("linux")]
     public void Start()
     {
         try
@@ -99,6 +101,7 @@ public sealed class RpcServer(IPEndPoint listen, AdmitPeer admit, MethodTable me
 
     internal ValueTask AuthorizeAsync(ServerCall call) => authorize(call);
 
+    [SupportedOSPlatform("linux")]
     private async Task AcceptAsync()
     {
         while (!_stopping.IsCancellationRequested)
@@ -121,6 +124,7 @@ public sealed class RpcServer(IPEndPoint listen, AdmitPeer admit, MethodTable me
         }
     }
 
+    [SupportedOSPlatform("linux")]
     private async Task ServeAsync(Socket socket)
     {
         PolledStream? bytes = null;

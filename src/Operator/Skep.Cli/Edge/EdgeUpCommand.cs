@@ -41,6 +41,8 @@ internal static class EdgeUpCommand
             using var api = DockerApi.Connect(arguments.GetValue(host));
             using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
             var edges = new EdgeStack(api, cluster);
+            if (arguments.GetValue(image) is null)
+                await Hosts.AddonRun.RefuseDowngradeAsync(api, Skep.Hosts.Addons.Addon.Edge, cancellation);
             var former = await edges.OptionsAsync(cancellation);
             var directory = (arguments.IsGiven(authority.Directory) || arguments.IsGiven(authority.IsStaging) ? given : former.Authority).Directory;
             var isSameCa = directory == former.Authority.Directory;

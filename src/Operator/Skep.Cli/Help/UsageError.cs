@@ -65,7 +65,7 @@ internal static class UsageError
             .FirstOrDefault(word => word is ['-', '-', _, ..] or ['-', >= 'A']);
 
     /// <summary>Rewords the library's own errors, which name .NET types. Those of skep's parsers begin in lower case.</summary>
-    private static string Describe(ParseError error, Command command)
+    internal static string Describe(ParseError error, Command command)
     {
         var result = error.SymbolResult is ArgumentResult { Parent: OptionResult parent } ? parent : error.SymbolResult;
         return result switch

@@ -50,6 +50,13 @@ internal sealed class HostOptions
         return exists ? remembered : file;
     }
 
+    /// <summary>The hosts of cluster.yaml may be another cluster than the one that -H names.</summary>
+    public static void RefuseHost(ParseResult arguments, Option<string?> host)
+    {
+        if (arguments.IsGiven(host))
+            throw new CommandException("this command works on the hosts of cluster.yaml, so it takes no -H. Name the file with -f");
+    }
+
     /// <exception cref="CommandException">The user does not agree, or nobody can be asked.</exception>
     public void Confirm(ParseResult arguments)
     {

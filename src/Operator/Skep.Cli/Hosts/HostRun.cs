@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Skep.Cli.Automation;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Hosts.Addons;
 using Skep.Hosts.Nodes;
 using Skep.Planning.Nodes;
 using Skep.Stacks;
@@ -50,6 +51,18 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
     /// <summary>Whether the docker command goes on to lead where it does.</summary>
     public bool KeepsContext { get; init; }
 
+    /// <summary>Decides what is done to the add-ons once all hosts are right; null for nothing.</summary>
+    public Func<AddonFacts, IReadOnlyList<AddonStep>>? PlanAddons { get; init; }
+
+    /// <summary>Whether an older skepd is an error, and not a question that --yes answers.</summary>
+    public bool RefusesDowngrade { get; init; }
+
+    /// <summary>Whether the run is a part of another command, which prints the result.</summary>
+    public bool IsPart { get; init; }
+
+    /// <summary>Whether a manager was upgraded or restarted.</summary>
+    public bool HasChangedManagers { get; private set; }
+
     /// <summary>Prints what would change.</summary>
     public async Task PlanAsync(Func<ClusterSpec, IEnumerable<HostSpec>>? scope, CancellationToken cancellation)
     {
@@ -77,6 +90,8 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
             lines.AddRange((await SetSwitchesAsync(wanted, ssh, isDryRun: true, cancellation)).Select(change => (spec.Name, change)));
         if (scope is null)
             lines.InsertRange(0, (await maker.PlanNamespacesAsync(cancellation)).Select(change => (spec.Name, change)));
+        if (PlanAddons is not null)
+            lines.AddRange(PlanAddons(await ReadAddonsAsync(wanted, ssh, cancellation)).Select(step => (spec.Name, step.Text)));
         _output.WriteLine(lines.Count == 0 ? "Nothing would change." : $"{lines.Count} change{(lines.Count == 1 ? "" : "s")} would be made:");
         foreach (var (host, text) in lines)
             _output.WriteLine($"  {host.PadRight(Width)}  {text}");
@@ -136,9 +151,11 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         var managers = nodes.Count(node => node.Role == HostRole.Manager);
         var failures = FailuresOf(maker, scope is null ? machines?.Lost : null);
         var differences = await ReportDifferencesAsync(scope is null, machines, nodes, cancellation);
-        _output.WriteLine();
-        _output.WriteLine($"The cluster has {Amounts.Say((managers, "manager"))} and {Amounts.Say((nodes.Count - managers, "worker"))}. "
-            + Outcome(maker, failures.Count));
+        if (!IsPart)
+        {
+            _output.WriteLine($"\nThe cluster has {Amounts.Say((managers, "manager"))} and {Amounts.Say((nodes.Count - managers, "worker"))}. "
+                + Outcome(maker, failures.Count));
+        }
         // On a manager, docker reaches the cluster already. A context that went there by ssh would call itself without end.
         var setsContext = Reachable.Count > 0 && !KeepsContext && !Reachable.Any(maker.IsThisAccount);
         if (setsContext && await DockerContext.UseAsync(spec.Name, Reachable, options.Ssh.IdentityOf(arguments) ?? Identity, cancellation) is { } news)
@@ -146,9 +163,34 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         // A cluster of skep's machine commands needs the other files of its folder too.
         if (setsContext)
             DockerEndpoint.Named(spec.Name)?.Remember(Machines.ClusterHome.Here.Owns(file) ? null : file, arguments.GetValue(options.Packages));
-        if (arguments.GetValue(options.Json))
-            Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))), ["differences"] = differences }.ToJsonString());
-        ThrowForFailures(maker, failures, Retry(maker.Failures.Keys) + options.Given(arguments));
+        HasChangedManagers = maker.Times.ContainsKey(Phase.Manager);
+        if (failures.Count > 0 && PlanAddons is not null)
+            _output.WriteLine("note: the add-ons stay as they are until no host fails. To upgrade them without it: skep upgrade addons");
+        var addons = failures.Count == 0 ? await ChangeAddonsAsync(ssh, cancellation) : [];
+        if (arguments.GetValue(options.Json) && !IsPart)
+            Console.WriteLine(new JsonObject { ["cluster"] = maker.ClusterId, ["managers"] = managers, ["workers"] = nodes.Count - managers, ["seconds"] = Math.Round(_clock.Elapsed.TotalSeconds, 1), ["failures"] = new JsonObject(failures.Select(failure => KeyValuePair.Create(failure.Key, (JsonNode?)failure.Value))), ["differences"] = differences, ["addons"] = addons }.ToJsonString());
+        ThrowForFailures(maker, failures, IsPart ? "run the same command again" : Retry(maker.Failures.Keys) + options.Given(arguments));
+    }
+
+    private static async Task<AddonFacts> ReadAddonsAsync(ClusterSpec cluster, Ssh ssh, CancellationToken cancellation)
+    {
+        if (cluster.ClusterId is null)
+            return AddonFacts.None;
+        using var link = await ManagerLink.AnyAsync(cluster, ssh, cancellation);
+        return await AddonFacts.ReadAsync(link.Api, cancellation);
+    }
+
+    /// <returns>The changes in words.</returns>
+    private async Task<JsonArray> ChangeAddonsAsync(Ssh ssh, CancellationToken cancellation)
+    {
+        if (PlanAddons is null || Reachable is not [var manager, ..])
+            return [];
+        await using var tunnel = new ManagerTunnel(ssh, manager, spec.ManagerSocket);
+        using var api = DockerApi.Connect(ssh, manager, spec.ManagerSocket);
+        var steps = PlanAddons(await AddonFacts.ReadAsync(api, cancellation));
+        var folder = Path.GetDirectoryName(Path.GetFullPath(file))!;
+        await new AddonRun(tunnel.Address, _output) { Folder = folder, IsAgreed = arguments.GetValue(options.Yes) }.RunAsync(steps, cancellation);
+        return [.. steps.Select(step => (JsonNode)step.Text)];
     }
 
     /// <returns>What destroying the surplus machines costs.</returns>
@@ -227,6 +269,11 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
 
     private void AgreeTo(IReadOnlyList<HostChange> losses, NodeGuard guard, IReadOnlyList<NodeCost> costs)
     {
+        if (RefusesDowngrade && losses.OfType<HostChange.UpgradeSkepd>().FirstOrDefault() is { } newer)
+        {
+            throw new CommandException($"{newer.Host.Target} runs skepd {newer.From}, and this skep is {newer.To}. Nothing was changed. "
+                + $"Upgrade skep on this machine, or add {AddonPlan.DowngradeOption}");
+        }
         if (IsAgreed)
             return;
         _output.WriteLine("These changes are destructive:");

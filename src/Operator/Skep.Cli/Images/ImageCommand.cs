@@ -23,6 +23,8 @@ internal static class ImageCommand
         command.Subcommands.Add(CreateList(host));
         command.Subcommands.Add(CreatePush(host));
         command.Subcommands.Add(CreateRemove(host));
+        command.Subcommands.Add(PruneCommands.Create(host));
+        command.Subcommands.Add(PruneCommands.CreateForNode());
         command.Subcommands.Add(LoginCommand.Create(host));
         command.Subcommands.Add(CreateUp(host));
         command.Subcommands.Add(CreateServe());
@@ -132,6 +134,8 @@ internal static class ImageCommand
             var (options, output) = (new StoreOptions(arguments.GetValue(everywhere), arguments.GetValue(image)),
                 CommonOptions.TextOutput(arguments.GetValue(json)));
             var (isDryRun, isJson) = (arguments.GetValue(dryRun), arguments.GetValue(json));
+            if (arguments.GetValue(image) is null)
+                await Hosts.AddonRun.RefuseDowngradeAsync(api, Skep.Hosts.Addons.Addon.Registry, cancellation);
             var plan = isDryRun || isJson
                 ? await new StoreService(api, arguments.GetValue(host), isDryRun ? output.WriteLine : _ => { })
                     .PlanAsync(options, cancellation)

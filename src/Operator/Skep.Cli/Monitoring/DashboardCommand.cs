@@ -73,12 +73,16 @@ internal static class DashboardCommand
     /// <summary>Where there is a desktop, there is a program that opens addresses.</summary>
     private static bool TryOpen(Uri address)
     {
-        if (Environment.GetEnvironmentVariable("DISPLAY") is null && Environment.GetEnvironmentVariable("WAYLAND_DISPLAY") is null)
+        if (!OperatingSystem.IsMacOS() && (Environment.GetEnvironmentVariable("DISPLAY") ?? Environment.GetEnvironmentVariable("WAYLAND_DISPLAY")) is null)
             return false;
         try
         {
             // What the browser has to say would only disturb here.
-            using var opener = Process.Start(new ProcessStartInfo("xdg-open", [address.ToString()]) { RedirectStandardOutput = true, RedirectStandardError = true });
+            using var opener = Process.Start(new ProcessStartInfo(OperatingSystem.IsMacOS() ? "open" : "xdg-open", [address.ToString()])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            });
             return opener is not null;
         }
         catch (System.ComponentModel.Win32Exception)

@@ -85,6 +85,8 @@ internal static class MonitorCommand
             var (registry, stack) = (new StoreService(api, arguments.GetValue(host), output.WriteLine),
                 new MonitorStack(api, output.WriteLine));
             var former = await stack.OptionsAsync(cancellation);
+            if (arguments.GetValue(image) is null)
+                await Hosts.AddonRun.RefuseDowngradeAsync(api, Skep.Hosts.Addons.Addon.Monitor, cancellation);
             var plan = await stack.UpAsync(new MonitorOptions
             {
                 Prometheus = arguments.GetValue(prometheus) ?? (arguments.IsGiven(prometheus) ? PrometheusImage : former.Prometheus),
@@ -152,7 +154,9 @@ internal static class MonitorCommand
         var dockerRoot = new Option<string>("--docker-root") { Description = "Docker's data root on the host", DefaultValueFactory = _ => "/var/lib/docker" };
         var command = new Command("agent", "Serve this node's metrics. Used inside the agents' containers.") { peers, folder, dockerRoot };
         command.Hidden = true;
-        command.SetAction((arguments, cancellation) => AgentServer.RunAsync(arguments.GetRequiredValue(folder), arguments.GetRequiredValue(dockerRoot), arguments.GetValue(peers), cancellation));
+        command.SetAction((arguments, cancellation) => ServiceProgram.RunAsync(
+            stop => AgentServer.RunAsync(arguments.GetRequiredValue(folder), arguments.GetRequiredValue(dockerRoot), arguments.GetValue(peers), stop),
+            cancellation));
         return command;
     }
 

@@ -19,7 +19,9 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
     private const string WatchdogScript = "read _; kill -TERM 1";
 
     /// <summary>Whether stdin is a file or a pipe, which must not be dropped silently.</summary>
-    public static bool HasInput => Console.IsInputRedirected && new FileInfo("/proc/self/fd/0").LinkTarget != "/dev/null";
+    public static bool HasInput => Console.IsInputRedirected && (OperatingSystem.IsLinux()
+        ? new FileInfo("/proc/self/fd/0").LinkTarget != "/dev/null"
+        : !IsInputEmpty());
 
     public required TimeSpan Timeout { get; init; }
 
@@ -142,5 +144,12 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
             // The second request prints the rest.
         }
         return count;
+    }
+
+    /// <summary>Without /proc, /dev/null looks like an empty file.</summary>
+    private static bool IsInputEmpty()
+    {
+        using var input = new FileStream(new Microsoft.Win32.SafeHandles.SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0);
+        return input is { CanSeek: true, Length: 0 };
     }
 }

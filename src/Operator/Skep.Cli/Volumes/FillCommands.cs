@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.Versioning;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Volumes;
@@ -7,6 +8,7 @@ using Skep.Volumes.Files;
 namespace Skep.Cli.Volumes;
 
 /// <summary>The programs that look after a project's shipped folders on the nodes.</summary>
+[SupportedOSPlatform("linux")]
 internal static class FillCommands
 {
     private const string Done = "/dev/shm/filled";

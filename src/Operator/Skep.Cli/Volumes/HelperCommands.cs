@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.Versioning;
 using Skep.Client;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;
@@ -8,6 +9,7 @@ using Skep.Volumes.Worker;
 namespace Skep.Cli.Volumes;
 
 /// <summary>The parts of skep volume that run in containers.</summary>
+[SupportedOSPlatform("linux")]
 internal static class HelperCommands
 {
     public static IEnumerable<Command> Create()
@@ -20,7 +22,7 @@ internal static class HelperCommands
             yield return CreateHelper(name);
         yield return new Command("serve", "Store the backups of other nodes.").Hide().Does(async (_, cancellation) =>
         {
-            await using var server = new RestServer(NodeStorage.Folder, await File.ReadAllTextAsync(NodeStorage.KeyPath, cancellation), RestServer.Port);
+            await using var server = new RestServer(NodeStorage.Folder, await File.ReadAllTextAsync(NodeStorage.KeyPath, cancellation), NodeStorage.Port);
             await server.StartAsync(cancellation);
             await ServiceProgram.RunAsync(stop => Task.Delay(Timeout.Infinite, stop), cancellation);
         });

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using Skep.Cli.Containers;
 using Skep.Cli.Deploy;
@@ -11,6 +12,7 @@ using Skep.Volumes.Importing;
 namespace Skep.Cli.Volumes;
 
 /// <summary>skep volume import copies a local folder into a volume.</summary>
+[SupportedOSPlatform("linux")]
 internal static class ImportCommand
 {
     public static Command Create(Option<string?> host)

@@ -72,7 +72,7 @@ internal static class RestoreCommands
             ? $"; {place.VolumeNames} lost at most the last {Quantities.Time(lost.Value.Ticks * TimeSpan.NanosecondsPerTick)}"
             : place.IsSourceLost ? "" : string.Create(CultureInfo.InvariantCulture, $", after {result.Away.TotalSeconds:0.0} s without service");
         work.Done(
-            running.Count == 0 ? $"{place.VolumeNames} is on {node}{data}"
+            running.Count == 0 ? $"{place.VolumeNames} {(place.Names.Count() == 1 ? "is" : "are")} on {node}{data}"
                 : $"{string.Join(", ", running)} run{(running.Count == 1 ? "s" : "")} on {node}{data}{cost}",
             new()
             {

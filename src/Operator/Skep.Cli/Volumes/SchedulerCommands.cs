@@ -6,6 +6,7 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Stacks.Engine;
 using Skep.Volumes;
+using Skep.Volumes.ClusterBackups;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
 
@@ -26,10 +27,12 @@ internal static class SchedulerCommands
         };
         var force = new Option<bool>("--force") { Description = "Accept a storage that has backups with another key" };
         return options.Does(new("enable-backups", """
-            Enable scheduled backups and restore tests. They cover services with x-backup or the skep.backup label.
-            The storage and key are tested from the nodes. Run it again to change the storage, or after upgrading skep.
+            Enable scheduled backups and restore tests. They cover services with x-backup or the skep.backup label, and the
+            cluster's state and images. The storage and key are tested from the nodes. Run it again to change the storage.
             """) { place.To, keyFile, place.SshKey, place.KnownHosts, force, options.Socket }, async (arguments, work, cancellation) =>
         {
+            if (work.Image is null)
+                await Hosts.AddonRun.RefuseDowngradeAsync(work.Api, Skep.Hosts.Addons.Addon.Backups, cancellation);
             var scheduler = new SchedulerService(work.Api);
             var (storage, former, file, hasKey) = (await place.ReadAsync(arguments, work.Api, cancellation), await scheduler.StorageAsync(cancellation), arguments.GetValue(keyFile), await scheduler.HasKeyAsync(cancellation));
             var address = storage?.Address ?? former;
@@ -98,8 +101,16 @@ internal static class SchedulerCommands
             var program = await work.SavingProgramAsync(cancellation) with { IsInside = true };
             var (storage, key) = (await File.ReadAllTextAsync(SchedulerService.StoragePath, cancellation), await File.ReadAllTextAsync(SchedulerService.KeyPath, cancellation));
             var context = work.ContextWith(program) with { Deploy = work.Context.Deploy with { Progress = new LogProgress(), User = "the scheduler" } };
-            var scheduler = new BackupScheduler(context, new(BackupStorage.Read(storage), arguments.GetRequiredValue(origin), key));
-            await ServiceProgram.RunAsync(scheduler.RunAsync, cancellation);
+            var place = new ClusterStorage(BackupStorage.Read(storage), arguments.GetRequiredValue(origin), key);
+            await ServiceProgram.RunAsync(async stop =>
+            {
+                // The failure of one ends the other, and so the container.
+                using var both = CancellationTokenSource.CreateLinkedTokenSource(stop);
+                Task[] loops = [new BackupScheduler(context, place).RunAsync(both.Token), new ClusterBackupSchedule(context, place).RunAsync(both.Token)];
+                await Task.WhenAny(loops);
+                await both.CancelAsync();
+                await Task.WhenAll(loops);
+            }, cancellation);
         });
     }
 

@@ -12,9 +12,10 @@ using Skep.Volumes.Storage;
 namespace Skep.Cli.Volumes;
 
 /// <summary>The options that say where backups are kept.</summary>
-internal sealed class StorageOptions
+/// <param name="option">The name of the one with the address.</param>
+internal sealed class StorageOptions(string option = "--to")
 {
-    public Option<string?> To { get; } = new("--to")
+    public Option<string?> To { get; } = new(option)
     {
         Description =
             "Backup storage: s3:https://HOST/BUCKET, sftp:USER@HOST:/DIR, node:NAME, rest:URL, or a directory that all "
@@ -40,6 +41,11 @@ internal sealed class StorageOptions
         if (arguments.GetValue(To) is not { } address)
             return null;
         await NodeAsync(api, address.TrimEnd('/'), cancellation);
+        return await ReadAsync(arguments, address);
+    }
+
+    public async Task<BackupStorage> ReadAsync(ParseResult arguments, string address)
+    {
         var storage = BackupStorage.At(address, Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(variable => KeyValuePair.Create($"{variable.Key}", $"{variable.Value}".Trim())));
         if (address.StartsWith("s3:", StringComparison.Ordinal) && !storage.Settings.ContainsKey("AWS_SECRET_ACCESS_KEY"))
             await Console.Error.WriteLineAsync("note: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set here, so the storage must let the nodes in without");

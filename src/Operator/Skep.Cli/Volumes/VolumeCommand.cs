@@ -23,12 +23,13 @@ internal static class VolumeCommand
               skep volume snapshots shop_data
               skep volume restore shop_data
             """);
-        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host), ImportCommand.Create(host),
+        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host),
+            OperatingSystem.IsLinux() ? ImportCommand.Create(host) : LinuxOnly.Command("import"),
             ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
             BackupCommands.CreateBackup(host), BackupCommands.CreateVerify(host), SnapshotCommands.CreateList(host),
             SnapshotCommands.CreateFetch(host), RestoreCommands.CreateRestore(host), RestoreCommands.CreateUse(host),
             SnapshotCommands.CreateRemove(host), SystemImageCommand.Create("volume"),
-                SchedulerCommands.CreateSchedule(host), .. HelperCommands.Create()])
+                SchedulerCommands.CreateSchedule(host), .. OperatingSystem.IsLinux() ? HelperCommands.Create() : []])
             command.Subcommands.Add(one);
         return command;
     }

@@ -24,6 +24,9 @@ public static class Checks
         new("certificates", false, HostChecks.Certificates),
         new("clocks", true, HostChecks.Clocks),
         new("disks", true, HostChecks.Disks),
+        new("log rotation", true, UpkeepChecks.Logs),
+        new("old images", true, UpkeepChecks.Images),
+        new("add-on versions", false, UpkeepChecks.Addons),
         new("neighbour tables", true, HostChecks.Neighbours),
         new("firewall backend", true, HostChecks.Firewall),
         new("ports between hosts", true, NetworkChecks.Ports),
@@ -43,6 +46,7 @@ public static class Checks
         new("tasks without an address", false, ServiceChecks.Unprepared),
         new("data locality", false, ServiceChecks.Sites),
         new("backups", false, DataChecks.Backups),
+        new("backup of the cluster", false, DataChecks.ClusterBackup),
         new("interrupted volume operations", false, DataChecks.Stopped),
         new("data on lost nodes", false, DataChecks.LostNodes),
     ];

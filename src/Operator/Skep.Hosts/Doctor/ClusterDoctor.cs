@@ -111,6 +111,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
                 unseen.Add($"the tasks, because there are too many ({count})");
             var version = await ReadAsync<Types.SystemVersion>("the managers' version", "/version");
             var tasks = count > MostTasks ? null : await ReadAsync<IEnumerable<Types.Task>>("the tasks", "/tasks");
+            var secrets = await ReadAsync<IEnumerable<Types.Secret>>("the backups", "/secrets");
             var data = tasks is null ? null : await DataOnManagersAsync(nodes, unseen, cancellation);
             return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm"), data) with
             {
@@ -118,7 +119,10 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
                 Access = spec?.Tls is not (null or TlsPlaces.None) && await new Access.ClusterUsers(_managers.Api).ReadAsync(cancellation) is { } users
                     ? Access.HostAccess.Of(users.Authority, key: null, users.List, DateTimeOffset.UtcNow)
                     : null,
-                Backups = ClusterFacts.BackupsIn(await ReadAsync<IEnumerable<Types.Secret>>("the backups", "/secrets")),
+                Backups = ClusterFacts.BackupsIn(secrets),
+                ClusterBackup = secrets?.FirstOrDefault(secret => secret.Spec.Name == VolumeLabels.KeySecret) is { } key
+                    ? View.BackupState.OfCluster(key.Spec.Labels)
+                    : null,
             }, null);
         }
         catch (CommandException e)

@@ -35,6 +35,9 @@ public sealed record ClusterFacts
     /// <summary>Of each volume with a place for backups; null if the managers do not say it.</summary>
     public IReadOnlyDictionary<string, BackupState>? Backups { get; init; }
 
+    /// <summary>That of the cluster's own state and images; null if backups were never enabled.</summary>
+    public BackupState? ClusterBackup { get; init; }
+
     /// <summary>Whether new overlay networks are encrypted.</summary>
     public bool EncryptsOverlays { get; init; }
 

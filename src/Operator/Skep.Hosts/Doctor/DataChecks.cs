@@ -37,6 +37,21 @@ internal static class DataChecks
         }
     }
 
+    public static IEnumerable<Finding> ClusterBackup(Examination seen)
+    {
+        if (seen.Cluster is not { IsSkep: true, ClusterBackup: { } backup } cluster || cluster.Services.All(service => service.Name != VolumeLabels.Scheduler))
+            yield break;
+        if (backup.Failure is { } failure)
+            yield return new Finding(Severity.Trouble, "cluster", $"its last backup failed: {failure.Reason}", "skep cluster backup");
+        else if (seen.Now - backup.Saved > TimeSpan.FromDays(2))
+            yield return new Finding(Severity.Trouble, "cluster", $"its last backup was on {backup.Saved:yyyy-MM-dd}", $"docker service logs {VolumeLabels.Scheduler}");
+        if (backup.Repository.StartsWith("node:", StringComparison.Ordinal))
+        {
+            yield return new Finding(Severity.Advice, "cluster", "its backups are on one of its nodes, and would be lost with all machines",
+                "skep volume enable-backups --to s3:https://...");
+        }
+    }
+
     public static IEnumerable<Finding> Stopped(Examination seen) => (seen.Cluster?.Services ?? []).Where(service => service.StoppedSince is { } since && seen.Now - since > Patience)
         .Select(service => new Finding(Severity.Trouble, service.Name,
             "it was stopped by a 'skep volume' command that did not finish", "repeat that command to start the service"));

@@ -35,6 +35,7 @@ public sealed record HostSigns
             echo "syncs=$syncs"
             echo "busy=$(awk -v up="$(cut -d' ' -f1 /proc/uptime)" '{ print ($14 + $15) / 100, up - $22 / 100 }' "/proc/${skepd:-$dockerd}/stat" 2>/dev/null)"
         fi
+        echo "untagged=$(timeout 10 docker -H unix://$engine images --format '{{.Tag}}' 2>/dev/null | grep -c '<none>')"
         echo "cores=$(nproc 2>/dev/null)"
         echo "free=$(df -Pk "${root:-/var/lib/docker}" ${log:+"$log"} 2>/dev/null | awk 'NR > 1 && (least == "" || $4 < least) { least = $4 } END { print least }')"
         for folder in /var/lib/skep "${root:-/var/lib/docker}/swarm"; do
@@ -71,6 +72,8 @@ public sealed record HostSigns
     /// <summary>How many processors the manager's process has kept busy on average; null if it has not run for long.</summary>
     public double? Busy { get; init; }
 
+    public int UntaggedImages { get; init; }
+
     public int Cores { get; init; } = 1;
 
     /// <summary>The free space in KiB on the disk of the engine or of the manager, whichever has less.</summary>
@@ -106,6 +109,7 @@ public sealed record HostSigns
             WantsNftables = values.ContainsKey("nftables"),
             Sync = Numbers("syncs") is { Length: > 0 } syncs ? TimeSpan.FromMicroseconds(syncs.Min() / 1000 / SyncedWrites) : null,
             Busy = Numbers("busy") is [var worked, > 600 and var age] ? worked / age : null,
+            UntaggedImages = (int)(Number("untagged") ?? 0),
             Cores = (int)(Number("cores") ?? 1),
             Free = (long?)Number("free"),
             Certificates = [.. Words("certificates").Select(pem => CertificateLife.FromPem(Encoding.ASCII.GetString(Convert.FromBase64String(pem))))],

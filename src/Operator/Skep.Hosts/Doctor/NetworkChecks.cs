@@ -142,5 +142,7 @@ internal static class NetworkChecks
         if (managers.DistinctBy(host => host.Facts.SkepVersion).Count() > 1)
             yield return new Finding(Severity.Advice, "managers", $"they run different versions of skepd: {string.Join(", ", managers.Select(host => $"{host.Name} {host.Facts.SkepVersion}"))}",
                 "set one version as 'skep:' in cluster.yaml, then run: skep apply");
+        else if (managers is [{ Facts.SkepVersion: { } version }, ..] && Skep.Hosts.Versions.IsOlder(version, than: Stacks.SystemImage.Version))
+            yield return new Finding(Severity.Advice, "managers", $"they run skepd {version}, and this skep is {Stacks.SystemImage.Version}", "skep upgrade");
     }
 }

@@ -40,6 +40,7 @@ public sealed class SystemVersion
 public sealed class ComponentVersion
 {
     public string Name { get; set; } = "";
+    public string Version { get; set; } = "";
     public Dictionary<string, string>? Details { get; set; }
 }
 

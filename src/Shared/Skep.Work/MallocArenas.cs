@@ -1,9 +1,11 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
-namespace Skep.Daemon;
+namespace Skep.Work;
 
-/// <summary>Limits the memory that glibc holds for skepd: mostly OpenSSL's, some 50 KB for each engine's connection.</summary>
-internal static partial class MallocArenas
+/// <summary>Limits the memory that glibc holds for a server: mostly OpenSSL's, some 50 KB for each connection.</summary>
+[SupportedOSPlatform("linux")]
+public static partial class MallocArenas
 {
     /// <summary>M_ARENA_MAX of mallopt(3).</summary>
     private const int MaxArenas = -8;

@@ -1,25 +1,25 @@
-namespace Skep.Daemon;
+namespace Skep.Work;
 
 /// <summary>
-/// Gives memory back to the system when a burst is over. skepd shares its host with the containers, and .NET keeps a grown heap until
+/// Gives memory back to the system when a burst is over. Skep shares its hosts with the containers, and .NET keeps a grown heap until
 /// the next collection, which an idle daemon never needs.
 /// </summary>
-internal sealed class IdleMemory : IDisposable
+public sealed class IdleMemory : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     /// <summary>An interval in which fewer bytes were allocated counts as quiet: heartbeats of some hundred nodes.</summary>
     private const long QuietBytes = 4 << 20;
 
-    /// <summary>A collection is worth the trouble when at least this many bytes were allocated since the last one.</summary>
-    private const long WorthBytes = 16 << 20;
+    /// <summary>A collection is worth its pause when a quarter of the heap's size was allocated since the last one, within these bounds.</summary>
+    private const long MinWorthBytes = 4 << 20, MaxWorthBytes = 16 << 20;
 
     /// <summary>A larger heap holds a large cluster. A full collection of it would make a noticeable pause (about a millisecond for each MiB).</summary>
     private const long LargestHeapBytes = 256 << 20;
 
     private readonly ITimer _timer;
     private long _seen;
-    private long _collectedAt;
+    private long _collectedAt = -MaxWorthBytes;
 
     public IdleMemory(TimeProvider time) => _timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
 
@@ -30,10 +30,12 @@ internal sealed class IdleMemory : IDisposable
         var allocated = GC.GetTotalAllocatedBytes();
         var quiet = allocated - _seen < QuietBytes;
         _seen = allocated;
-        if (!quiet || allocated - _collectedAt < WorthBytes || GC.GetTotalMemory(forceFullCollection: false) > LargestHeapBytes)
+        var heap = GC.GetTotalMemory(forceFullCollection: false);
+        if (!quiet || allocated - _collectedAt < Math.Clamp(heap / 4, MinWorthBytes, MaxWorthBytes) || heap > LargestHeapBytes)
             return;
         _collectedAt = allocated;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        MallocArenas.Trim();
+        if (OperatingSystem.IsLinux())
+            MallocArenas.Trim();
     }
 }

@@ -1,0 +1,80 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace Skep.Hosts.Uninstalling;
+
+/// <summary>What a cluster has on one host.</summary>
+/// <param name="Clusters">The IDs of the clusters that the certificates of its engine and its skepd name.</param>
+/// <param name="Services">Those with a running container.</param>
+/// <param name="KeptStates">The folders that earlier runs have left.</param>
+public sealed record InstalledHost(SshTarget Target, HostFacts Facts, IReadOnlyList<string> Clusters,
+    IReadOnlyList<string> Services, IReadOnlyList<string> Volumes, IReadOnlyList<string> KeptStates)
+{
+    private const string OrganizationOid = "2.5.4.10";
+
+    public bool HasManager => Facts.SkepVersion is not null || Facts.Engine.IsManager;
+
+    /// <summary>Reads what <see cref="UninstallScripts.Inspect"/> printed.</summary>
+    internal static InstalledHost Parse(SshTarget target, string output)
+    {
+        var values = output.Split('\n').Select(line => line.Split('=', 2)).Where(parts => parts.Length == 2).ToLookup(parts => parts[0], parts => parts[1]);
+        List<string> All(string key) => [.. values[key].Distinct().Order(StringComparer.Ordinal)];
+        return new(target, HostFacts.Parse(output), [.. values["certificate"].Select(ClusterOf).Distinct()], All("service"), All("volume"), All("kept"));
+    }
+
+    private static string ClusterOf(string base64)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(Encoding.ASCII.GetString(Convert.FromBase64String(base64)));
+        return certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+            .FirstOrDefault(name => !name.HasMultipleElements && name.GetSingleElementType().Value == OrganizationOid)?.GetSingleElementValue() ?? "";
+    }
+}
+
+/// <summary>What skep uninstall removes and keeps. Pure.</summary>
+/// <param name="Strangers">The hostnames of nodes that are not in cluster.yaml.</param>
+public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnlyList<string> Strangers, bool DeletesData)
+{
+    /// <exception cref="CommandException">A host is in another cluster, or its engine cannot say what it has.</exception>
+    public static UninstallPlan Of(ClusterSpec spec, IReadOnlyList<InstalledHost> hosts, IEnumerable<NodeFacts> nodes, bool deletesData)
+    {
+        if (hosts.FirstOrDefault(host => host.Clusters.Any(id => id != spec.ClusterId)) is { } foreign)
+        {
+            throw new CommandException($"{foreign.Target} is in the cluster {foreign.Clusters.First(id => id != spec.ClusterId)}, which is not "
+                + "the one of this cluster.yaml. Nothing was changed. Remove the host from the file, or name the right file with -f");
+        }
+        if (hosts.FirstOrDefault(host => host.Facts.EngineVersion == "stopped") is { } stopped)
+            throw new CommandException($"the Docker Engine of {stopped.Target} is not responding. Nothing was changed. Run there: systemctl start docker");
+        var own = hosts.Select(host => host.Facts.Engine.NodeId).ToHashSet();
+        return new(hosts, [.. nodes.Where(node => !own.Contains(node.Id)).Select(node => node.Hostname)], deletesData);
+    }
+
+    public IEnumerable<(SshTarget Host, string Text)> Lines() => Hosts.SelectMany(LinesOf, (host, text) => (host.Target, text));
+
+    private IEnumerable<string> LinesOf(InstalledHost host)
+    {
+        var facts = host.Facts;
+        if (host.Services.Count > 0)
+            yield return $"stop {string.Join(", ", host.Services)}";
+        if (host.Clusters.Count > 0)
+            yield return "leave the cluster";
+        (bool IsThere, string Name)[] parts =
+        [
+            (facts.SkepVersion is not null, "skepd, skep and /etc/skep"),
+            (facts.SystemImages is [_, ..], "the system image"),
+            (facts.Network.Key is not null, "the WireGuard interface and its key"),
+            (facts.Network.FirewallMark is not null, "Skep's firewall rules"),
+            (facts.EngineTls is not null, "the engine's TLS access, which restarts the engine"),
+        ];
+        if (parts.Any(part => part.IsThere))
+            yield return $"remove {string.Join("; ", parts.Where(part => part.IsThere).Select(part => part.Name))}";
+        var hasState = host.HasManager && host.Clusters.Count > 0;
+        if (DeletesData && (hasState || host.KeptStates.Count > 0))
+            yield return "DELETE the cluster's state, with its secrets and certificates";
+        else if (hasState)
+            yield return $"keep the cluster's state in {UninstallScripts.KeptState}TIME" + (facts.Engine.IsManager ? ", which restarts the engine" : "");
+        if (host.Volumes.Count > 0)
+            yield return $"{(DeletesData ? "DELETE" : "keep")} the volumes {string.Join(", ", host.Volumes)}";
+        if (DeletesData && host.Volumes.Contains(VolumeLabels.StorageVolume))
+            yield return $"DELETE all backups that this node stores (in {VolumeLabels.StorageVolume})";
+    }
+}
