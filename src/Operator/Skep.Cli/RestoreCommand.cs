@@ -56,7 +56,11 @@ internal static class RestoreCommand
         {
             Description = "IP[:PORT] to listen on (default: 0.0.0.0 and the advertised port)",
         };
-        var recovery = new Option<string?>("--recovery") { Description = "Pause automation and backups, for skep cluster recover", Hidden = true };
+        var recovery = new Option<string?>("--recovery")
+        {
+            Description = "Used by skep cluster recover: start with automation paused, and write no backups",
+            HelpName = "kind",
+        };
         var json = CommonOptions.Json();
         var command = new Command("restore", $"""
             Restore a cluster from a backup or a manager's data directory. This works offline, and creates a single
