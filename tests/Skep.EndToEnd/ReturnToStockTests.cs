@@ -44,6 +44,7 @@ public sealed class ReturnToStockTests : IAsyncLifetime
         await DockerAsync(Skepd, $"{Job} --name nowhere --mode global-job {Yearly} box:1 true");
         await DockerAsync(Skepd, $"{Job} --name failed --mode replicated-job box:1 false");
         await DockerAsync(Skepd, $"{Job} --name ended {Yearly} box:1 true");
+        await DockerAsync(Skepd, "service update -d -q --no-resolve-image --force ended");
         await DockerAsync(Skepd, "secret create --label skep.follow=/nowhere/blog.git#main skep-follow-blog -", "{}");
         var containers = await Eventually.SeeAsync("two tasks to end", 60,
             async () => (await DockerAsync(Skepd, "ps -aq --filter status=exited")).Lines, seen => seen.Length == 2);
