@@ -22,6 +22,7 @@ internal static class PlanChecks
         .. MissingObjects(plan, cluster),
         .. Networks(plan, cluster),
         .. AddressChecks.Of(plan, cluster),
+        .. NameChecks.Of(plan),
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),

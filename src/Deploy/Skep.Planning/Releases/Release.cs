@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Planning.Specs;
 
 namespace Skep.Planning.Releases;
 
@@ -16,8 +17,8 @@ public sealed record Release(string Project, int Number)
     /// <summary>The action of a release that records what ran already.</summary>
     public const string Adopt = "adopt";
 
-    /// <summary>So many of its hostnames are in a label.</summary>
-    private const int MaxHosts = 50;
+    /// <summary>So many of its hostnames or ports are in a label.</summary>
+    private const int MaxListed = 50;
 
     private const string Label = RecordLabels.ReleaseNumber;
 
@@ -88,15 +89,18 @@ public sealed record Release(string Project, int Number)
         // The health check finds by these what was removed by hand, without reading the content.
         var servers = (Content?.Services ?? []).Where(service => !service.IsJob).ToList();
         var routes = new Routes.RouteTable(servers.Select(service => Routes.RoutedService.Of(service.Name, service.Spec.Labels)).OfType<Routes.RoutedService>());
+        var ports = servers.SelectMany(service => service.Spec.PublishedPorts(), (service, port) => $"{service.Name}:{port.PublishedPort}");
+        string Names(Func<ServiceSpec, bool> has) => string.Join(' ', servers.Where(service => has(service.Spec)).Select(service => service.Name));
         (string Name, object Value)[] values =
         [
             ("", Number), (".outcome", Outcome), (".action", Action), (".restored", Restored), (".previous", Previous),
             (".user", User), (".time", Time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)), (".commit", Commit),
             (".mixed", IsMixed ? "true" : ""), (".keep", Keep), (".running-jobs", string.Join(' ', RunningJobs)),
-            (".services", string.Join(' ', servers.Select(service => service.Name))),
-            (".idle", string.Join(' ', servers.Where(service => service.Spec.Mode.Replicated?.Replicas == 0).Select(service => service.Name))),
+            (".services", Names(_ => true)), (".idle", Names(spec => spec.Mode.Replicated?.Replicas == 0)),
+            (".volumes", Names(spec => spec.Mounts().Any(VolumeLabels.IsNamed))), (".backups", Names(spec => VolumeLabels.HasSchedule(spec.Labels))),
+            (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
-            (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxHosts))),
+            (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];
         foreach (var (name, value) in values.Where(pair => pair.Value is not (0 or "")))
             labels[$"{Label}{name}"] = Convert.ToString(value, CultureInfo.InvariantCulture)!;
