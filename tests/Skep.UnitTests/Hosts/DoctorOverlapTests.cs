@@ -31,6 +31,12 @@ public sealed class DoctorOverlapTests
     [Fact]
     public void Networks_away_from_the_hosts_are_fine() => Assert.Empty(Find("10.50.0.1", "10.50.0.0/24 0.0.0.0/1 172.17.0.0/16"));
 
+    [Theory]
+    [InlineData("172.16.0.0/12 172.17.0.0/16", null)]
+    [InlineData("10.0.0.0/8 172.18.0.0/17", "172.18.0.0/17")]
+    public void Only_a_route_within_the_subnet_of_docker_gwbridge_takes_its_traffic(string routes, string? overlap) =>
+        Assert.Equal(overlap, HostSigns.Parse($"bridge=172.18.0.0/16\nelsewhere={routes}\n", default, default).BridgeOverlap);
+
     [Fact]
     public void An_ingress_network_with_a_node_in_it_is_a_problem()
     {

@@ -40,6 +40,7 @@ public sealed class DoctorTests
         ["few neighbours"] = (seen => Signs(seen, "w1", signs => signs with { Thresholds = [16, 32, 64] }), "w1", "gc_thresh", "gc_thresh3=1024"),
         ["few neighbours before cleaning"] = (seen => Signs(seen, "w1", signs => signs with { Thresholds = [8, 512, 4096] }), "w1", "gc_thresh", "gc_thresh3=4096"),
         ["no forwarding"] = (seen => Signs(seen, "w1", signs => signs with { LacksForwarding = true }), "w1", "IP forwarding is off", "ip_forward=1"),
+        ["a VPN's route"] = (seen => Signs(seen, "w1", signs => signs with { BridgeOverlap = "172.18.0.0/17" }), "w1", "docker_gwbridge", "ip route del 172.18.0.0/17"),
         ["nftables"] = (seen => Signs(seen, "w1", signs => signs with { WantsNftables = true }), "w1", "nftables", "daemon.json"),
         ["an old certificate"] = (seen => Signs(seen, "w1", signs => signs with { Certificates = [new CertificateLife(Now.AddDays(-89), Now.AddDays(1))] }), "w1", "expires on 2026-12-18", "docker swarm ca --rotate"),
         ["an old CA"] = (seen => Cluster(seen, cluster => cluster with { RootEnd = Now.AddDays(-1) }), "managers", "expired on 2026-12-16", "docker swarm ca --rotate"),
@@ -119,6 +120,8 @@ public sealed class DoctorTests
         var findings = Checks.Run(Healthy() with { Verdict = verdict });
         Assert.Equal(["shop_checkout", "shop_recommend", "shop_reports"], findings.Select(finding => finding.Where).Order());
         Assert.All(findings, finding => Assert.Contains(verdict.Troubles, trouble => trouble.Text == finding.Problem));
+        var overlay = verdict with { Troubles = [new("critical", "link", "", "w1", "", "`skep doctor` finds a blocked port. Restart `docker`")] };
+        Assert.Equal("Restart docker", Assert.Single(Checks.Run(Healthy() with { Verdict = overlay })).Remedy);
         Assert.Empty(Checks.Run(Healthy() with { Verdict = Sample.Scenes.Make("healthy").Overview }));
     }
 

@@ -30,6 +30,7 @@ public static class Checks
         new("neighbour tables", true, HostChecks.Neighbours),
         new("firewall backend", true, HostChecks.Firewall),
         new("IP forwarding", true, NetworkChecks.Forwarding),
+        new("routes into docker_gwbridge", true, NetworkChecks.Bridges),
         new("ports between hosts", true, NetworkChecks.Ports),
         new("packet sizes (MTU)", true, NetworkChecks.PacketSizes),
         new("MTU black holes", true, NetworkChecks.BlackHoles),

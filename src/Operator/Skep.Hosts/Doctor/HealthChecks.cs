@@ -13,6 +13,11 @@ internal static class HealthChecks
             from trouble in troubles
             where trouble.Kind is not ("managers" or "node" or "network")
             where !(isExplained && trouble.Conditions.Contains("network")) && !(isRegistryExplained && trouble.Name == BuiltInRegistry.Service)
-            select new Finding(Severity.Trouble, trouble.Name, trouble.Text, trouble.Remedy.Replace("`", "", StringComparison.Ordinal));
+            select new Finding(Severity.Trouble, trouble.Name, trouble.Text, WithoutDoctor(trouble.Remedy));
     }
+
+    /// <summary>Its reader is running skep doctor.</summary>
+    private static string WithoutDoctor(string remedy) =>
+        string.Join(". ", remedy.Split(". ").Where(sentence => !sentence.Contains("`skep doctor`", StringComparison.Ordinal)))
+            .Replace("`", "", StringComparison.Ordinal);
 }

@@ -21,6 +21,8 @@ public sealed record HostSigns
         echo "device=$device"
         echo "mtu=$(cat "/sys/class/net/$device/mtu" 2>/dev/null)"
         echo "forwards=$(cat /proc/sys/net/ipv4/ip_forward 2>/dev/null)"
+        echo "bridge=$(ip -4 route show dev docker_gwbridge 2>/dev/null | cut -d' ' -f1 | tr '\n' ' ')"
+        echo "elsewhere=$(ip -4 route show 2>/dev/null | awk '!/docker_gwbridge/ { print ($1 ~ /^[0-9]/ ? $1 : $2) }' | grep '^[0-9]' | tr '\n' ' ')"
         echo "thresholds=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh[123] 2>/dev/null | tr '\n' ' ')"
         if grep -qsE '"firewall-backend" *: *"nftables"' /etc/docker/daemon.json || tr '\0' ' ' 2>/dev/null <"/proc/$dockerd/cmdline" | grep -qE 'firewall-backend[= ]nftables'; then
             # From 29.6 on, this feature lets such an engine be in a cluster.
@@ -70,6 +72,9 @@ public sealed record HostSigns
     /// <summary>Whether net.ipv4.ip_forward is 0 on a node. The engine sets it only when it starts.</summary>
     public bool LacksForwarding { get; init; }
 
+    /// <summary>A route that takes all or a part of docker_gwbridge's subnet to another device; null if there is none.</summary>
+    public string? BridgeOverlap { get; init; }
+
     /// <summary>How long the disk with the managers' log takes for one synced write; null on other hosts.</summary>
     public TimeSpan? Sync { get; init; }
 
@@ -112,6 +117,10 @@ public sealed record HostSigns
             Thresholds = [.. Numbers("thresholds").Select(number => (int)number)],
             WantsNftables = values.ContainsKey("nftables"),
             LacksForwarding = Number("forwards") == 0 && values.ContainsKey("advertised"),
+            BridgeOverlap = (from bridge in AddressPools.Parse(Words("bridge"))
+                             from route in AddressPools.Parse(Words("elsewhere"))
+                             where route.PrefixLength >= bridge.PrefixLength && bridge.Contains(route.BaseAddress)
+                             select route.ToString()).FirstOrDefault(),
             Sync = Numbers("syncs") is { Length: > 0 } syncs ? TimeSpan.FromMicroseconds(syncs.Min() / 1000 / SyncedWrites) : null,
             Busy = Numbers("busy") is [var worked, > 600 and var age] ? worked / age : null,
             UntaggedImages = (int)(Number("untagged") ?? 0),

@@ -15,6 +15,11 @@ internal static class NetworkChecks
         new Finding(Severity.Trouble, host.Name, "IP forwarding is off, so its containers and their published ports are cut off from other hosts",
             $"ssh {host.Target} sysctl -w net.ipv4.ip_forward=1, and remove the setting that turns it off from /etc/sysctl.conf or /etc/sysctl.d"));
 
+    public static IEnumerable<Finding> Bridges(Examination seen) => seen.Hosts.Where(host => host.Signs.BridgeOverlap is not null).Select(host =>
+        new Finding(Severity.Trouble, host.Name,
+            $"its route to {host.Signs.BridgeOverlap} overlaps the subnet of docker_gwbridge, so containers there get no answers from other hosts",
+            $"ssh {host.Target} ip route del {host.Signs.BridgeOverlap}, and remove it from whatever sets it, such as a VPN"));
+
     public static IEnumerable<Finding> Ports(Examination seen)
     {
         foreach (var port in seen.Connections.Where(connection => connection.Port != Connections.FullSize).GroupBy(connection => (connection.To.Target, connection.Port)))
