@@ -150,7 +150,7 @@ public sealed class EdgeServer : IAsyncDisposable
             listen.Use(ProofCertificate.Notice);
             listen.Use(handshakes.Count);
             listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = new CertificateChoice(_known).ChooseAsync });
-            listen.Use(FailedHandshakes.Complete);
+            listen.Use(handshakes.Complete);
         });
     }
 

@@ -59,7 +59,7 @@ internal sealed class KnownRoutes(byte[] key, Uri control, Action<string> say) :
 
     public SslStreamCertificateContext? CertificateOf(string host) => _certificates.Find(host, DateTimeOffset.UtcNow)?.Context;
 
-    public bool HasCustomCertificate(string host) => _certificates.Find(host, DateTimeOffset.UtcNow)?.By == KeptCertificate.Own;
+    public string? IssuerOf(string host) => _certificates.Find(host, DateTimeOffset.UtcNow)?.By;
 
     public async Task FollowAsync(CancellationToken cancellation)
     {

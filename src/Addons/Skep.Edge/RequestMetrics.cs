@@ -49,11 +49,10 @@ public sealed class RequestMetrics(AccessLog? log)
 
     internal void Configure(ProxySettings settings) => _isLogged = settings.HasAccessLog;
 
-    /// <param name="service">"-" for a request that no route has taken.</param>
-    internal void Log(HttpContext http, long began, string service = "-")
+    internal void AddUnrouted(HttpContext http, long began)
     {
-        if (_isLogged || AlwaysLogs)
-            log?.Write(http, service, Stopwatch.GetElapsedTime(began));
+        Outcomes.AddUnrouted(http, began);
+        Log(http, began, "-");
     }
 
     /// <param name="began">The timestamp of its begin.</param>
@@ -75,6 +74,12 @@ public sealed class RequestMetrics(AccessLog? log)
         text.Add("skep_edge_request_seconds", "histogram", "Request duration, to the end of the response.", all.SelectMany(service => service.Value.Buckets(service.Key)));
         Errors?.Export(text);
         return text.ToString();
+    }
+
+    private void Log(HttpContext http, long began, string service)
+    {
+        if (_isLogged || AlwaysLogs)
+            log?.Write(http, service, Stopwatch.GetElapsedTime(began));
     }
 
     private sealed class Counts

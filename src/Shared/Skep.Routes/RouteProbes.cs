@@ -100,7 +100,7 @@ public sealed record ProbeFailure(string Service, int Port, string Cause, DateTi
 
 /// <summary>The controller or an edge on one node gets no proper answer from the edge on another.</summary>
 /// <param name="From">A node's ID.</param>
-/// <param name="Cause">One of the constants, or the number of a port of that node that was open before.</param>
+/// <param name="Cause">One of the constants, or the number of a port of that node that should be open.</param>
 public sealed record LinkFailure(string From, string To, string Cause, DateTimeOffset Since)
 {
     /// <summary>No connection over the overlay network.</summary>
@@ -108,6 +108,9 @@ public sealed record LinkFailure(string From, string To, string Cause, DateTimeO
 
     /// <summary>Small packets cross the overlay network, but large ones do not.</summary>
     public const string Mtu = "mtu";
+
+    /// <summary>Some packets are lost on the overlay network, or are a second late.</summary>
+    public const string Loss = "loss";
 
     /// <summary>The overlay network works, but the edge reaches no port of the other node. So it cannot leave its own.</summary>
     public const string Outbound = "outbound";
@@ -126,6 +129,9 @@ public sealed record LinkFailure(string From, string To, string Cause, DateTimeO
 /// <param name="Counts">Of the last seconds.</param>
 public sealed record RequestFailure(string Service, RequestCounts Counts, DateTimeOffset Since)
 {
+    /// <summary>Fewer are a reason for doubt, and no alarm.</summary>
+    public const int MinFailures = 3;
+
     public FailureTraits Traits { get; init; }
 }
 

@@ -24,6 +24,8 @@ public sealed class ProbeResultsTests
     [InlineData("4/4 4/4 0/4 0/4", false)]
     [InlineData("1/1 - - - - - 1/1 - - - - - 1/1 - -", true)] // a quiet site
     [InlineData("1/1 - - - - - 1/1 - - - - - 1/1 - - 0/1", false)]
+    [InlineData("0/9 1/1 - - 1/1", true)] // a doubt
+    [InlineData("0/9 0/9 - - 1/1", false)]
     public void Requests_count_as_failing_while_a_notable_share_keeps_failing(string rounds, bool isFailing)
     {
         var results = new RequestResults();
@@ -90,13 +92,70 @@ public sealed class ProbeResultsTests
         Assert.Equal(isFailing, results.Failures.Any());
     }
 
+    [Theory]
+    [InlineData("shop.test", "/", true)]
+    [InlineData("shop.test", "/.env", false)]
+    [InlineData("other.test", "/", false)]
+    public void A_request_without_a_route_fails_for_the_service_that_served_its_page(string host, string path, bool isFailing)
+    {
+        static DefaultHttpContext Get(string host, string path, int status) =>
+            new() { Request = { Method = "GET", Host = new(host), Path = path }, Response = { StatusCode = status } };
+        var (outcomes, now) = (new RequestOutcomes(), Stopwatch.GetTimestamp());
+        outcomes.Add(Get("shop.test", "/", 200), "web", now, isGuarded: false);
+        outcomes.AddUnrouted(Get(host, path, 404), now);
+        outcomes.AddUnrouted(Get(host, path, 404), now + (Stopwatch.Frequency * 3700));
+        Assert.Equal(isFailing ? new(2, 0, 0, 1) : new RequestCounts(1, 0, 0), Assert.Single(outcomes.Take()).Counts);
+    }
+
+    [Theory]
+    [InlineData("Authorization", "Bearer a", 1)]
+    [InlineData("Authorization", "Bearer b", 0)]
+    [InlineData("Cookie", "Bearer a", 0)]
+    public void A_token_that_was_accepted_counts_when_it_is_refused_and_a_session_does_not(string header, string later, int failed)
+    {
+        var outcomes = new RequestOutcomes();
+        foreach (var (value, status) in ((string, int)[])[("Bearer a", 200), (later, 401)])
+        {
+            var http = new DefaultHttpContext { Request = { Method = "GET", Headers = { [header] = value } }, Response = { StatusCode = status } };
+            outcomes.Add(http, "web", Stopwatch.GetTimestamp(), isGuarded: false);
+        }
+        Assert.Equal(failed, Assert.Single(outcomes.Take()).Counts.Failed);
+    }
+
+    [Theory]
+    [InlineData("3 3", true)]
+    [InlineData("20 0 0", false)] // one burst, as when an edge starts
+    [InlineData("1 1 1", false)]
+    [InlineData("3 3 0", true)]
+    [InlineData("3 3 0 0", false)]
+    public void Packet_loss_takes_lost_probes_in_several_reports(string reports, bool isLossy)
+    {
+        var links = new LinkResults();
+        foreach (var lost in reports.Split(' '))
+            links.NotePeer("a", "b", new("", [], true, []) { LostProbes = int.Parse(lost, null) }, s_start);
+        Assert.Equal(isLossy ? [LinkFailure.Loss] : [], links.Failures.Select(link => link.Cause));
+    }
+
+    [Fact]
+    public void A_port_that_was_never_open_fails_if_its_node_is_the_exception()
+    {
+        var links = new LinkResults();
+        links.NotePeer("a", "b", new("", [], true, EdgeReport.Ports), s_start);
+        links.NotePeer("a", "c", new("", [], true, [80, EdgeReport.GossipPort]), s_start);
+        Assert.Equal(new("a", "c", "443", s_start), Assert.Single(links.Failures));
+        // So the firewall is only between a and c.
+        links.NotePeer("b", "c", new("", [], true, EdgeReport.Ports), s_start);
+        links.NotePeer("a", "c", new("", [], true, [80, EdgeReport.GossipPort]), s_start);
+        Assert.Empty(links.Failures);
+    }
+
     [Fact]
     public void Failed_handshakes_count_only_while_no_request_gets_through()
     {
         var (outcomes, results) = (new RequestOutcomes(), new RequestResults());
         for (var round = 0; round < 4; round++)
         {
-            Assert.Equal(round == 3, results.Failures.Any());
+            Assert.Equal(round < 2 ? [] : [round], results.Failures.Select(failure => (int)failure.Counts.Failed));
             outcomes.AddFailedHandshake("web");
             if (round == 3)
                 outcomes.Add(new DefaultHttpContext(), "web", Stopwatch.GetTimestamp(), isGuarded: false);
@@ -162,12 +221,12 @@ public sealed class ProbeResultsTests
     {
         var (pages, request) = (new FoundPages(), new DefaultHttpContext { Request = { Path = "/" } }.Request);
         pages.Add(request, TimeSpan.FromDays(400));
-        Assert.True(pages.Contains(request, TimeSpan.FromDays(400.9)));
-        Assert.False(pages.Contains(request, TimeSpan.FromDays(401.1)));
+        Assert.True(pages.Contains(request, TimeSpan.FromDays(400.9), FoundPages.Period));
+        Assert.False(pages.Contains(request, TimeSpan.FromDays(401.1), FoundPages.Period));
         request.Headers.Cookie = "session=1";
         pages.Add(request, TimeSpan.FromDays(500));
         request.Headers.Remove("Cookie");
-        Assert.False(pages.Contains(request, TimeSpan.FromDays(500)));
+        Assert.False(pages.Contains(request, TimeSpan.FromDays(500), FoundPages.Period));
     }
 
     [Fact]

@@ -28,6 +28,7 @@ public sealed class RunningEdge : IAsyncLifetime
     private WebApplication? _others;
     private EdgeServer? _edge;
     private Task _running = Task.CompletedTask;
+    private volatile EdgeNews? _news;
 
     public int HttpPort { get; } = TestPort.Take();
 
@@ -38,6 +39,8 @@ public sealed class RunningEdge : IAsyncLifetime
 
     internal EdgeServer Server => _edge!;
 
+    internal RequestMetrics Metrics { get; } = new(log: null);
+
     internal string ProbeToken => Skep.Edge.ProbeToken.Of(_key);
 
     internal int ApplicationPort { get; } = TestPort.Take();
@@ -46,7 +49,7 @@ public sealed class RunningEdge : IAsyncLifetime
     {
         var (control, application, grpc) = (TestPort.Take(), ApplicationPort, TestPort.Take());
         var pem = Certificate.ExportCertificatePem() + "\n" + Certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
-        var news = new EdgeNews("1", [new RoutedService("web", new() { ["skep.ports"] = $"{Name}:{application}/http secure.{Name}:{application}/https grpc.{Name}:{grpc}/https" })],
+        _news = new EdgeNews("1", [new RoutedService("web", new() { ["skep.ports"] = $"{Name}:{application}/http secure.{Name}:{application}/https grpc.{Name}:{grpc}/https" })],
             [.. new[] { $"secure.{Name}", $"grpc.{Name}" }.Select(host => new SealedCertificate(host, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1), SealedCertificate.Seal(_key, pem)))]);
         _others = WebServer.CreateBuilder(TimeSpan.Zero, kestrel =>
         {
@@ -57,17 +60,27 @@ public sealed class RunningEdge : IAsyncLifetime
         _others.Run(async http =>
         {
             if (http.Connection.LocalPort != control)
+            {
                 await AnswerAsync(http);
-            else if (http.Request.Query["after"] == news.Version)
-                await Task.Delay(Timeout.Infinite, http.RequestAborted).ContinueWith(_ => { }, TaskScheduler.Default);
-            else
-                await JsonSerializer.SerializeAsync(http.Response.Body, news, EdgeJson.Default.EdgeNews);
+                return;
+            }
+            while (http.Request.Query["after"] == _news.Version && !http.RequestAborted.IsCancellationRequested)
+                await Task.Delay(50);
+            await JsonSerializer.SerializeAsync(http.Response.Body, _news, EdgeJson.Default.EdgeNews);
         });
         await _others.StartAsync();
-        _edge = new EdgeServer(HttpPort, HttpsPort, _key, new Uri($"http://127.0.0.1:{control}"), _ => { }, _ => Task.FromResult<IPAddress[]>([IPAddress.Loopback]));
+        _edge = new EdgeServer(HttpPort, HttpsPort, _key, new Uri($"http://127.0.0.1:{control}"), _ => { }, _ => Task.FromResult<IPAddress[]>([IPAddress.Loopback]), Metrics);
         _running = _edge.RunAsync(_stop.Token);
         await Eventually.SeeAsync("the edge", 10, async () => { try { using var client = await ConnectAsync(); return true; } catch (SocketException) { return false; } }, isThere => isThere);
     }
+
+    /// <summary>The edge soon has the same certificates as those of another CA.</summary>
+    public void IssueBy(string issuer) =>
+        _news = _news! with { Version = issuer, Certificates = [.. _news.Certificates.Select(old => old with
+        {
+            By = issuer,
+            Content = SealedCertificate.Seal(_key, SealedCertificate.Open(_key, old.Content)),
+        })] };
 
     /// <summary>What the application has got since the last look: methods, targets and lengths of bodies.</summary>
     public IReadOnlyList<string> TakeRequests()
@@ -102,6 +115,13 @@ public sealed class RunningEdge : IAsyncLifetime
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body);
         _requests.Enqueue($"{http.Request.Method} {http.Features.Get<Microsoft.AspNetCore.Http.Features.IHttpRequestFeature>()!.RawTarget}{(body.Length == 0 ? "" : $" {body.Length}")}");
+        if (http.Request.Query["stall"] is [{ } length])
+        {
+            http.Response.ContentLength = long.Parse(length, null);
+            await http.Response.WriteAsync("a");
+            await Task.Delay(Timeout.Infinite, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return;
+        }
         if (HttpProtocol.IsHttp2(http.Request.Protocol))
         {
             http.Response.ContentType = "application/grpc";

@@ -24,7 +24,7 @@ internal sealed class CertificateChoice(KnownRoutes known)
                 ? ProofCertificate.Of(name, proof)
                 : throw new AuthenticationException($"no certificate was requested for '{name}'");
         }
-        FailedHandshakes.Begin(connection.Connection, name);
+        FailedHandshakes.Begin(connection.Connection, name, known.IssuerOf(name));
         return new()
         {
             ServerCertificateContext = known.CertificateOf(name) ?? known.CertificateOf(known.Settings.DefaultCertificate ?? "") ?? _selfSigned.Value,

@@ -13,7 +13,11 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
     public static readonly string LargeResponse = new('.', 10_000);
 
     private const int MaxProbedTasks = 10;
+    private const int TcpInfo = 11;
     private const int TcpQuickAck = 12;
+
+    /// <summary>The offset of tcpi_total_retrans in Linux's struct tcp_info.</summary>
+    private const int TotalRetransmits = 100;
 
     /// <summary>Long enough for one lost packet.</summary>
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(2);
@@ -54,12 +58,15 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
     {
         if (!ProbeToken.IsValid(key, token))
             return null;
-        var (overlay, routes) = (ConnectAsync(peer, RequestMetrics.Port, cancellation), known.Version);
+        var routes = known.Version;
+        var probing = Task.WhenAll(Enumerable.Range(0, EdgeReport.Probes).Select(_ => HandshakeAsync(peer, RequestMetrics.Port, cancellation)));
         var (small, large) = (FetchAsync(peer, "small", cancellation), FetchAsync(peer, "large", cancellation));
         var ports = await Task.WhenAll(EdgeReport.Ports.Select(port => ConnectAsync(node, port, cancellation)));
-        var report = new EdgeReport(routes, outcomes.Take(), await overlay is SocketError.Success or SocketError.ConnectionRefused,
+        var answered = (await probing).Where(probe => probe.Result is SocketError.Success or SocketError.ConnectionRefused).ToList();
+        var report = new EdgeReport(routes, outcomes.Take(), answered.Count > 0,
             [.. EdgeReport.Ports.Where((_, index) => ports[index] == SocketError.Success)])
         {
+            LostProbes = answered.Count(probe => probe.WasRetransmitted),
             LosesLargePackets = await Task.WhenAll(small, large) is [true, false],
         };
         return JsonSerializer.Serialize(report, EdgeJson.Default.EdgeReport);
@@ -75,14 +82,18 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
             _ => ProbeFailure.Timeout,
         };
 
+    public static async Task<SocketError> ConnectAsync(string address, int port, CancellationToken cancellation) =>
+        (await HandshakeAsync(address, port, cancellation)).Result;
+
     /// <summary>
     /// Resets the connection before the handshake's last ACK, so the server never accepts it. MySQL and fail2ban would block
     /// an address whose connections keep ending without a login.
     /// </summary>
-    public static async Task<SocketError> ConnectAsync(string address, int port, CancellationToken cancellation)
+    /// <remarks>The kernel counts the retransmissions, so a busy CPU does not look like packet loss.</remarks>
+    private static async Task<(SocketError Result, bool WasRetransmitted)> HandshakeAsync(string address, int port, CancellationToken cancellation)
     {
         if (!IPAddress.TryParse(address, out var parsed))
-            return SocketError.AddressNotAvailable;
+            return (SocketError.AddressNotAvailable, false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(s_peerTimeout);
         try
@@ -91,11 +102,14 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
             if (OperatingSystem.IsLinux())
                 socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpQuickAck, BitConverter.GetBytes(0));
             await socket.ConnectAsync(parsed, port, limit.Token);
-            return SocketError.Success;
+            var info = new byte[TotalRetransmits + sizeof(uint)];
+            if (OperatingSystem.IsLinux())
+                socket.GetRawSocketOption((int)ProtocolType.Tcp, TcpInfo, info);
+            return (SocketError.Success, BitConverter.ToUInt32(info, TotalRetransmits) > 0);
         }
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            return (e as SocketException)?.SocketErrorCode ?? SocketError.TimedOut;
+            return ((e as SocketException)?.SocketErrorCode ?? SocketError.TimedOut, false);
         }
     }
 

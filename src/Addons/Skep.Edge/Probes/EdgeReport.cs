@@ -11,10 +11,16 @@ public sealed record EdgeReport(string Routes, IReadOnlyList<ServiceRequests> Re
 {
     public const int GossipPort = 7946;
 
+    /// <summary>How often an edge connects to its peer for one report.</summary>
+    public const int Probes = 20;
+
     public static readonly IReadOnlyList<int> Ports = [80, 443, GossipPort];
 
     /// <summary>Whether a small response of that edge arrived, but a large one did not.</summary>
     public bool LosesLargePackets { get; init; }
+
+    /// <summary>How many of the <see cref="Probes"/> got through only at their second attempt.</summary>
+    public int LostProbes { get; init; }
 }
 
 /// <param name="HasFailedLately">False if its failures are old. In a large cluster, an edge reports only every few minutes.</param>

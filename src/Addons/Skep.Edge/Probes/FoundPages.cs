@@ -23,10 +23,10 @@ internal sealed class FoundPages
         Add(_clients, ClientOf(request), now);
     }
 
-    public bool Contains(HttpRequest request, TimeSpan now) => Contains(_pages, PageOf(request), now);
+    public bool Contains(HttpRequest request, TimeSpan now, TimeSpan period) => Contains(_pages, PageOf(request), now, period);
 
     /// <summary>Whether a request from the same address, with the same credentials, was served.</summary>
-    public bool KnowsClient(HttpRequest request, TimeSpan now) => Contains(_clients, ClientOf(request), now);
+    public bool KnowsClient(HttpRequest request, TimeSpan now) => Contains(_clients, ClientOf(request), now, Period);
 
     public static bool HasCredentials(HttpRequest request) => request.Headers.Cookie.Count + request.Headers.Authorization.Count > 0;
 
@@ -37,8 +37,8 @@ internal sealed class FoundPages
             slots[(uint)hash % Slots] = entry;
     }
 
-    private static bool Contains(long[] slots, int hash, TimeSpan now) =>
-        slots[(uint)hash % Slots] is var entry && entry >> 32 == hash && now - TimeSpan.FromMinutes((uint)entry) < Period;
+    private static bool Contains(long[] slots, int hash, TimeSpan now, TimeSpan period) =>
+        slots[(uint)hash % Slots] is var entry && entry >> 32 == hash && now - TimeSpan.FromMinutes((uint)entry) < period;
 
     private static int PageOf(HttpRequest request) =>
         HashCode.Combine(request.Method, request.Headers.Host.ToString(), request.Path.Value, request.QueryString.Value, HasCredentials(request));

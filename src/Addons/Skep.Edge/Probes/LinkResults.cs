@@ -11,11 +11,18 @@ internal sealed class LinkResults
     /// <summary>Each edge checks so many others in turn, so the cost is linear.</summary>
     private const int Peers = 2;
 
+    /// <summary>Packet loss takes so many lost probes, in two of a pair's last three reports.</summary>
+    private const int MinLost = 4;
+
     private readonly Dictionary<string, LinkFailure> _fromController = [];
     private readonly Dictionary<string, LinkFailure> _fromEdge = [];
     private readonly Dictionary<string, int> _turns = [];
     private readonly HashSet<(string From, string To, int Port)> _wasOpen = [];
     private readonly HashSet<(string To, int Port)> _wasOpenToAny = [];
+    private readonly HashSet<(string From, int Port)> _hasReached = [];
+
+    /// <summary>The lost probes of an edge's last reports, the newest first, as long as there are any.</summary>
+    private readonly Dictionary<string, (string Peer, int[] Counts)> _losses = [];
     private int _next;
 
     public IEnumerable<LinkFailure> Failures => _fromController.Values.Concat(_fromEdge.Values).DistinctBy(link => (link.From, link.To));
@@ -25,7 +32,7 @@ internal sealed class LinkResults
     {
         var places = edges.Index().ToDictionary(edge => edge.Item.Node, edge => edge.Index);
         Forget(places);
-        var failing = _fromController.Keys.Concat(_fromEdge.Keys).Distinct().Take(MaxEdges).Select(node => places[node]);
+        var failing = _fromController.Keys.Concat(_fromEdge.Keys).Concat(_losses.Keys).Distinct().Take(MaxEdges).Select(node => places[node]);
         var due = Enumerable.Range(_next, Math.Min(MaxEdges, edges.Count)).Select(place => place % edges.Count);
         _next = edges.Count == 0 ? 0 : (_next + MaxEdges) % edges.Count;
         return [.. failing.Union(due).Select(place => (edges[place], edges[PeerOf(place)]))];
@@ -34,7 +41,8 @@ internal sealed class LinkResults
         {
             var node = edges[place].Node;
             var turn = _turns[node] = (_turns.GetValueOrDefault(node) + 1) % Math.Clamp(edges.Count - 1, 1, Peers);
-            return _fromEdge.TryGetValue(node, out var failure) ? places[failure.To] : (place + 1 + turn) % edges.Count;
+            var suspect = _fromEdge.GetValueOrDefault(node)?.To ?? _losses.GetValueOrDefault(node).Peer;
+            return suspect is null ? (place + 1 + turn) % edges.Count : places[suspect];
         }
     }
 
@@ -45,18 +53,37 @@ internal sealed class LinkResults
     /// <param name="report">Null if the edge has sent none.</param>
     public void NotePeer(string edge, string peer, EdgeReport? report, DateTimeOffset now)
     {
-        // A firewall may keep nodes from each other's ports on purpose, so only a port that closes is a failure.
-        _wasOpen.UnionWith((report?.OpenPorts ?? []).Select(port => (edge, peer, port)));
-        var closed = EdgeReport.Ports.Except(report?.OpenPorts ?? []).Where(port => _wasOpen.Contains((edge, peer, port))).ToList();
-        // But all nodes need the gossip port, so it is enough that another edge has reached it.
-        _wasOpenToAny.UnionWith((report?.OpenPorts ?? []).Select(port => (peer, port)));
-        var lacksGossip = _wasOpenToAny.Contains((peer, EdgeReport.GossipPort)) && report?.OpenPorts.Contains(EdgeReport.GossipPort) == false;
+        foreach (var port in report?.OpenPorts ?? [])
+        {
+            _wasOpen.Add((edge, peer, port));
+            _wasOpenToAny.Add((peer, port));
+            _hasReached.Add((edge, port));
+        }
+        var isLossy = NoteLosses(edge, peer, report?.LostProbes ?? 0);
+        var closed = EdgeReport.Ports.Except(report?.OpenPorts ?? []).Where(port => ShouldBeOpen(edge, peer, port));
         var cause = report is null ? null
             : !report.ReachesPeer ? LinkFailure.Overlay
+            : isLossy ? LinkFailure.Loss
             : report.LosesLargePackets ? LinkFailure.Mtu
             : report.OpenPorts.Count == 0 && EdgeReport.Ports.All(port => _wasOpenToAny.Contains((peer, port))) ? LinkFailure.Outbound
-            : closed.Select(port => port.ToString(CultureInfo.InvariantCulture)).FirstOrDefault() ?? (lacksGossip ? LinkFailure.Gossip : null);
+            : closed.Select(port => port.ToString(CultureInfo.InvariantCulture)).FirstOrDefault();
         Note(_fromEdge, edge, cause is null ? null : new(edge, peer, cause, now));
+    }
+
+    /// <summary>
+    /// All nodes need the gossip port. But a firewall may keep them from each other's other ports on purpose, so those fail
+    /// only if they close, or if one node is the exception.
+    /// </summary>
+    private bool ShouldBeOpen(string edge, string peer, int port) => port == EdgeReport.GossipPort ? _wasOpenToAny.Contains((peer, port))
+        : _wasOpen.Contains((edge, peer, port)) || (_hasReached.Contains((edge, port)) && !_wasOpenToAny.Contains((peer, port)));
+
+    /// <returns>Whether the pair keeps losing packets.</returns>
+    private bool NoteLosses(string edge, string peer, int lost)
+    {
+        int[] counts = [lost, .. _losses.Remove(edge, out var last) && last.Peer == peer ? last.Counts.Take(2) : []];
+        if (counts.Sum() > 0)
+            _losses[edge] = (peer, counts);
+        return counts.Count(count => count > 0) > 1 && counts.Sum() >= MinLost;
     }
 
     private static void Note(Dictionary<string, LinkFailure> failures, string edge, LinkFailure? failure)
@@ -78,5 +105,8 @@ internal sealed class LinkResults
             _turns.Remove(gone);
         _wasOpen.RemoveWhere(open => !running.ContainsKey(open.From) || !running.ContainsKey(open.To));
         _wasOpenToAny.RemoveWhere(open => !running.ContainsKey(open.To));
+        _hasReached.RemoveWhere(open => !running.ContainsKey(open.From));
+        foreach (var (edge, _) in _losses.Where(loss => !running.ContainsKey(loss.Key) || !running.ContainsKey(loss.Value.Peer)))
+            _losses.Remove(edge);
     }
 }

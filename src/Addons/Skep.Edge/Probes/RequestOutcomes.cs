@@ -10,12 +10,21 @@ namespace Skep.Edge.Probes;
 /// <summary>Counts the requests of each service on one edge, and how many failed, until the controller takes the counts.</summary>
 internal sealed class RequestOutcomes
 {
+    /// <summary>Such a response fits into the socket's buffer, so a slow client cannot be what holds it up.</summary>
+    private const int SmallResponse = 64 << 10;
+
     /// <summary>A client that leaves sooner has changed its mind.</summary>
     private static readonly TimeSpan s_unanswered = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_lately = TimeSpan.FromSeconds(15);
 
+    /// <summary>A route may be removed on purpose, so its visitors count as failing no longer than this.</summary>
+    private static readonly TimeSpan s_formerRoute = TimeSpan.FromHours(1);
+
     private readonly ConcurrentDictionary<string, Counter> _services = new();
+
+    /// <summary>The service that has last served a hostname, by its hash.</summary>
+    private readonly Counter?[] _byHost = new Counter?[1024];
 
     /// <param name="began">A timestamp.</param>
     /// <param name="isGuarded">Whether the route has a login or an allow list.</param>
@@ -23,9 +32,10 @@ internal sealed class RequestOutcomes
     {
         var counter = _services.GetOrAdd(service, static _ => new());
         Interlocked.Increment(ref counter.Total);
-        var hasLeft = !http.Response.HasStarted && http.RequestAborted.IsCancellationRequested;
         var (status, now) = (http.Response.StatusCode, Stopwatch.GetElapsedTime(0, began));
         var failure = http.Features.Get<TaskFailure>();
+        var hasLeft = (!http.Response.HasStarted || (failure is not null && http.Response.ContentLength <= SmallResponse && status < 300))
+            && http.RequestAborted.IsCancellationRequested;
         if (failure is { IsCutOff: true })
         {
             counter.Fail(ref counter.Errors, 0, failure);
@@ -39,9 +49,19 @@ internal sealed class RequestOutcomes
             counter.Fail(ref counter.Errors, status, failure);
         else if (status is < StatusCodes.Status300MultipleChoices or StatusCodes.Status304NotModified
             || (status < StatusCodes.Status400BadRequest && HttpMethods.IsPost(http.Request.Method)))
-            counter.Pages.Add(http.Request, now);
-        else if (IsDenied(http, isGuarded, counter.Pages, now) && counter.Pages.Contains(http.Request, now))
+            AddFound(http.Request, counter, now);
+        else if (IsDenied(http, isGuarded, counter.Pages, now) && counter.Pages.Contains(http.Request, now, FoundPages.Period))
             counter.Fail(ref counter.Missing, status, failure);
+    }
+
+    /// <summary>A request that no route takes is a failure of the service that served its page until lately.</summary>
+    public void AddUnrouted(HttpContext http, long began)
+    {
+        if (http.Response.StatusCode != StatusCodes.Status404NotFound || OwnerOf(http.Request) is not { } counter
+            || !counter.Pages.Contains(http.Request, Stopwatch.GetElapsedTime(0, began), s_formerRoute))
+            return;
+        Interlocked.Increment(ref counter.Total);
+        counter.Fail(ref counter.Missing, StatusCodes.Status404NotFound, null);
     }
 
     public void AddFailedHandshake(string service)
@@ -73,6 +93,17 @@ internal sealed class RequestOutcomes
         return taken;
     }
 
+    private ref Counter? OwnerOf(HttpRequest request) =>
+        ref _byHost[(uint)request.Headers.Host.ToString().GetHashCode(StringComparison.Ordinal) % _byHost.Length];
+
+    private void AddFound(HttpRequest request, Counter counter, TimeSpan now)
+    {
+        counter.Pages.Add(request, now);
+        ref var owner = ref OwnerOf(request);
+        if (owner != counter)
+            owner = counter;
+    }
+
     /// <summary>A session may expire, and a guard is meant to refuse strangers. A browser first asks without its password.</summary>
     private static bool IsDenied(HttpContext http, bool isGuarded, FoundPages found, TimeSpan now) => http.Response.StatusCode switch
     {
@@ -81,7 +112,8 @@ internal sealed class RequestOutcomes
         StatusCodes.Status405MethodNotAllowed or StatusCodes.Status413PayloadTooLarge or StatusCodes.Status429TooManyRequests => true,
         // A form may be filled in wrongly, and an object deleted twice.
         _ when !HttpMethods.IsGet(http.Request.Method) => false,
-        StatusCodes.Status400BadRequest or StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden => !FoundPages.HasCredentials(http.Request),
+        StatusCodes.Status400BadRequest or StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden =>
+            !FoundPages.HasCredentials(http.Request) || (http.Request.Headers.Authorization.Count > 0 && found.KnowsClient(http.Request, now)),
         StatusCodes.Status412PreconditionFailed or StatusCodes.Status416RangeNotSatisfiable => false,
         > StatusCodes.Status400BadRequest => true,
         >= StatusCodes.Status301MovedPermanently and <= StatusCodes.Status308PermanentRedirect => http.Response.Headers.SetCookie.Count == 0

@@ -5,7 +5,6 @@ namespace Skep.Edge.Probes;
 /// <summary>Adds up the edges' request counters, and decides which services fail their clients.</summary>
 internal sealed class RequestResults
 {
-    private const int MinFailures = 3;
     private const int MinRequests = 5;
     private const double MinShare = 0.1;
 
@@ -47,8 +46,8 @@ internal sealed class RequestResults
         }
         _failures = (
             from service in _samples
-            let recent = Recent(service.Value, now)
-            where KeepFailing(recent, one => one.Errors + one.Unanswered, MinShare, now) || KeepFailing(recent, one => one.Missing, MinMissingShare, now)
+            let recent = Failing(Recent(service.Value, now), now)
+            where recent.Count > 1
             let counts = RequestCounts.Sum(recent.Select(sample => sample.Judged))
             let traits = Common(recent.Select(sample => sample.Traits)) ?? default
             // Scanners break off handshakes too.
@@ -80,11 +79,16 @@ internal sealed class RequestResults
         return recent;
     }
 
+    /// <summary>All samples if many of their requests keep failing; otherwise the newest ones, as long as nothing succeeded in them.</summary>
+    private static List<Sample> Failing(List<Sample> recent, DateTimeOffset now) =>
+        KeepFailing(recent, one => one.Errors + one.Unanswered, MinShare, now) || KeepFailing(recent, one => one.Missing, MinMissingShare, now)
+            ? recent : [.. recent.TakeWhile(sample => sample.Judged is { Total: > 0 } counts && counts.Failed == counts.Total)];
+
     /// <summary>Whether a notable share of the requests failed, in several rounds and until now.</summary>
     private static bool KeepFailing(List<Sample> recent, Func<RequestCounts, long> failed, double share, DateTimeOffset now) =>
         recent.TakeWhile((sample, index) => index == 0 || now - sample.At < s_recovery).Any(sample => failed(sample.Judged) > 0)
         && recent.Count(sample => failed(sample.Judged) > 0) > 1
-        && recent.Sum(sample => failed(sample.Judged)) >= Math.Max(MinFailures, share * recent.Sum(sample => sample.Judged.Total));
+        && recent.Sum(sample => failed(sample.Judged)) >= Math.Max(RequestFailure.MinFailures, share * recent.Sum(sample => sample.Judged.Total));
 
     private sealed record Sample(DateTimeOffset At, RequestCounts All, RequestCounts Judged, FailureTraits? Traits);
 }

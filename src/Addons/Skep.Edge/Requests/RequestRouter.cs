@@ -33,7 +33,7 @@ internal sealed class RequestRouter(KnownRoutes known, RouteSteps steps, TaskFor
         if (route is { Service.Length: > 0 })
             metrics?.Add(http, route.Service, began, route.IsGuarded);
         else
-            metrics?.Log(http, began);
+            metrics?.AddUnrouted(http, began);
     }
 
     /// <summary>HAProxy's default check is OPTIONS without a Host header.</summary>
