@@ -50,7 +50,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         Assert.Contains("skep deploy --pause shop", await ShellAsync("skep rollback shop --yes"));
         Assert.Matches(@"\(paused\): \w+ rolled back \(release \d+ runs", await ShellAsync("skep deploy --pause shop; skep status"));
         Assert.Contains("rolled back", await ShellAsync($"{Page}/stacks"));
-        Assert.Contains("removed (shop has no services)", await ShellAsync("docker service rm shop_web shop_other; skep status"));
+        Assert.Matches(@"(?s)removed \(shop has no services\).*skep deploy --unfollow shop", await ShellAsync("docker service rm shop_web shop_other; skep status"));
         await ShellAsync($"echo text >README; {CommitAndPush}; skep deploy --resume shop; {poll}");
         await SeeAsync("skep status", "which was rolled back");
         await ShellAsync($"sed -i '1i name: renamed' compose.yaml; {CommitAndPush}; {poll}");

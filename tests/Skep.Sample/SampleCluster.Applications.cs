@@ -33,6 +33,7 @@ public sealed partial class SampleCluster
 
     public SampleCluster Proxy() =>
         Service(EdgeNames.Edge, "skep:3", _nodes.Count(node => node is { State: "ready", Availability: "active" }), stack: EdgeNames.Stack, cpus: 0, megabytes: 0)
+            .Change(EdgeNames.Edge, edge => edge with { Ports = ["host:80->8080/tcp", "host:443->8443/tcp"] })
             .Service(EdgeNames.Control, "skep:3", 1, stack: EdgeNames.Stack, cpus: 0, megabytes: 0);
 
     /// <summary>An HTTPS route with a valid certificate.</summary>
@@ -45,8 +46,18 @@ public sealed partial class SampleCluster
         return Change(service, row => row with { Labels = new Dictionary<string, string> { [RouteLabels.Ports] = $"{host}:8000/https" } });
     }
 
+    public SampleCluster FailedOrder(string host, string failure)
+    {
+        var order = new Dictionary<string, string>();
+        new CertificateOrder(host, 3, Morning.AddHours(-2), Morning.AddHours(1), failure).Write(order);
+        _configs.Add(new($"{EdgeNames.Stack}_order-{host}", order, Morning));
+        return this;
+    }
+
     /// <summary>The next release of a project, with the services that it has now.</summary>
-    public SampleCluster Release(string project, double hoursAgo, string user = "ada@laptop", string outcome = "succeeded")
+    /// <param name="more">A further label of the release, without its prefix.</param>
+    public SampleCluster Release(
+        string project, double hoursAgo, string user = "ada@laptop", string outcome = "succeeded", (string Key, string Value)? more = null)
     {
         var number = _configs.Count(config => config.Labels.GetValueOrDefault(RecordLabels.Project) == project) + 1;
         var services = _services.FindAll(service => service.Stack == project && !service.IsJob);
@@ -65,13 +76,16 @@ public sealed partial class SampleCluster
                 string.Join(' ', _services.Where(service => service.Stack == project && service.IsScheduled).Select(service => service.Name)),
             [$"{RecordLabels.ReleaseNumber}.hosts"] = string.Join(' ', services.SelectMany(service => service.Labels.Values).Select(route => route.Split(':')[0])),
         };
+        if (more is var (key, value))
+            labels[$"{RecordLabels.ReleaseNumber}.{key}"] = value;
         _configs.Add(new($"{project}.release-{number}", labels, Morning.AddHours(-hoursAgo)));
         return this;
     }
 
     /// <param name="hoursAgo">Of its last backup.</param>
     /// <param name="isScheduled">Otherwise it is backed up by hand.</param>
-    public SampleCluster Volume(string service, string volume, double hoursAgo, bool isScheduled = true)
+    /// <param name="failure">Of a later backup.</param>
+    public SampleCluster Volume(string service, string volume, double hoursAgo, bool isScheduled = true, string? failure = null)
     {
         var row = _services.Find(other => other.Name == service)!;
         var labels = new Dictionary<string, string>(row.Labels);
@@ -83,6 +97,8 @@ public sealed partial class SampleCluster
             [VolumeLabels.Size] = "4831838208",
             [VolumeLabels.Verified] = $"{Morning.AddDays(-3):O}",
         };
+        if (failure is not null)
+            backup[VolumeLabels.Failure] = $"{new BackupFailure(Morning, failure)}";
         if (isScheduled)
             (labels[VolumeLabels.Policy], backup[VolumeLabels.Due]) = ("daily", $"{Morning.AddHours(24 - hoursAgo):O}");
         _data.Add(new(row.Id, service, labels, [volume], [$"node.id=={_tasks[row.Id].Select(task => task.NodeId).FirstOrDefault() ?? _nodes[0].Id}"]));

@@ -23,6 +23,7 @@ public static class VolumeLabels
     public const string Away = "skep.backup.away";
     public const string Disk = "skep.backup.disk";
     public const string Due = "skep.backup.due";
+    public const string Deadline = "skep.backup.deadline";
     public const string Verified = "skep.backup.verified";
     public const string Failure = "skep.backup.failure";
     public const string VerifyFailure = "skep.backup.verify-failure";

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Skep.Routes;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -184,16 +185,16 @@ public sealed partial class Addresses
     {
         var (standing, cause, isOne) = (findings[0].Standing, findings[0].Cause, findings.Count == 1);
         var (names, since) = (ServiceTroubles.Names([.. findings.Select(finding => finding.Name)]), findings.Min(finding => finding.Since));
-        var retry =
-            "fix the cause, then retry with: `skep edge certificate order "
-            + $"{string.Join(' ', findings.Select(finding => finding.Name).Take(MostNames))}`";
+        var order = $"`skep edge certificate order {string.Join(' ', findings.Select(finding => finding.Name).Take(MostNames))}`";
+        var retry = $"fix the cause, then retry with: {order}";
+        var shared = cause is "" or KeptCertificate.Own ? null : SharedCause.Of(cause, names, order, findings[0].Name);
         if (standing == Standing.NeedsDns)
             return About(service, "warning",
                 $"{names} {(isOne ? "has" : "have")} no certificate. Wildcard certificates need a DNS-01 challenge.", $"`skep edge certificate order '{findings[0].Name}' --dns COMMAND`");
         if (standing == Standing.Missing)
             return About(service, "warning",
                 $"{names} {(isOne ? "has" : "have")} no certificate, so HTTPS does not work: {cause}.", retry) with
-            { Since = since, Cause = $"certificate {findings[0].Name}" };
+            { Since = since, Cause = $"certificate {findings[0].Name}", Shared = shared };
         if (standing == Standing.StandIn)
         {
             return About(service, "critical", $"The custom certificate for {names} has expired. The proxy serves one of the internal CA, which clients may reject.",
@@ -203,7 +204,7 @@ public sealed partial class Addresses
         }
         if (standing == Standing.NotReplaced)
             return About(service, "warning", $"A new certificate for {names} cannot be obtained, so the old one stays in use: {cause}.", retry) with
-            { Since = since, Cause = $"certificate {findings[0].Name}" };
+            { Since = since, Cause = $"certificate {findings[0].Name}", Shared = shared };
         var end = standing == Standing.Ended ? isOne ? "has expired" : "have expired" : $"{(isOne ? "expires" : "expire")} in {Remaining(findings.Min(finding => finding.Until) - _now)}";
         var why = cause switch
         {
@@ -222,7 +223,7 @@ public sealed partial class Addresses
         };
         return About(service, standing == Standing.EndsSoon ? "warning" : "critical",
             $"The certificate{(isOne ? "" : "s")} for {names} {end}{why}", remedy) with
-        { Cause = $"certificate {findings[0].Name}" };
+        { Cause = $"certificate {findings[0].Name}", Shared = shared };
     }
 
     /// <summary>Whether labels are about addresses, be it those of another service.</summary>

@@ -28,6 +28,9 @@ public sealed record BackupState(string Volume, string Repository)
     /// <summary>When the cluster makes the next one.</summary>
     public DateTimeOffset? Due { get; init; }
 
+    /// <summary>When that one is late, because the one after it is due too.</summary>
+    public DateTimeOffset? Deadline { get; init; }
+
     /// <summary>When the services last ran with a restored backup.</summary>
     public DateTimeOffset? Verified { get; init; }
 
@@ -56,6 +59,7 @@ public sealed record BackupState(string Volume, string Repository)
             Away = Number(VolumeLabels.Away),
             Disk = Number(VolumeLabels.Disk),
             Due = TimeOf(Text(VolumeLabels.Due)),
+            Deadline = TimeOf(Text(VolumeLabels.Deadline)),
             Verified = TimeOf(Text(VolumeLabels.Verified)),
             Failure = FailureOf(VolumeLabels.Failure),
             VerifyFailure = FailureOf(VolumeLabels.VerifyFailure),
@@ -86,8 +90,8 @@ public sealed record BackupState(string Volume, string Repository)
         var next = Failure?.Reason.Contains("--force", StringComparison.Ordinal) == true ? "snapshots" : "backup";
         if (Failure is not null)
             yield return ($"the last backup of {Volume} failed: {Failure.Reason}", $"skep volume {next} {Volume}");
-        else if (Due is { } due && now - due > Late)
-            yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", $"docker service logs {VolumeLabels.Scheduler}");
+        else if (Due is { } due && (now - due > Late || (Deadline > due && now > Deadline && !(Saved >= due))))
+            yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", Health.BackupAdvice.SchedulerLogs);
         if (VerifyFailure is not null)
             yield return ($"the restore test of {Volume} failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
         if (PruneFailure is not null)

@@ -34,7 +34,7 @@ internal static class ClusterTroubles
                 string.Create(CultureInfo.InvariantCulture,
                     $"{ServiceTroubles.Names(lost)} {(lost.Count == 1 ? "is" : "are")} unreachable from the other "
                     + $"managers.{(margin > 0 ? "" : " If one more manager fails, the cluster loses its quorum.")}"),
-                "start it again. If it runs, `skep doctor` finds a blocked port 2377. "
+                "start it again. If it runs, `skep doctor` finds the cause, such as a blocked port 2377. "
                 + $"If its host is permanently lost: {promote}, and then `docker node demote {lost[0]}`");
         }
         else if (managers.Count == 2)
@@ -54,7 +54,7 @@ internal static class ClusterTroubles
         }
         // Managers that are lost have been told of already.
         return lost.Where(node => node.Manager != "unreachable").Select(node => new Trouble("warning", "node", node.Id, node.Name, $"{node.Name} is down{(node.Message.Length > 0 ? $": {node.Message}" : "")}.",
-            "check that the host and Docker are running. If it is permanently lost: `docker node rm --force "
+            "check that the host and Docker are running. If they are, `skep doctor` finds the cause. If it is permanently lost: `docker node rm --force "
             + $"{CommandName(nodes, node)}`", Since: node.Since));
     }
 

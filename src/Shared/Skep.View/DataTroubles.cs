@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.Docker;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -40,6 +41,8 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
 
     /// <summary>All about the backups of one service.</summary>
     public IEnumerable<Trouble> Of(string serviceId) => _services.GetValueOrDefault(serviceId) is { } service ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume))) : [];
+
+    internal bool HasVolumes(string serviceId) => _services.ContainsKey(serviceId);
 
     /// <returns>Null unless skep volume has paused the service.</returns>
     internal Trouble? Paused(string serviceId) =>
@@ -132,9 +135,8 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
             }
             foreach (var (text, command) in backup?.Faults(node, now) ?? [])
             {
-                var isRetry = command.Split(' ') is [_, _, "backup" or "verify", _];
-                faults.Add(About(service, "warning", $"{char.ToUpperInvariant(text[0])}{text[1..].TrimEnd('.')}.",
-                    $"{(isRetry ? "fix the cause, then retry with " : "")}`{command}`"));
+                var (remedy, shared) = BackupAdvice.For(text, command, volume, node);
+                faults.Add(About(service, "warning", $"{char.ToUpperInvariant(text[0])}{text[1..].TrimEnd('.')}.", remedy) with { Shared = shared });
             }
             if (backup is { Due: null, Failure: null } && now - backup.Saved > BackupState.Old)
             {

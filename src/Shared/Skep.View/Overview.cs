@@ -74,6 +74,10 @@ public sealed record Trouble(string Severity, string Kind, string Id, string Nam
     [JsonIgnore]
     public string? LostNode { get; init; }
 
+    /// <summary>Null unless others may have the same root cause, such as a CA or a storage that is unreachable.</summary>
+    [JsonIgnore]
+    public SharedCause? Shared { get; init; }
+
     /// <summary>The text, and for how long it has been so.</summary>
     public string TextAt(DateTimeOffset now)
     {

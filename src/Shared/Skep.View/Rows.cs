@@ -95,6 +95,9 @@ public sealed record ServiceRow(
     public string Application => (Stack.Length > 0 ? Stack : Name) is var name
         && !name.StartsWith("skep-", StringComparison.Ordinal) && !Labels.ContainsKey(Docker.RecordLabels.RunProject) ? name : "";
 
+    /// <returns>The entry of <see cref="Ports"/> with that published port; null if there is none.</returns>
+    public string? Publishing(int port) => Ports.FirstOrDefault(text => text.Contains($":{port}->", StringComparison.Ordinal));
+
     [JsonIgnore]
     public bool IsJob => IsScheduled || Mode.EndsWith("-job", StringComparison.Ordinal);
 

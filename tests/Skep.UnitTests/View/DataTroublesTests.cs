@@ -22,6 +22,9 @@ public sealed class DataTroublesTests
         Assert.Equal("The last backup of data failed: refused.", Text(Good with { Failure = new(Now, "refused") }));
         Assert.Equal("The restore test of data failed: unhealthy.", Text(Good with { VerifyFailure = new(Now, "unhealthy") }));
         Assert.Equal("The backup of data is 9 h overdue.", Text(Good with { Due = Now.AddHours(-9) }));
+        var missed = Good with { Due = Now.AddMinutes(-90), Deadline = Now.AddMinutes(-29) };
+        Assert.Equal("The backup of data is 90 min overdue.", Text(missed));
+        Assert.Empty(Faults(Of(missed with { Deadline = Now.AddMinutes(1) })).Concat(Faults(Of(missed with { Saved = Now }))));
         Assert.Equal("The disk with data was 95 % full at its last backup.", Text(Good with { Disk = 0.95 }));
         Assert.StartsWith("Old backups of data are not removed: denied.",
             Text(Good with { PruneFailure = new(Now, "denied") }), StringComparison.Ordinal);

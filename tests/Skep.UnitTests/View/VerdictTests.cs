@@ -88,6 +88,37 @@ public sealed class VerdictTests
         ["a removed schedule"] = (
             cluster => cluster.Job("blog_feed", "blog").Release("blog", 0).Change("blog_feed", job => job with { Labels = new Dictionary<string, string>() }),
             "blog", "blog_feed is not scheduled any more", "`skep rollback blog --to "),
+        ["a port that is no longer published"] = (cluster => cluster.Release("shop", 1, more: ("ports", "shop_db:15432")),
+            "shop", "port 15432 of shop_db is not published any more", "`skep rollback shop --to 4`"),
+        ["a removed mount"] = (cluster => cluster.Release("billing", 1, more: ("volumes", "billing_api")),
+            "billing", "billing_api has no volume any more", "`skep rollback billing --to 2`"),
+        ["a removed backup schedule"] = (cluster => cluster.Release("billing", 1, more: ("backups", "billing_api")),
+            "billing", "billing_api is not backed up any more", "`skep rollback billing --to 2`"),
+        ["a proxy without its port"] = (cluster => cluster.Change(EdgeNames.Edge, edge => edge with { Ports = ["host:80->8080/tcp"] }),
+            "billing blog git shop", "no longer publishes port 443", "`skep edge up`"),
+        ["a proxy without its network"] = (
+            cluster => Report(cluster, new(1, [.. cluster.Services.Select(service => new ProbeFailure(service.Name, 8000, ProbeFailure.NoTasks, s_since))])),
+            "billing blog git shop", "reaches the tasks of none of its routes", "`skep edge up`"),
+        ["packet loss"] = (
+            cluster => Report(cluster, new(1, [])
+            {
+                Requests = [s_errors with { Counts = new(10, 0, 4) }],
+                Links = [Link(cluster, 0, 2, LinkFailure.Loss), Link(cluster, 2, 1, LinkFailure.Loss), Link(cluster, 1, 2, LinkFailure.Silent)],
+            }),
+            "billing blog git shop", "Packets between h3 and h1, h2 are lost", "on h3, `ip -s link`"),
+        ["errors since a change of another application"] = (
+            cluster => Report(Updated(cluster, "billing_api"), new(1, []) { Requests = [s_errors] }),
+            "shop", "5xx", "It began when billing_api was changed: `skep history billing_api`"),
+        ["a lost route"] = (
+            cluster => Report(Updated(cluster, "shop_web"), new(1, []) { Requests = [new("shop_web", new(9, 0, 0, 9), s_since) { Traits = new(404, "edge") }] }),
+            "shop", "status 404", "`docker service rollback shop_web`; otherwise unless this is meant, correct the hostname"),
+        ["a storage that refuses all backups"] = (
+            cluster => cluster.Volume("billing_api", "billing_data", 1, failure: "/billing_data/config: 401 Unauthorized after 12 ms")
+                .Volume("shop_web", "shop_files", 1, failure: "/shop_files/config: 401 Unauthorized after 9 ms"),
+            "billing shop", "The same cause affects shop_files.",
+            "enable-backups --to STORAGE --key-file FILE`. Then retry with `skep volume backup billing_data`, `skep volume backup shop_files`"),
+        ["an unreachable CA"] = (cluster => cluster.FailedOrder("shop.example.com", "connection refused").FailedOrder("blog.example.com", "connection refused"),
+            "blog shop", "The same cause affects shop.example.com.", "order blog.example.com`, `skep edge certificate order shop.example.com`"),
         ["a killed deployment"] = (cluster => cluster.Release("shop", 1, outcome: "deploying"), "shop", "release 4 of shop was interrupted", "--to 3"),
         ["a stopped backup scheduler"] = (cluster => cluster.Service(VolumeLabels.Scheduler, "skep:3", 0, stack: "skep-volumes"),
             "blog git shop", "no scheduled backup is made", "`docker service scale skep-volumes_scheduler=1`"),
@@ -130,6 +161,24 @@ public sealed class VerdictTests
         Assert.Equal(Condition.Good, Scenes.Applications().Release("shop", 1, outcome: outcome).Overview.Health);
 
     [Fact]
+    public void Backups_that_fail_for_different_reasons_stay_apart_and_an_application_sees_only_its_own()
+    {
+        static SampleCluster Failing(string second) => Scenes.Applications()
+            .Volume("billing_api", "billing_data", 1, failure: "connection refused").Volume("shop_web", "shop_files", 1, failure: second);
+        Assert.Equal(2, Failing("the hook failed").Overview.Troubles.Count);
+        Assert.DoesNotContain("billing", Assert.Single(Failing("connection refused").Application("shop")!.Troubles).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_failing_helper_of_a_volume_command_is_no_problem_of_the_cluster()
+    {
+        static SampleCluster Waiting(string name) => Scenes.Applications().Service(name, "skep:3", 1, stack: VolumeLabels.Stack)
+            .Change(name, service => service with { Impossible = ["node.typo==1"] });
+        Assert.Empty(Waiting("skep-volumes_helper-1").Overview.Troubles);
+        Assert.Single(Waiting("skep-volumes_storage-1").Overview.Troubles);
+    }
+
+    [Fact]
     public void What_lacks_evidence_is_not_healthy_and_no_alarm()
     {
         Action<SampleCluster>[] doubts =
@@ -137,6 +186,7 @@ public sealed class VerdictTests
             cluster => cluster.Change("shop_web", web => web with { Running = 0 }),
             cluster => Report(cluster, new(1, [new("shop_web", 8000, ProbeFailure.Refused, s_now.AddSeconds(-3))])),
             cluster => Report(cluster.Change("shop_db", db => db with { Update = "updating" }), new(1, []) { Requests = [s_errors with { Since = s_now }] }),
+            cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(2, 0, 2) }] }),
             cluster => Report(cluster, new(0, [])),
             cluster => cluster.Probes = new(1, []),
         ];

@@ -52,6 +52,14 @@ public sealed class BackupPolicyTests
         }
     }
 
+    /// <param name="due">In minutes from now, which is 12:30.</param>
+    [Theory]
+    [InlineData(30, "12-01 14:01")]
+    [InlineData(-600, "12-01 14:01")]
+    [InlineData(90, "12-01 15:01")]
+    public void A_backup_is_late_when_the_one_after_it_is_due(int due, string deadline) =>
+        Assert.Equal(deadline, Text(BackupTimes.Deadline(Made.AddMinutes(due), [Policy("=hourly")], Made)));
+
     [Fact]
     public void The_first_backup_is_tried_at_once_and_then_weekly()
     {

@@ -70,7 +70,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             .ToLookup(use => use.Source, use => use.service);
         var records = await BackupRecord.ListAsync(_api, cancellation);
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
-            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, null));
+            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, null), (VolumeLabels.Deadline, null));
 
         var homes = await MoveRecords.ReadAsync(_api, cancellation);
         var due = new List<DueWork>();
@@ -116,7 +116,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         }
         var (backup, verify) = (BackupTimes.NextBackup(record, policies), BackupTimes.NextVerify(record, policies));
         if (backup != record.State.Due)
-            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, backup));
+            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, backup), (VolumeLabels.Deadline, BackupTimes.Deadline(backup, policies, context.Now)));
         // What has waited longer comes first, so neither keeps the other from ever being done.
         return (verify < backup ? verify : backup) is { } since && since <= context.Now ? new(record, verify < backup, since) : null;
     }

@@ -28,9 +28,13 @@ internal static class BackupConditions
 
     public static Condition OfCluster(BackupState backup, HealthFacts facts)
     {
-        static Trouble About(string text, string remedy) => new("warning", "cluster", "", "cluster", text, remedy) { IsAboutData = true };
-        Trouble[] causes = backup.Failure is { } failure ? [About($"The last backup of the cluster failed: {failure.Reason.TrimEnd('.')}.", "`skep cluster backup`")]
-            : facts.Now - backup.Saved > s_clusterAge ? [About($"The last backup of the cluster was {facts.Ago(backup.Saved!.Value)}.", $"`docker service logs {VolumeLabels.Scheduler}`")]
+        static Trouble About(string text, string command)
+        {
+            var (remedy, shared) = BackupAdvice.For(text, command, "the cluster's own backup", node: null);
+            return new("warning", "cluster", "", "cluster", text, remedy) { IsAboutData = true, Shared = shared };
+        }
+        Trouble[] causes = backup.Failure is { } failure ? [About($"The last backup of the cluster failed: {failure.Reason.TrimEnd('.')}.", "skep cluster backup")]
+            : facts.Now - backup.Saved > s_clusterAge ? [About($"The last backup of the cluster was {facts.Ago(backup.Saved!.Value)}.", BackupAdvice.SchedulerLogs)]
             : [];
         return Condition.Of(Kind, "cluster", "", causes, doubt: null,
             backup.Saved is { } saved ? $"The last backup succeeded {facts.Ago(saved)}." : "Its first backup is not due yet.", backup.Saved ?? facts.Now);

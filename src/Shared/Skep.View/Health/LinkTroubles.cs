@@ -15,6 +15,7 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
     {
         var open = failures.Where(link => facts.Now - link.Since >= ProxyConditions.Grace && IsReady(link.From) && IsReady(link.To)).ToList();
         var troubles = new List<Trouble?>();
+        Blame(link => link.Cause == LinkFailure.Loss, OfLoss);
         Blame(link => link.Cause is LinkFailure.Overlay or LinkFailure.Mtu, OfOverlay);
         foreach (var link in open.FindAll(link => link.Cause is LinkFailure.Silent or LinkFailure.Outdated or LinkFailure.Outbound).Take(MaxNodes))
         {
@@ -44,12 +45,18 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
             "the path between the nodes has too small an MTU, or drops large UDP packets. `skep doctor` tests it, and says how to correct it")
         : About(node, links, $"Containers on {NameOf(node)} cannot reach those on {PeersOf(node, links)}, over the overlay network.",
             "`skep doctor` finds a blocked port or a wrong MTU. Nodes need 4789/udp and 7946 between them. "
-            + $"If it finds neither, restart Docker on {NameOf(node)}, which sets up its overlay networks again")) with
+            + $"If those are open, restart Docker on {NameOf(node)}, which sets up its overlay networks again")) with
     { Cause = LinkFailure.Overlay };
+
+    private Trouble OfLoss(string node, List<LinkFailure> links) => About(node, links,
+        $"Packets between {NameOf(node)} and {PeersOf(node, links)} are lost or a second late, so requests are slow or fail.",
+        $"on {NameOf(node)}, `ip -s link`, `tc qdisc` and `iptables-save` show whether it drops them itself. Otherwise ask its provider. "
+        + $"Meanwhile, `docker node update --availability drain {NameOf(node)}` moves its tasks") with
+    { Severity = "warning", Cause = LinkFailure.Overlay };
 
     private Trouble OfGossip(string node, List<LinkFailure> links) => About(node, links,
         $"Port 7946 is blocked between {NameOf(node)} and {PeersOf(node, links)}, so containers get outdated addresses of each other.",
-        "`skep doctor` says how to open it") with
+        "open it for TCP and UDP. `skep doctor` says how") with
     { Severity = "warning", Cause = LinkFailure.Overlay };
 
     private Trouble? OfProxy(LinkFailure link) => ContainerOn(link.To) is not { } container ? null : About(link.To, [link],
@@ -62,9 +69,10 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
         + "docker_gwbridge, such as a VPN's. Otherwise a firewall has dropped Docker's rules, and `systemctl restart docker` restores them");
 
     private Trouble? OfPort(string node, List<LinkFailure> links) => ContainerOn(node) is null ? null : About(node, links,
-        $"Port {links[0].Cause} of {NameOf(node)} no longer accepts connections from {PeersOf(node, links)}, though its proxy runs.",
-        $"on {NameOf(node)}, `iptables-save` or `nft list ruleset` shows the firewall rules. Check the provider's too. If the port is "
-        + $"closed only to other nodes, `docker service update --force {EdgeNames.Control}` ends this warning");
+        $"Port {links[0].Cause} of {NameOf(node)} accepts no connections from {PeersOf(node, links)}, though its proxy runs.",
+        $"on {NameOf(node)}, `iptables-save` or `nft list ruleset` shows the firewall rules. Check the provider's too. If the node should "
+        + "take no requests, `skep edge up --constraint CONSTRAINT` leaves it out. If all nodes now close the port to each other, "
+        + $"`docker service update --force {EdgeNames.Control}` ends this warning");
 
     private Trouble About(string node, List<LinkFailure> links, string text, string remedy) =>
         new("critical", Kind, node, NameOf(node), text, remedy, Since: links.Min(link => link.Since)) { Cause = links[0].Cause };

@@ -14,16 +14,15 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, s
     public IEnumerable<Condition> All(IReadOnlySet<string> explained) =>
         from service in facts.Services
         where service is { Running: > 0, IsJob: false, Application.Length: > 0 } && HealthFacts.Split(service.Name).Suffix == suffix
-        let ports = service.Ports.Where(port => port.EndsWith("/tcp", StringComparison.Ordinal) && !port.Contains(":0->", StringComparison.Ordinal)).ToList()
-        where ports.Count > 0
-        select Of(service, ports, explained.Contains(service.Id));
+        where service.Ports.Any(port => port.EndsWith("/tcp", StringComparison.Ordinal) && !port.Contains(":0->", StringComparison.Ordinal))
+        select Of(service, explained.Contains(service.Id));
 
-    private Condition Of(ServiceRow service, List<string> ports, bool isExplained)
+    private Condition Of(ServiceRow service, bool isExplained)
     {
         Condition With(IReadOnlyList<Trouble> causes, string? doubt) =>
             Condition.Of(Kind, service.Name, service.Application, causes, doubt, "No published TCP port has stopped accepting connections.", probes.At);
         if (_failures[HealthFacts.Split(service.Name).Name].FirstOrDefault() is not { Nodes: [var node] } failure
-            || ports.Find(port => port.Contains($":{failure.Port}->", StringComparison.Ordinal)) is not { } published
+            || service.Publishing(failure.Port) is not { } published
             || facts.RunningTasks(service).Where(task => task.NodeId == node).MaxBy(task => task.Since) is not { } task)
             return With([], null);
 

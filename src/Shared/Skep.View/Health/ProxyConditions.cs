@@ -13,7 +13,10 @@ internal sealed class ProxyConditions
     /// <summary>The loss of a smaller share of the edges is a problem of their nodes, and not of every application.</summary>
     private const double NotableShare = 0.1;
 
+    private static readonly int[] s_ports = [80, 443];
+
     private readonly HealthFacts _facts;
+    private readonly List<string> _lost = [];
 
     /// <param name="suffix">That of a namespace's objects; empty for the reader's own.</param>
     public ProxyConditions(HealthFacts facts, ClusterConditions cluster, string suffix, RouteProbes? probes)
@@ -38,6 +41,9 @@ internal sealed class ProxyConditions
             own.Add(new("critical", "service", edge.Id, edge.Name, "The reverse proxy runs on no node, so no route answers.",
                 $"{HealthFacts.Skep(space, "edge up --constraint ''")} runs it on all active nodes"));
         }
+        if (facts.Now - edge.UpdatedAt >= Grace && Array.Find(s_ports, port => edge.Publishing(port) is null) is > 0 and var closed)
+            own.Add(new("critical", "service", edge.Id, edge.Name, $"The reverse proxy no longer publishes port {closed}.", start, Since: edge.UpdatedAt));
+        _lost = isNotable ? [.. lost.Select(node => node.Name)] : [];
         Causes = [.. own, .. Overlay, .. isNotable ? lost.Select(cluster.CauseOf).OfType<Trouble>().Distinct() : []];
 
         var stale = IsFresh ? null : probes?.At is { } at ? $"The proxy's controller last reported {facts.Ago(at)}."
@@ -65,6 +71,10 @@ internal sealed class ProxyConditions
     public string? Doubt { get; }
 
     public bool IsFresh { get; }
+
+    /// <summary>The entry of a lost manager tells of the quorum, which is not what its routes lack.</summary>
+    public Condition WithOwnEvidence(Condition route) => _lost.Count > 0 && route.Causes is [{ Kind: "managers" }, ..]
+        ? route with { Evidence = $"The proxy on {ServiceTroubles.Names(_lost)} is down with its node." } : route;
 
     /// <summary>Clients still try the address of a node that had an edge, unless it was drained on purpose.</summary>
     private List<NodeRow> LostNodes(ServiceRow edge) =>

@@ -1,3 +1,5 @@
+using Skep.Docker;
+
 namespace Skep.View.Health;
 
 /// <summary>Whether each application runs as it was deployed.</summary>
@@ -11,14 +13,18 @@ internal sealed class ReleaseConditions(HealthFacts facts, IEnumerable<NodeRow> 
     private readonly ILookup<string, string> _onSilentNodes = silentNodes.Take(MaxSilentNodes).SelectMany(node => facts.TasksOnNode(node.Id))
         .Where(task => task is { State: "running", DesiredState: "running" }).ToLookup(task => task.ServiceId, task => task.Node);
 
-    private readonly Dictionary<string, HashSet<string>> _hosts =
-        proxies.ToDictionary(proxy => proxy.Key, proxy => proxy.Value.Rows.SelectMany(row => row.Hosts).ToHashSet(StringComparer.OrdinalIgnoreCase));
+    private readonly ReleaseDrift _drift = new(facts.Data, proxies);
 
     public IEnumerable<Condition> All() => facts.Applications.SelectMany(application =>
         application.Key.Length > 0 ? [Of(application.Key, [.. application])] : OfAddons(application));
 
+    /// <summary>It belongs to one command, which reports its failure.</summary>
+    private static bool IsVolumeHelper(ServiceRow service) => service.Stack == VolumeLabels.Stack && service.Name != VolumeLabels.Scheduler
+        && !service.Name.StartsWith($"{VolumeLabels.Stack}_storage-", StringComparison.Ordinal);
+
     private IEnumerable<Condition> OfAddons(IEnumerable<ServiceRow> services) =>
         from service in services
+        where !IsVolumeHelper(service)
         group service by service.Stack.Length > 0 ? service.Stack : service.Name into addon
         select Condition.Of("add-on", addon.Key, "", [.. addon.SelectMany(service => facts.Causes[service.Id])], doubt: null, "No task fails.", facts.Now);
 
@@ -65,20 +71,9 @@ internal sealed class ReleaseConditions(HealthFacts facts, IEnumerable<NodeRow> 
         }
         if (current is null)
             yield break;
-        static string[] Names(string list) => list.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var missing = Names(current.Services).Select(name => name + suffix).Except(services.Select(service => service.Name)).ToList();
-        var unrouted = _hosts.TryGetValue(suffix, out var routed) ? Names(current.Hosts).Where(host => !routed.Contains(host)).ToList() : [];
-        var unscheduled = Names(current.Schedules).Select(name => name + suffix).Except(
-            from service in services
-            where service.Labels.Keys.Any(label => label.StartsWith("skep.schedule", StringComparison.Ordinal))
-            select service.Name).ToList();
-        var change = missing.Count > 0 ? $"{ServiceTroubles.Names(missing)} {(missing.Count == 1 ? "was" : "were")} removed"
-            : unrouted.Count > 0 ? $"{ServiceTroubles.Names(unrouted)} {(unrouted.Count == 1 ? "has" : "have")} no route any more"
-            : unscheduled.Count > 0 ? $"{ServiceTroubles.Names(unscheduled)} {(unscheduled.Count == 1 ? "is" : "are")} not scheduled any more"
-            : null;
-        if (change is not null)
+        if (_drift.Of(current, services, suffix) is var (severity, change))
         {
-            yield return About("critical", $"{application} no longer runs release {current.Number}: {change}.",
+            yield return About(severity, $"{application} no longer runs release {current.Number}: {change}.",
                 $"{restore}. If the change is wanted, make it in the Compose file, and deploy");
         }
     }

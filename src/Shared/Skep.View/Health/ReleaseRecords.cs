@@ -33,6 +33,18 @@ public sealed record ReleaseRow(int Number, string Outcome, string Action, int R
     /// <summary>The hostnames of its routes.</summary>
     [JsonIgnore]
     public string Hosts { get; init; } = "";
+
+    /// <summary>Its published ports, each as SERVICE:PORT.</summary>
+    [JsonIgnore]
+    public string Ports { get; init; } = "";
+
+    /// <summary>Its services with named volumes.</summary>
+    [JsonIgnore]
+    public string WithVolumes { get; init; } = "";
+
+    /// <summary>Its services with x-backup.</summary>
+    [JsonIgnore]
+    public string Backups { get; init; } = "";
 }
 
 /// <summary>The releases of all projects.</summary>
@@ -79,5 +91,8 @@ internal sealed class ReleaseRecords
         Idle = Text(config, ".idle"),
         Schedules = Text(config, ".schedules"),
         Hosts = Text(config, ".hosts"),
+        Ports = Text(config, ".ports"),
+        WithVolumes = Text(config, ".volumes"),
+        Backups = Text(config, ".backups"),
     };
 }

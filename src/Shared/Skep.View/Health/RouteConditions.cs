@@ -23,6 +23,14 @@ internal sealed class RouteConditions(
     private readonly Dictionary<Trouble, Trouble> _adapted = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, Trouble> _stopped = [];
 
+    /// <summary>Empty unless the proxy reaches none of several applications, so that it is to blame itself.</summary>
+    private Trouble[] CutOff => field ??= addresses.Rows.Where(row => row is { Port: > 0, Running: > 0 }).ToList() is var rows
+        && rows.TrueForAll(row => addresses.FailureOf(row) is { IsPartial: false, Nodes: [], Cause: not ProbeFailure.Refused })
+        && rows.DistinctBy(row => facts.ServicesById[row.ServiceId].Application).Count() > 1
+        ? [new("critical", "proxy", "", "proxy", "The reverse proxy reaches the tasks of none of its routes.",
+            $"{HealthFacts.Skep(suffix, "edge up")} restores its networks and settings. If that does not help, `skep doctor` checks the nodes")]
+        : [];
+
     public IEnumerable<Condition> All()
     {
         var routed = addresses.Rows.ToLookup(row => row.ServiceId);
@@ -32,8 +40,8 @@ internal sealed class RouteConditions(
             if (!_judged.TryGetValue((service.Id, row.Port), out var own))
                 _judged[(service.Id, row.Port)] = own = Judge(service, row);
             var evidence = row.Port == 0 ? "The proxy answers it." : service.Running == 0 ? $"{service.Name} is idle." : "Its tasks accept connections from the proxy.";
-            yield return Condition.Of(Kind, row.Address, service.Application, [.. Shadowed(service, row), .. own.Causes.Union(proxy.Causes)],
-                own.Doubt ?? proxy.Doubt, evidence, addresses.Probes?.OldestProbe);
+            yield return proxy.WithOwnEvidence(Condition.Of(Kind, row.Address, service.Application,
+                [.. Shadowed(service, row), .. own.Causes.Union(proxy.Causes)], own.Doubt ?? proxy.Doubt, evidence, addresses.Probes?.OldestProbe));
             if (row.Certificate != Addresses.HttpOnly)
                 yield return CertificateOf(row, service);
         }
@@ -54,7 +62,7 @@ internal sealed class RouteConditions(
     {
         var (counts, status) = (requests.Counts, requests.Traits.Status);
         if (status == FailureTraits.FailedHandshake)
-            return $"the last {counts.Total} TLS handshakes failed, so clients probably reject its custom certificate";
+            return $"the last {counts.Total} TLS handshakes failed, so clients probably reject its certificate";
         var what = counts.Missing > counts.Errors + counts.Unanswered
             ? $"got {status switch { 0 => "a 4xx status", < 400 => "a redirect loop", _ => $"status {status}" }}, for pages that worked before"
             : counts.Unanswered > counts.Errors ? "got no response"
@@ -78,7 +86,7 @@ internal sealed class RouteConditions(
     private Trouble Adapt(Trouble trouble)
     {
         if (suffix.Length > 0 && !_adapted.ContainsKey(trouble))
-            _adapted[trouble] = trouble with { Name = trouble.Name + suffix, Remedy = HealthFacts.Skep(suffix, $"why {trouble.Name}") };
+            _adapted[trouble] = trouble with { Name = trouble.Name + suffix, Remedy = HealthFacts.Skep(suffix, $"why {trouble.Name}"), Shared = null };
         return _adapted.GetValueOrDefault(trouble, trouble);
     }
 
@@ -87,9 +95,10 @@ internal sealed class RouteConditions(
         var errors = addresses.Errors[service.Id].Select(Adapt).ToList();
         if (row.Port == 0 || errors.Exists(error => error.Severity == "critical"))
             return (errors, null);
-        var requests = _requests.GetValueOrDefault(service.Name);
+        var failed = _requests.GetValueOrDefault(service.Name);
+        var requests = failed?.Counts.Failed >= RequestFailure.MinFailures ? failed : null;
         var (causes, doubt) = service.Running == 0 ? WithoutTasks(service, row, requests) : WithTasks(service, row, requests);
-        return ([.. causes, .. errors], doubt);
+        return ([.. causes, .. errors], doubt ?? (failed == requests ? null : $"Requests to {service.Name} may be failing: {Describe(failed!)}."));
     }
 
     private (IEnumerable<Trouble>, string?) WithoutTasks(ServiceRow service, AddressRow row, RequestFailure? requests)
@@ -128,7 +137,7 @@ internal sealed class RouteConditions(
         if (!isRefused && proxy.Causes.Any(cause => cause.Kind != "service" && cause.Cause is LinkFailure.Overlay or ""))
             return ([], null);
         if (failure is not null && (isLasting || isRefused))
-            return ([Unreachable(service, failure, tasks)], null);
+            return ([(isRefused ? null : CutOff.FirstOrDefault()) ?? Unreachable(service, failure, tasks)], null);
         if (failure is { IsPartial: false } || proxy.Doubt is not null || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
             return ([], $"Requests to {service.Name} fail: {Describe(requests!)}.");
         return (CausesInApplication(service, requests) is [_, ..] causes ? causes : [Failing(service, requests, tasks)], null);

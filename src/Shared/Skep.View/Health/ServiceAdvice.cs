@@ -30,7 +30,10 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
     {
         var (counts, (status, source)) = (requests.Counts, requests.Traits);
         if (status == FailureTraits.FailedHandshake)
-            return "`skep edge certificate add FILE KEY`, with the intermediate certificates in FILE. If they are there, clients do not trust its CA";
+        {
+            return "for a custom one, `skep edge certificate add FILE KEY` with the intermediate certificates in FILE. Otherwise clients do "
+                + "not trust its CA: if that was changed, `skep edge up --authority CA` changes it back";
+        }
         if (task is not null)
             return $"{Replace}. If that does not help, check its files and data on {task.Node}, and its log: `docker service logs --tail 20 {task.Id}`";
         var restart = service.Stack.Length > 0
@@ -42,6 +45,8 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             (FailureTraits.Edge, 429) => "unless this is an attack, raise the rate limit or the limit on concurrent requests of its route",
             (FailureTraits.Edge, 413) => "unless this is meant, raise the limit on request bodies of its route",
             (FailureTraits.Edge, >= 300 and < 400) => "correct the redirect of its route",
+            (FailureTraits.Edge, 404) =>
+                $"unless this is meant, correct the hostname, path or rule of its route: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
             (FailureTraits.Edge, >= 400 and < 500) => "unless this is meant, correct the allow list, login or rule of its route",
             (FailureTraits.Edge, >= 500) => $"check the route, and any authentication service that it asks: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
             _ when counts.Missing > counts.Errors => $"check its files, data and settings, and the logs: {Logs}",
@@ -59,6 +64,8 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             .MaxBy(other => other.UpdatedAt)!;
         var release = facts.Releases.Current(service.Application);
         var isDeployed = release?.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace;
+        if (since - updated.UpdatedAt >= s_atOnce && remedy.Length > 0 && ChangedMeanwhile() is { } other)
+            remedy = $"{remedy}. It began when {other.Name} was changed: `skep history {other.Name}`";
         if (since - updated.UpdatedAt > s_afterUpdate || updated.Update.StartsWith("rollback", StringComparison.Ordinal)
             || (isDeployed && release!.Action != "deploy") || !facts.CaseOf(updated).Needs().HasPrevious || remedy.Contains(" rollback ", StringComparison.Ordinal))
             return remedy;
@@ -69,6 +76,12 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             ? $"if it began with {update}, {command}{(remedy.Length > 0 ? $"; otherwise {remedy}" : "")}"
             : $"{remedy}. If it began with {update}, {command}";
     }
+
+    /// <summary>The only other service that somebody has changed or created just before the failure, such as a shared database.</summary>
+    private ServiceRow? ChangedMeanwhile() => facts.Services
+        .Where(other => other.UpdatedAt <= since && since - other.UpdatedAt < s_atOnce && other.Id != service.Id)
+        .Where(other => !other.IsJob && other.Stack != Docker.VolumeLabels.Stack && !other.Labels.ContainsKey("skep.scale.max"))
+        .Take(2).ToList() is [var only] ? only : null;
 
     /// <summary>Whether the failure was there as soon as its present tasks and settings were.</summary>
     private bool HasNeverWorked(ServiceRow updated) =>

@@ -6,17 +6,14 @@ public sealed class Verdict
     public Verdict(IReadOnlyList<Condition> conditions)
     {
         Conditions = conditions;
-        Troubles =
-        [
-            .. conditions.SelectMany(condition => condition.Causes, (condition, cause) => (Condition: condition, Cause: cause))
-                .GroupBy(pair => pair.Cause, pair => pair.Condition, (IEqualityComparer<Trouble>)ReferenceEqualityComparer.Instance)
-                .Select(cause => cause.Key with
-                {
-                    Applications = [.. cause.Select(condition => condition.Application).Where(name => name.Length > 0).Distinct()],
-                    Conditions = [.. cause.Select(condition => condition.Kind).Distinct()],
-                })
-                .OrderByDescending(trouble => trouble.Severity == "critical"),
-        ];
+        var causes = conditions.SelectMany(condition => condition.Causes, (condition, cause) => (Condition: condition, Cause: cause))
+            .GroupBy(pair => pair.Cause, pair => pair.Condition, (IEqualityComparer<Trouble>)ReferenceEqualityComparer.Instance)
+            .Select(cause => cause.Key with
+            {
+                Applications = [.. cause.Select(condition => condition.Application).Where(name => name.Length > 0).Distinct()],
+                Conditions = [.. cause.Select(condition => condition.Kind).Distinct()],
+            });
+        Troubles = [.. SharedCause.Merge(causes).OrderByDescending(trouble => trouble.Severity == "critical")];
     }
 
     public IReadOnlyList<Condition> Conditions { get; }
