@@ -26,6 +26,11 @@ internal static class PortChecks
         {
             if (step.Spec.EndpointSpec?.Ports?.Exists(port => Math.Max(port.PublishedPort, port.TargetPort) > ushort.MaxValue) == true)
                 yield return new($"services.{step.Wanted.Key}.ports", $"a port must not exceed {ushort.MaxValue}", IsRefusal: true);
+            if (WaitsForOwnPort(step.Spec, cluster))
+            {
+                yield return new($"services.{step.Wanted.Key}.deploy.update_config",
+                    "with start-first, an update waits for ever, because the old task holds the host port. Set order: stop-first", IsRefusal: false);
+            }
             foreach (var port in step.Spec.PublishedPorts()
                 .Where(port => step.Present?.Spec.PublishedPorts().Any(had => IsSame(had, port)) != true))
             {
@@ -39,6 +44,11 @@ internal static class PortChecks
             }
         }
     }
+
+    /// <summary>Whether no node is left for a new task while the old ones run.</summary>
+    private static bool WaitsForOwnPort(ServiceSpec spec, ClusterFacts cluster) =>
+        spec.UpdateConfig?.Order == "start-first" && !spec.IsJob() && spec.PublishedPorts().Any(IsHost)
+        && (spec.IsGlobal() || (spec.Replicas() is > 0 and var replicas && cluster.Nodes.Count(spec.Fits) is > 0 and var nodes && (ulong)nodes <= replicas));
 
     private static bool IsSame(PortConfig first, PortConfig second) =>
         ServiceSpecs.IsSamePort(first, second) && IsHost(first) == IsHost(second);

@@ -3,8 +3,8 @@ using Xunit;
 
 namespace Skep.UnitTests.Planning;
 
-/// <summary>What a project's services, and the verdict on health, know others by.</summary>
-public sealed class NamePlanTests : PlanFixture
+/// <summary>What a plan and its release say of faults that would show only later.</summary>
+public sealed class HealthPlanTests : PlanFixture
 {
     [Theory]
     [InlineData("URL=redis://:secret@queue:6379", true)]
@@ -16,6 +16,17 @@ public sealed class NamePlanTests : PlanFixture
         Deploy(worker, Aliased("queue"));
         Assert.Equal(isNoted ? ["its variable URL still names queue, which this deployment removes"] : [],
             Plan(worker, Aliased("queue2")).Findings.Select(finding => finding.Text).Where(text => text.Contains("names", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("start-first", "node.id==n1", true)]
+    [InlineData("start-first", "node.id!=n0", false)]
+    [InlineData("stop-first", "node.id==n1", false)]
+    public void An_update_that_would_wait_for_its_own_host_port_is_noted(string order, string constraint, bool isNoted)
+    {
+        var web = With(Placed(Wanted("web"), constraint), spec =>
+            (spec.UpdateConfig, spec.EndpointSpec) = (new() { Order = order }, new() { Ports = [new() { PublishedPort = 8080, PublishMode = "host" }] }));
+        Assert.Equal(isNoted, Plan(web).Findings.Any(finding => finding.Text.EndsWith("Set order: stop-first", StringComparison.Ordinal)));
     }
 
     [Fact]
