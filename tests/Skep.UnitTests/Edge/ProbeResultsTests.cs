@@ -122,6 +122,18 @@ public sealed class ProbeResultsTests
         Assert.Equal(failed, Assert.Single(outcomes.Take()).Counts.Failed);
     }
 
+    [Fact]
+    public void A_new_login_fails_its_visitors_until_it_has_let_somebody_in()
+    {
+        var outcomes = new RequestOutcomes();
+        long Failed(int status, bool isGuarded)
+        {
+            outcomes.Add(new DefaultHttpContext { Request = { Method = "GET" }, Response = { StatusCode = status } }, "web", Stopwatch.GetTimestamp(), isGuarded);
+            return Assert.Single(outcomes.Take()).Counts.Failed;
+        }
+        Assert.Equal([0, 1, 0, 0], [Failed(200, isGuarded: false), Failed(401, isGuarded: true), Failed(200, isGuarded: true), Failed(401, isGuarded: true)]);
+    }
+
     [Theory]
     [InlineData("3 3", true)]
     [InlineData("20 0 0", false)] // one burst, as when an edge starts

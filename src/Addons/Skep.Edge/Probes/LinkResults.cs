@@ -46,6 +46,9 @@ internal sealed class LinkResults
         }
     }
 
+    /// <summary>Those that reach their peers, if any do. The others would find every port closed.</summary>
+    public List<ProbedEdge> SoundOf(List<ProbedEdge> edges) => edges.FindAll(edge => !_fromEdge.ContainsKey(edge.Node)) is [_, ..] sound ? sound : edges;
+
     /// <param name="cause">Null if the edge has answered with the present routes.</param>
     public void NoteEdge(string controller, string edge, string? cause, DateTimeOffset now) =>
         Note(_fromController, edge, cause is null ? null : new(controller, edge, cause, now));

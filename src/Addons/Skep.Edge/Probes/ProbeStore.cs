@@ -22,9 +22,11 @@ internal sealed class ProbeStore(DockerApi api)
         _probes = new(news, now);
     }
 
-    public async Task WriteAsync(IEnumerable<KeyValuePair<string, RequestCounts>> traffic, DateTimeOffset now, CancellationToken cancellation)
+    /// <param name="isUrgent">Whether requests fail, so that old counts would contradict the verdict.</param>
+    public async Task WriteAsync(
+        IEnumerable<KeyValuePair<string, RequestCounts>> traffic, bool isUrgent, DateTimeOffset now, CancellationToken cancellation)
     {
-        if (_traffic is { Labels.Count: > 0 } && (now - _traffic.At).Duration() < s_trafficInterval)
+        if (_traffic is { Labels.Count: > 0 } && (now - _traffic.At).Duration() < (isUrgent ? RouteProbes.Interval : s_trafficInterval))
             return;
         var labels = RouteTraffic.ToLabels(traffic.OrderByDescending(service => service.Value.Total).Take(MaxServices));
         if (_traffic?.Has(labels) != true)

@@ -18,8 +18,8 @@ internal sealed class RequestOutcomes
 
     private static readonly TimeSpan s_lately = TimeSpan.FromSeconds(15);
 
-    /// <summary>A route may be removed on purpose, so its visitors count as failing no longer than this.</summary>
-    private static readonly TimeSpan s_formerRoute = TimeSpan.FromHours(1);
+    /// <summary>A route may be removed or closed on purpose, so its visitors count as failing no longer than this.</summary>
+    private static readonly TimeSpan s_changedRoute = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, Counter> _services = new();
 
@@ -49,8 +49,8 @@ internal sealed class RequestOutcomes
             counter.Fail(ref counter.Errors, status, failure);
         else if (status is < StatusCodes.Status300MultipleChoices or StatusCodes.Status304NotModified
             || (status < StatusCodes.Status400BadRequest && HttpMethods.IsPost(http.Request.Method)))
-            AddFound(http.Request, counter, now);
-        else if (IsDenied(http, isGuarded, counter.Pages, now) && counter.Pages.Contains(http.Request, now, FoundPages.Period))
+            AddFound(http.Request, counter, isGuarded, now);
+        else if (IsLost(http, counter, isGuarded, now))
             counter.Fail(ref counter.Missing, status, failure);
     }
 
@@ -58,7 +58,7 @@ internal sealed class RequestOutcomes
     public void AddUnrouted(HttpContext http, long began)
     {
         if (http.Response.StatusCode != StatusCodes.Status404NotFound || OwnerOf(http.Request) is not { } counter
-            || !counter.Pages.Contains(http.Request, Stopwatch.GetElapsedTime(0, began), s_formerRoute))
+            || !counter.Pages.Contains(http.Request, Stopwatch.GetElapsedTime(0, began), s_changedRoute))
             return;
         Interlocked.Increment(ref counter.Total);
         counter.Fail(ref counter.Missing, StatusCodes.Status404NotFound, null);
@@ -96,13 +96,21 @@ internal sealed class RequestOutcomes
     private ref Counter? OwnerOf(HttpRequest request) =>
         ref _byHost[(uint)request.Headers.Host.ToString().GetHashCode(StringComparison.Ordinal) % _byHost.Length];
 
-    private void AddFound(HttpRequest request, Counter counter, TimeSpan now)
+    private void AddFound(HttpRequest request, Counter counter, bool isGuarded, TimeSpan now)
     {
+        if (isGuarded && !counter.HasAdmitted)
+            counter.HasAdmitted = true;
         counter.Pages.Add(request, now);
         ref var owner = ref OwnerOf(request);
         if (owner != counter)
             owner = counter;
     }
+
+    /// <summary>A new guard that has let nobody in may be a mistake, like a route that is gone.</summary>
+    private static bool IsLost(HttpContext http, Counter counter, bool isGuarded, TimeSpan now) =>
+        isGuarded && !counter.HasAdmitted && http.Response.StatusCode is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden
+            ? counter.Pages.Contains(http.Request, now, s_changedRoute)
+            : IsDenied(http, isGuarded, counter.Pages, now) && counter.Pages.Contains(http.Request, now, FoundPages.Period);
 
     /// <summary>A session may expire, and a guard is meant to refuse strangers. A browser first asks without its password.</summary>
     private static bool IsDenied(HttpContext http, bool isGuarded, FoundPages found, TimeSpan now) => http.Response.StatusCode switch
@@ -130,6 +138,9 @@ internal sealed class RequestOutcomes
         public long Missing;
         public long FailedAt;
         public long UsedAt;
+
+        /// <summary>Whether a login or an allow list has let a request through.</summary>
+        public bool HasAdmitted;
 
         private readonly Lock _lock = new();
         private FailureTraits? _traits;

@@ -62,9 +62,9 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
                 {
                     roundAt = time.GetTimestamp();
                     var edges = await CheckEdgesAsync(cancellation);
-                    await Task.WhenAll(ProbeDueAsync(edges, cancellation), Ports.ProbeAsync(edges), FindFailingTasksAsync());
+                    await Task.WhenAll(ProbeDueAsync(edges, cancellation), Ports.ProbeAsync(_links.SoundOf(edges)), FindFailingTasksAsync());
                     _tasks.Keep(Ports.Targets.Select(target => target.Service));
-                    await _store.WriteAsync(_requests.Traffic, time.GetUtcNow(), cancellation);
+                    await _store.WriteAsync(_requests.Traffic, isUrgent: _failingRequests.Count > 0, time.GetUtcNow(), cancellation);
                 }
                 await _store.WriteAsync(Results(), time.GetUtcNow(), cancellation);
             }
