@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Skep.Docker;
 
 namespace Skep.View;
@@ -30,11 +31,12 @@ internal static class ClusterTroubles
         }
         else if (lost.Count > 0)
         {
+            var (moved, restore) = NewAddress(managers, nodes);
             yield return About(margin > 0 ? "warning" : "critical",
                 string.Create(CultureInfo.InvariantCulture,
                     $"{ServiceTroubles.Names(lost)} {(lost.Count == 1 ? "is" : "are")} unreachable from the other "
-                    + $"managers.{(margin > 0 ? "" : " If one more manager fails, the cluster loses its quorum.")}"),
-                "start it again. If it runs, `skep doctor` finds the cause, such as a blocked port 2377. "
+                    + $"managers.{(margin > 0 ? "" : " If one more manager fails, the cluster loses its quorum.")}{moved}"),
+                $"{restore}start it again. If it runs, `skep doctor` finds the cause, such as a blocked port 2377. "
                 + $"If its host is permanently lost: {promote}, and then `docker node demote {lost[0]}`");
         }
         else if (managers.Count == 2)
@@ -89,6 +91,18 @@ internal static class ClusterTroubles
             .Select(group => $"{ServiceTroubles.Names([.. group])} {(group.Count() == 1 ? "is" : "are")} {group.Key}").ToList();
         return groups.Count == 0 ? "" : $"{string.Join(", and ", groups)}: no new tasks are scheduled there.";
     }
+
+    /// <summary>Only a hint, because a host with several addresses may connect from another one.</summary>
+    /// <returns>A sentence, and the beginning of the advice; both empty unless an unreachable manager's engine has another address.</returns>
+    private static (string Text, string Remedy) NewAddress(IReadOnlyList<ManagerRow> managers, IReadOnlyList<NodeRow> nodes) => (
+        from manager in managers
+        where manager.Role == "unreachable"
+        join node in nodes on manager.NodeId equals node.Id
+        let known = IPEndPoint.TryParse(manager.Address, out var endpoint) ? endpoint.Address : null
+        where node.State == "ready" && known is not null && IPAddress.TryParse(node.Address, out var seen)
+            && !seen.Equals(known) && !IPAddress.IsLoopback(seen) && !seen.Equals(IPAddress.Any)
+        select ($" {node.Name} joined with the address {known}, but its engine connects from {node.Address}.",
+            $"nodes cannot change their addresses, so if {node.Name} has lost {known}, give it back. Otherwise ")).FirstOrDefault(("", ""));
 
     /// <summary>Several nodes can have one name, and then commands need the id.</summary>
     private static string CommandName(IReadOnlyList<NodeRow> nodes, NodeRow node) => nodes.Count(other => other.Name == node.Name) > 1 ? node.Id : node.Name;

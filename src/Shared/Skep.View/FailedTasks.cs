@@ -12,6 +12,8 @@ internal static class FailedTasks
     public static IReadOnlyList<Trouble> Of(ServiceCase about) =>
     [
         .. about.Groups.Where(group => TaskStates.IsFailure(group.State) && !FullNetworks.IsReason(group.Error) && (about.TellsAll || IsPresent(about, group)))
+            // Errors that name different files can have one cause.
+            .DistinctBy(group => (IsOver(about, group), FailureCause.Of(about, group.Newest with { Error = group.Error }).Why))
             .Select(group => IsOver(about, group) ? InThePast(Tell(about, group)) : Tell(about, group)),
     ];
 

@@ -51,7 +51,8 @@ internal static partial class FailureCause
             return ($"its image has no user {user.Groups[1].Value}", $"`docker service update --user root {service.Name}` runs it as root");
         if (error.Contains("no space left on device", StringComparison.Ordinal))
             return ($"the disk of {node} is full",
-                $"on {node}, `docker system prune --force` removes stopped containers and dangling images");
+                $"on {node}, `docker system prune --force` removes stopped containers and dangling images, and `du -hxd2 /var/lib/docker /var/log` "
+                + "shows what else takes space");
         return (error.Length > 0 ? ErrorText.Short(error) : "no error was reported", rollback);
     }
 

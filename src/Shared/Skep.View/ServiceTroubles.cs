@@ -7,6 +7,9 @@ public static class ServiceTroubles
 {
     private const int MaxNames = 5;
 
+    /// <summary>While a task takes longer to start, nobody knows whether it will.</summary>
+    internal static readonly TimeSpan UsualStart = TimeSpan.FromSeconds(20);
+
     /// <summary>A task that starts for longer than this is worth a word.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -84,9 +87,12 @@ public static class ServiceTroubles
         var what = $"The {(service.Update == "paused" ? "update" : "rollback")} of {service.Name} is paused";
         // A rollback is refused where the present settings name something that is gone.
         var rollback = needs.HasPrevious && needs.Files.All(file => file.State == FileState.Present) ? $"`docker service rollback {service.Name}`" : "";
+        var resume = $"`docker service update --force {service.Name}`";
         if (failures.Count == 0)
-            return about.Trouble($"{what}: {ErrorText.WithoutIds(service.UpdateMessage)}.", rollback);
-        var other = failures[0].Remedy;
+            return about.Trouble($"{what}: {ErrorText.WithoutIds(service.UpdateMessage)}.", rollback.Length > 0 ? rollback : $"{resume} tries again");
+        // A repair of the node does not change the service, so nothing would resume it.
+        var other = failures[0].Remedy is [_, ..] fix && !fix.Contains("`docker service update ", StringComparison.Ordinal) && !fix.Contains(" rollback ", StringComparison.Ordinal)
+            ? $"{fix}. After the repair, {resume} resumes it" : failures[0].Remedy;
         return failures[0] with { Text = $"{what}. {failures[0].Text}", Remedy = rollback.Length == 0 ? other : other.Length == 0 || other.Contains(rollback, StringComparison.Ordinal) ? rollback : $"{rollback}; or {other}" };
     }
 
@@ -101,7 +107,11 @@ public static class ServiceTroubles
             "starting" when about.Needs().HealthCheck.Length > 0 => " Its health check has not passed yet.",
             _ => "",
         };
-        return about.Trouble($"{who} {group.State}.{why}", since: group.Began);
+        var rollback = about.Service.Update == "updating" && about.Needs().HasPrevious ? $". `docker service rollback {about.Service.Name}` ends the update" : "";
+        var remedy = about.Now - group.Began < UsualStart ? ""
+            : group.State == "starting" ? $"check the logs: `docker service logs --tail 20 {group.Newest.Id}`{rollback}"
+            : $"on {group.Newest.Node}, `journalctl -u docker -u containerd -n 20` shows what it waits for, such as the image's registry{rollback}";
+        return about.Trouble($"{who} {group.State}.{why}", remedy, group.Began);
     }
 
     /// <summary>Like web.2. A global service has one task on each node, which is named for it.</summary>

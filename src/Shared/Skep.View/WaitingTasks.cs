@@ -98,6 +98,9 @@ internal static class WaitingTasks
         }).OrderByDescending(group => group.Count()).FirstOrDefault(group => group.Key.Length > 0) switch
         {
             { Key: "port" } taken when about.Service.Running == 0 => $"publish another port: {about.AnotherPort(PortIn(taken.First().Obstacles[0]))}",
+            { Key: "port" } when about.Service.Running >= about.Service.Wanted =>
+                $"with start-first, the new task waits for the old one's host port: `docker service update --update-order stop-first {about.Service.Name}`, "
+                + "and `order: stop-first` in its Compose file",
             { Key: "port" } =>
                 "only one task per node can publish a host port: `docker service scale "
                 + $"{about.Service.Name}={about.Service.Running}`, or publish it without mode=host",

@@ -64,7 +64,7 @@ public sealed class FollowedRepository
         get
         {
             var commit = State.Length > 0 ? $"{ShortCommit} {State}" : "no commit yet";
-            var standing = this[FaultLabel].Length > 0 ? "the last look failed" : commit;
+            var standing = this[FaultLabel].Length > 0 ? "the last poll failed" : commit;
             return $"{Name} follows {this[AddressLabel]}{(IsPaused ? " (paused)" : "")}: {standing}";
         }
     }

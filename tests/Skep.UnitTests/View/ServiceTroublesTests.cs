@@ -146,7 +146,7 @@ public sealed class ServiceTroublesTests
     [InlineData("starting container failed: failed to create task for container: OCI runtime create failed: runc create failed: unable to start container process: exec: \"serve\": executable file not found in $PATH: unknown", "the command serve was not found in its image", "`docker service rollback web`")]
     [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec /app: exec format error: unknown", "its image does not support the architecture of w1", "`docker service rollback web`")]
     [InlineData("starting container failed: unable to find user www-data: no matching entries in passwd file", "its image has no user www-data", "`docker service update --user root web` runs it as root")]
-    [InlineData("mkdir /var/lib/docker/overlay2/x: no space left on device", "the disk of w1 is full", "on w1, `docker system prune --force` removes stopped containers and dangling images")]
+    [InlineData("mkdir /var/lib/docker/overlay2/x: no space left on device", "the disk of w1 is full", "on w1, `docker system prune --force` removes stopped containers and dangling images, and `du -hxd2 /var/lib/docker /var/log` shows what else takes space")]
     [InlineData("starting container failed: OCI runtime create failed: something new in 4dcafdc4d04fe08a8c8d1f8b2e1ddb83: unknown", "something new in …", "`docker service rollback web`")]
     public void An_error_is_put_into_words(string error, string why, string remedy)
     {
@@ -188,7 +188,8 @@ public sealed class ServiceTroublesTests
         var about = Case(Group("failed", "task: non-zero exit (3)", 2)) with { Service = paused, Needs = () => Updated };
         var trouble = Assert.Single(ServiceTroubles.Of(about));
         Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, most recently web.1 on w1 5 min ago: task: non-zero exit (3).", trouble.Text);
-        Assert.Equal(("`docker service rollback web`; or check the logs: `docker service logs web`", "t"), (trouble.Remedy, trouble.LogOf));
+        Assert.Equal(("`docker service rollback web`; or check the logs: `docker service logs web`. "
+            + "After the repair, `docker service update --force web` resumes it", "t"), (trouble.Remedy, trouble.LogOf));
         // Managers refuse it while the service names something that is gone.
         var gone = about with { Needs = () => Updated with { Files = [new("secret", SecretId, "pw", "", FileState.Removed)] } };
         Assert.DoesNotContain("rollback", Assert.Single(ServiceTroubles.Of(gone)).Remedy, StringComparison.Ordinal);
@@ -227,7 +228,9 @@ public sealed class ServiceTroublesTests
     [Fact]
     public void A_slow_start_says_what_it_waits_for()
     {
-        Assert.Equal("web.1 is preparing. w1 is pulling the image or setting up networks.", Assert.Single(Of([Group("preparing", "")])).Text);
+        var slow = Assert.Single(Of([Group("preparing", "")]));
+        Assert.Equal("web.1 is preparing. w1 is pulling the image or setting up networks.", slow.Text);
+        Assert.StartsWith("on w1, `journalctl -u docker", slow.Remedy, StringComparison.Ordinal);
         Assert.Equal("web.1 is starting. Its health check has not passed yet.", Assert.Single(ServiceTroubles.Of(Case(Group("starting", "")) with { Needs = () => new ServiceNeeds { HealthCheck = "true" } })).Text);
     }
 

@@ -81,7 +81,8 @@ public sealed class VerdictTests
             cluster => Report(cluster, new(1, []) { Requests = [s_errors], Links = [Link(cluster, 1, 0, "7946"), Link(cluster, 2, 0, "7946")] }),
             "billing blog git shop", "Port 7946 is blocked between h1 and h2, h3", "`skep doctor`"),
         ["no proxy"] = (cluster => cluster.Change(EdgeNames.Edge, _ => null), "billing blog git shop", "reverse proxy is not running", "`skep edge up`"),
-        ["a silent controller"] = (cluster => cluster.Probes = new(1, []) { At = s_since }, "", "does not report", "--force skep-edge_control"),
+        ["a silent controller"] = (cluster => cluster.Probes = new(1, []) { At = s_since },
+            "billing blog git shop", "does not report", "--force skep-edge_control"),
         ["a removed service"] = (cluster => cluster.Change("billing_api", _ => null), "billing", "billing_api was removed", "`skep rollback billing --to 1`"),
         ["a removed route"] = (cluster => cluster.Change("shop_web", web => web with { Labels = new Dictionary<string, string>() }),
             "shop", "shop.example.com has no route any more", "`skep rollback shop --to 3`"),
@@ -119,6 +120,21 @@ public sealed class VerdictTests
             "enable-backups --to STORAGE --key-file FILE`. Then retry with `skep volume backup billing_data`, `skep volume backup shop_files`"),
         ["an unreachable CA"] = (cluster => cluster.FailedOrder("shop.example.com", "connection refused").FailedOrder("blog.example.com", "connection refused"),
             "blog shop", "The same cause affects shop.example.com.", "order blog.example.com`, `skep edge certificate order shop.example.com`"),
+        ["a mistyped hostname"] = (
+            cluster => Report(cluster.Route("shop_web", "shpo.example.com").Release("shop", 1),
+                new(1, []) { Requests = [new("shop_web", new(9, 0, 0, 9), s_since) { Traits = new(404, "edge") }] }),
+            "shop", "status 404", "(release 3 had shop.example.com)"),
+        ["a lock of another restic"] = (
+            cluster => cluster.Volume("billing_api", "billing_data", 1, failure: "repository is already locked exclusively by PID 403"),
+            "billing", "already locked", "`restic unlock --remove-all`"),
+        ["a route that a deployment has dropped"] = (
+            cluster => Report(cluster.Change("shop_web", web => web with { Labels = new Dictionary<string, string>() }).Release("shop", 1),
+                new(1, []) { Requests = [new("shop_web", new(9, 0, 0, 9), s_since) { Traits = new(404, "edge") }] }),
+            "shop", "status 404", "(release 3 had shop.example.com)"),
+        ["one proxy without DNS"] = (
+            cluster => Report(cluster, new(1, [.. cluster.Services.Select(service =>
+                new ProbeFailure(service.Name, 8000, ProbeFailure.NoTasks, s_since) { Nodes = [cluster.Nodes[1].Id] })])),
+            "billing blog git shop", "The reverse proxy on h2 reaches", "`docker service update --force skep-edge_edge`"),
         ["a killed deployment"] = (cluster => cluster.Release("shop", 1, outcome: "deploying"), "shop", "release 4 of shop was interrupted", "--to 3"),
         ["a stopped backup scheduler"] = (cluster => cluster.Service(VolumeLabels.Scheduler, "skep:3", 0, stack: "skep-volumes"),
             "blog git shop", "no scheduled backup is made", "`docker service scale skep-volumes_scheduler=1`"),
@@ -187,6 +203,7 @@ public sealed class VerdictTests
             cluster => Report(cluster, new(1, [new("shop_web", 8000, ProbeFailure.Refused, s_now.AddSeconds(-3))])),
             cluster => Report(cluster.Change("shop_db", db => db with { Update = "updating" }), new(1, []) { Requests = [s_errors with { Since = s_now }] }),
             cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(2, 0, 2) }] }),
+            cluster => cluster.Service("shop_mail", "mail:1", 3, stack: "shop", odd: [("starting", "", 2)]),
             cluster => Report(cluster, new(0, [])),
             cluster => cluster.Probes = new(1, []),
         ];
@@ -198,6 +215,17 @@ public sealed class VerdictTests
             Assert.Empty(cluster.Overview.Troubles);
             Assert.NotEmpty(cluster.Overview.Unknown);
         }
+    }
+
+    [Theory]
+    [InlineData("10.0.0.22", true)]
+    [InlineData("10.0.0.2", false)]
+    [InlineData("127.0.0.1", false)]
+    public void An_unreachable_manager_whose_engine_has_another_address_may_have_lost_its_own(string address, bool isNamed)
+    {
+        var node = Scenes.Applications().Nodes[1] with { Address = address };
+        ManagerRow[] managers = [new("a", "h1", "leader", ""), new(node.Id, node.Name, "unreachable", "10.0.0.2:2377"), new("c", "h3", "reachable", "")];
+        Assert.Equal(isNamed, Assert.Single(ClusterTroubles.Of(managers, [node])).Remedy.Contains("has lost 10.0.0.2, give it back", StringComparison.Ordinal));
     }
 
     [Fact]

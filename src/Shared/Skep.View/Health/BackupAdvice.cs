@@ -8,6 +8,9 @@ internal static partial class BackupAdvice
 {
     public const string SchedulerLogs = $"docker service logs {VolumeLabels.Scheduler}";
 
+    private const string Unlock = "if that restic no longer runs, wait 30 minutes until its lock is stale, or remove it with "
+        + "`restic unlock --remove-all` (see 'Read backups without Skep' in docs/guides/backups.md). Then";
+
     /// <param name="fault">A clause, with any error behind a colon.</param>
     /// <param name="command">The one that retries or explains it.</param>
     /// <param name="node">That of the volume; null if it is not known.</param>
@@ -21,7 +24,9 @@ internal static partial class BackupAdvice
         if (command.Split(' ') is not [_, _, "backup" or "verify", ..])
             return ($"`{command}`", null);
         var error = fault.Split(": ", 2)[^1].TrimEnd('.');
-        var fix = Refusal().IsMatch(error) ? $"if the storage has new credentials, give them to `{VolumeLabels.UpCommand}`. Then" : "fix the cause, then";
+        var fix = error.Contains("already locked", StringComparison.Ordinal) ? Unlock
+            : Refusal().IsMatch(error) ? $"if the storage has new credentials, give them to `{VolumeLabels.UpCommand}`. Then"
+            : "fix the cause, then";
         return ($"{fix} retry with `{command}`", SharedCause.Of(error, volume, $"`{command}`", node, VolumeLabels.ClusterRepository));
     }
 

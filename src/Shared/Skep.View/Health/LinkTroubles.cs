@@ -8,6 +8,9 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
 {
     public const string Kind = "link";
 
+    /// <summary>For advice that begins with the node.</summary>
+    public const string Firewall = "`iptables-save -c | grep -E 'DROP|REJECT'` or `nft list ruleset` shows the rules that drop packets";
+
     /// <summary>More at once have a common cause, and the first ones lead to it.</summary>
     private const int MaxNodes = 5;
 
@@ -44,13 +47,13 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
         ? About(node, links, $"Large packets are lost between containers on {NameOf(node)} and those on {PeersOf(node, links)}, so large responses hang.",
             "the path between the nodes has too small an MTU, or drops large UDP packets. `skep doctor` tests it, and says how to correct it")
         : About(node, links, $"Containers on {NameOf(node)} cannot reach those on {PeersOf(node, links)}, over the overlay network.",
-            "`skep doctor` finds a blocked port or a wrong MTU. Nodes need 4789/udp and 7946 between them. "
-            + $"If those are open, restart Docker on {NameOf(node)}, which sets up its overlay networks again")) with
+            "`skep doctor` finds a blocked port or a wrong MTU. Nodes need 4789/udp and 7946 between them, and the addresses with which they "
+            + $"joined. If they have those, restart Docker on {NameOf(node)}, which sets up its overlay networks again")) with
     { Cause = LinkFailure.Overlay };
 
     private Trouble OfLoss(string node, List<LinkFailure> links) => About(node, links,
         $"Packets between {NameOf(node)} and {PeersOf(node, links)} are lost or a second late, so requests are slow or fail.",
-        $"on {NameOf(node)}, `ip -s link`, `tc qdisc` and `iptables-save` show whether it drops them itself. Otherwise ask its provider. "
+        $"on {NameOf(node)}, `ip -s link` and `tc qdisc` show errors and limits of its devices, and {Firewall}. Otherwise ask its provider. "
         + $"Meanwhile, `docker node update --availability drain {NameOf(node)}` moves its tasks") with
     { Severity = "warning", Cause = LinkFailure.Overlay };
 
@@ -65,12 +68,12 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
 
     private Trouble OfOutbound(LinkFailure link) => About(link.From, [link],
         $"{NameOf(link.From)} forwards no connections of its containers to other hosts, such as {NameOf(link.To)}.",
-        $"on {NameOf(link.From)}, `sysctl net.ipv4.ip_forward` must be 1, and `ip route` must show no other route into the subnet of "
-        + "docker_gwbridge, such as a VPN's. Otherwise a firewall has dropped Docker's rules, and `systemctl restart docker` restores them");
+        $"on {NameOf(link.From)}, `sysctl net.ipv4.ip_forward` must be 1. {Firewall}, such as one in DOCKER-USER or FORWARD. `ip route` must show "
+        + "no other route into the subnet of docker_gwbridge. If all is right, `systemctl restart docker` restores Docker's rules and that bridge");
 
     private Trouble? OfPort(string node, List<LinkFailure> links) => ContainerOn(node) is null ? null : About(node, links,
         $"Port {links[0].Cause} of {NameOf(node)} accepts no connections from {PeersOf(node, links)}, though its proxy runs.",
-        $"on {NameOf(node)}, `iptables-save` or `nft list ruleset` shows the firewall rules. Check the provider's too. If the node should "
+        $"on {NameOf(node)}, {Firewall}. Check the provider's too. If the node should "
         + "take no requests, `skep edge up --constraint CONSTRAINT` leaves it out. If all nodes now close the port to each other, "
         + $"`docker service update --force {EdgeNames.Control}` ends this warning");
 

@@ -36,7 +36,7 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, s
             return With([], text);
         var advice = new ServiceAdvice(facts, service, failure.Since);
         var remedy = isRefused ? advice.ForClosedPort(published.Split('>', '/')[1], "the published port leads to")
-            : $"on {task.Node}, `iptables-save` or `nft list ruleset` shows the firewall rules. If it hangs instead, {advice.Replace}";
+            : $"on {task.Node}, {LinkTroubles.Firewall}. If it hangs instead, {advice.Replace}";
         return With([new("critical", "service", service.Id, service.Name, text, remedy, Since: failure.Since) { Cause = Kind, LogOf = task.Id }], null);
     }
 }

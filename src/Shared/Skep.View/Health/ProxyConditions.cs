@@ -17,6 +17,7 @@ internal sealed class ProxyConditions
 
     private readonly HealthFacts _facts;
     private readonly List<string> _lost = [];
+    private readonly List<Trouble> _silence = [];
 
     /// <param name="suffix">That of a namespace's objects; empty for the reader's own.</param>
     public ProxyConditions(HealthFacts facts, ClusterConditions cluster, string suffix, RouteProbes? probes)
@@ -51,10 +52,10 @@ internal sealed class ProxyConditions
         Doubt = stale ?? (isNotable && (lost.Count > 0 || !edge.IsWhole) ? $"The proxy runs on {edge.Running} of {edge.Wanted + lost.Count} nodes." : null)
             ?? (probes!.Links is [_, ..] && probes.Links.Count >= NotableShare * edge.Wanted ? "A connection between two nodes has just failed." : null);
         var proxy = Condition.Of("proxy", edge.Name, "", own, stale, $"It runs on {edge.Running} of {edge.Wanted} nodes.", probes?.At);
-        var silence = probes?.At is { } last && !IsFresh ? SilenceOf(space, last, start) : [];
+        _silence = probes?.At is { } last && !IsFresh ? SilenceOf(cluster, space, last, start) : [];
         Conditions =
         [
-            proxy with { Causes = [.. own, .. silence], State = silence.Count > 0 ? Condition.Bad : proxy.State },
+            proxy with { Causes = [.. own, .. _silence], State = _silence.Count > 0 ? Condition.Bad : proxy.State },
             .. edge.Wanted > 1 ? [Condition.Of("network", $"overlay{suffix}", "", Overlay, stale, "The sampled pairs of nodes reach each other.", probes?.At)] : (Condition[])[],
         ];
     }
@@ -72,9 +73,15 @@ internal sealed class ProxyConditions
 
     public bool IsFresh { get; }
 
-    /// <summary>The entry of a lost manager tells of the quorum, which is not what its routes lack.</summary>
-    public Condition WithOwnEvidence(Condition route) => _lost.Count > 0 && route.Causes is [{ Kind: "managers" }, ..]
-        ? route with { Evidence = $"The proxy on {ServiceTroubles.Names(_lost)} is down with its node." } : route;
+    /// <summary>Adds to a route's condition what only the proxy knows.</summary>
+    public Condition Explain(Condition route) => route switch
+    {
+        // The entry of a lost manager tells of the quorum, which is not what its routes lack.
+        { Causes: [{ Kind: "managers" }, ..] } when _lost.Count > 0 =>
+            route with { Evidence = $"The proxy on {ServiceTroubles.Names(_lost)} is down with its node." },
+        { State: Condition.Unknown, Causes: [] } => route with { Causes = _silence },
+        _ => route,
+    };
 
     /// <summary>Clients still try the address of a node that had an edge, unless it was drained on purpose.</summary>
     private List<NodeRow> LostNodes(ServiceRow edge) =>
@@ -84,12 +91,15 @@ internal sealed class ProxyConditions
     ];
 
     /// <summary>Nothing is wrong while the controller starts or moves.</summary>
-    private List<Trouble> SilenceOf(string space, DateTimeOffset last, string start)
+    private List<Trouble> SilenceOf(ClusterConditions cluster, string space, DateTimeOffset last, string start)
     {
         var name = EdgeNames.ControlOf(space.TrimStart('@'));
         var control = _facts.Named(name);
         if (control is not null && _facts.Causes.Contains(control.Id))
             return [.. _facts.Causes[control.Id]];
+        var node = control is null ? null : _facts.RunningTasks(control).Select(task => _facts.NodesById.GetValueOrDefault(task.NodeId)).FirstOrDefault();
+        if (node is { Manager: "unreachable" } && cluster.CauseOf(node) is { } isolation)
+            return [isolation];
         if (control is { Wanted: > 0 } && !_facts.RunningTasks(control).Exists(task => _facts.Now - task.Since > s_maxAge))
             return [];
         var isStopped = control?.Wanted == 0 || (control is null && _facts.Namespace.Length == 0);

@@ -53,7 +53,14 @@ internal sealed class ReleaseConditions(HealthFacts facts, IEnumerable<NodeRow> 
         facts.Data.Paused(service.Id) is { } paused ? paused.Text
         : !service.IsWhole && service.Running == 0 ? $"{service.Name} has no running task yet."
         : _onSilentNodes.Contains(service.Id) ? $"The tasks of {service.Name} on {ServiceTroubles.Names([.. _onSilentNodes[service.Id].Distinct()])} may have stopped."
+        : (!service.IsWhole || service.Update is "updating" or "rollback_started") && SlowStart(service) is { } began
+            ? $"A task of {service.Name} has been starting for {ServiceTroubles.Ago(facts.Now - began)}. See: skep why {service.Name}"
         : null;
+
+    /// <returns>When a task began that still does not run; null if none takes long.</returns>
+    private DateTimeOffset? SlowStart(ServiceRow service) => facts.CaseOf(service).Groups
+        .Where(group => (TaskStates.IsStarting(group.State) || TaskStates.IsWaiting(group.State)) && facts.Now - group.Began > ServiceTroubles.UsualStart)
+        .Min(group => (DateTimeOffset?)group.Began);
 
     private IEnumerable<Trouble> Differences(string application, List<ServiceRow> services, ReleaseRow latest, ReleaseRow? current)
     {

@@ -22,14 +22,7 @@ internal sealed class RouteConditions(
     private readonly Dictionary<(string Service, int Port), (IReadOnlyList<Trouble> Causes, string? Doubt)> _judged = [];
     private readonly Dictionary<Trouble, Trouble> _adapted = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, Trouble> _stopped = [];
-
-    /// <summary>Empty unless the proxy reaches none of several applications, so that it is to blame itself.</summary>
-    private Trouble[] CutOff => field ??= addresses.Rows.Where(row => row is { Port: > 0, Running: > 0 }).ToList() is var rows
-        && rows.TrueForAll(row => addresses.FailureOf(row) is { IsPartial: false, Nodes: [], Cause: not ProbeFailure.Refused })
-        && rows.DistinctBy(row => facts.ServicesById[row.ServiceId].Application).Count() > 1
-        ? [new("critical", "proxy", "", "proxy", "The reverse proxy reaches the tasks of none of its routes.",
-            $"{HealthFacts.Skep(suffix, "edge up")} restores its networks and settings. If that does not help, `skep doctor` checks the nodes")]
-        : [];
+    private readonly Lazy<Trouble?> _cutOff = new(() => CutOff(facts, addresses, suffix));
 
     public IEnumerable<Condition> All()
     {
@@ -40,7 +33,7 @@ internal sealed class RouteConditions(
             if (!_judged.TryGetValue((service.Id, row.Port), out var own))
                 _judged[(service.Id, row.Port)] = own = Judge(service, row);
             var evidence = row.Port == 0 ? "The proxy answers it." : service.Running == 0 ? $"{service.Name} is idle." : "Its tasks accept connections from the proxy.";
-            yield return proxy.WithOwnEvidence(Condition.Of(Kind, row.Address, service.Application,
+            yield return proxy.Explain(Condition.Of(Kind, row.Address, service.Application,
                 [.. Shadowed(service, row), .. own.Causes.Union(proxy.Causes)], own.Doubt ?? proxy.Doubt, evidence, addresses.Probes?.OldestProbe));
             if (row.Certificate != Addresses.HttpOnly)
                 yield return CertificateOf(row, service);
@@ -51,12 +44,32 @@ internal sealed class RouteConditions(
             var service = facts.ServicesById[errors.Key];
             yield return Condition.Of(Kind, service.Name, service.Application, [.. errors.Select(Adapt)], doubt: null, "", facts.Now);
         }
+        // A deployment has removed their last route.
+        foreach (var service in _requests.Count == 0 ? [] : facts.Services.Where(service => !routed.Contains(service.Id) && !addresses.Errors.Contains(service.Id)))
+        {
+            if (_requests.GetValueOrDefault(service.Name) is { Counts.Failed: >= RequestFailure.MinFailures, Traits: (404, FailureTraits.Edge) } requests
+                && releases.GetValueOrDefault(service.Application) is { Causes: [] } && !facts.Releases.IsLocked(service.Application))
+                yield return Condition.Of(Kind, service.Name, service.Application, [Failing(service, requests, []) with { Severity = "warning" }], doubt: null, "", facts.Now);
+        }
         if (addresses.NewRoot is { } root)
             yield return Condition.Of("certificate", "internal CA", "", [Adapt(root)], doubt: null, "", facts.Now);
     }
 
     private static Trouble About(ServiceRow service, string severity, string text, string remedy, DateTimeOffset? since) =>
         new(severity, "service", service.Id, service.Name, text, remedy, Since: since) { Cause = Kind };
+
+    /// <returns>Null unless the same edges reach none of several applications, so that they are to blame themselves.</returns>
+    private static Trouble? CutOff(HealthFacts facts, Addresses addresses, string suffix)
+    {
+        var rows = addresses.Rows.Where(row => row is { Port: > 0, Running: > 0 }).ToList();
+        if (rows.DistinctBy(row => facts.ServicesById[row.ServiceId].Application).Count() < 2 || addresses.FailureOf(rows[0])?.Nodes is not { } nodes
+            || !rows.TrueForAll(row => addresses.FailureOf(row) is { IsPartial: false, Cause: not ProbeFailure.Refused } one && one.Nodes.SequenceEqual(nodes)))
+            return null;
+        var names = ServiceTroubles.Names([.. nodes.Select(node => facts.NodesById.GetValueOrDefault(node)?.Name ?? node)]);
+        return new("critical", "proxy", "", "proxy", $"The reverse proxy{(nodes.Count > 0 ? $" on {names}" : "")} reaches the tasks of none of its routes.",
+            nodes.Count == 0 ? $"{HealthFacts.Skep(suffix, "edge up")} restores its networks and settings. If that does not help, `skep doctor` checks the nodes"
+            : $"`docker service update --force {EdgeNames.Edge}{suffix}` replaces it. If that does not help, restart Docker on {names}");
+    }
 
     private static string Describe(RequestFailure requests)
     {
@@ -137,7 +150,7 @@ internal sealed class RouteConditions(
         if (!isRefused && proxy.Causes.Any(cause => cause.Kind != "service" && cause.Cause is LinkFailure.Overlay or ""))
             return ([], null);
         if (failure is not null && (isLasting || isRefused))
-            return ([(isRefused ? null : CutOff.FirstOrDefault()) ?? Unreachable(service, failure, tasks)], null);
+            return ([(isRefused ? null : _cutOff.Value) ?? Unreachable(service, failure, tasks)], null);
         if (failure is { IsPartial: false } || proxy.Doubt is not null || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
             return ([], $"Requests to {service.Name} fail: {Describe(requests!)}.");
         return (CausesInApplication(service, requests) is [_, ..] causes ? causes : [Failing(service, requests, tasks)], null);

@@ -46,7 +46,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             (FailureTraits.Edge, 413) => "unless this is meant, raise the limit on request bodies of its route",
             (FailureTraits.Edge, >= 300 and < 400) => "correct the redirect of its route",
             (FailureTraits.Edge, 404) =>
-                $"unless this is meant, correct the hostname, path or rule of its route: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
+                $"unless this is meant, correct the hostname, path or rule of its route{FormerHosts()}: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
             (FailureTraits.Edge, >= 400 and < 500) => "unless this is meant, correct the allow list, login or rule of its route",
             (FailureTraits.Edge, >= 500) => $"check the route, and any authentication service that it asks: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
             _ when counts.Missing > counts.Errors => $"check its files, data and settings, and the logs: {Logs}",
@@ -76,6 +76,11 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             ? $"if it began with {update}, {command}{(remedy.Length > 0 ? $"; otherwise {remedy}" : "")}"
             : $"{remedy}. If it began with {update}, {command}";
     }
+
+    private string FormerHosts() =>
+        facts.Releases.Of(service.Application).Where(release => release.Outcome == ReleaseRecords.Succeeded).Take(2).ToList() is [var current, var former]
+        && former.Hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries).Except(current.Hosts.Split(' ')).ToList() is [_, ..] lost
+            ? $" (release {former.Number} had {ServiceTroubles.Names(lost)})" : "";
 
     /// <summary>The only other service that somebody has changed or created just before the failure, such as a shared database.</summary>
     private ServiceRow? ChangedMeanwhile() => facts.Services

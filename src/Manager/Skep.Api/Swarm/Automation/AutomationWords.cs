@@ -81,7 +81,8 @@ internal static class AutomationWords
             + $"{(followed.IsPaused ? $"`skep deploy --resume {followed.Name}`, and " : "")}the next commit deploys {followed.Project} again",
         _ when followed.IsPaused => $"`skep deploy --resume {followed.Name}` deploys new commits again",
         _ when followed[FollowedRepository.FaultLabel].Length > 0 =>
-            "the leader keeps retrying. To change the URL or token, run skep deploy --follow again",
+            "the leader keeps retrying. To change the URL, branch or token, repeat with its other options: "
+            + $"`skep deploy --follow '{followed[FollowedRepository.AddressLabel]}' --token-file FILE`",
         FollowedRepository.Failed => "push a commit that fixes it. `skep history --kind repository` lists earlier commits",
         FollowedRepository.RolledBack or FollowedRepository.Replaced =>
             $"the next commit deploys {followed.Project} again. To prevent that: `skep deploy --pause {followed.Name}`",
