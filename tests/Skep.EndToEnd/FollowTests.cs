@@ -46,6 +46,13 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         Assert.Contains("This replaces", await ShellAsync("git push -q ../shop.git main:staging; skep deploy --follow ../shop.git#staging --plan"));
         Assert.Matches(@"\A  shop follows \S+#main: \w+ deployed .*\n?\z", await ShellAsync("skep status | grep follows"));
 
+        await ShellAsync("docker service update -d --no-resolve-image --force --label-add a=b shop_other");
+        Assert.DoesNotContain("changed by hand", await ShellAsync("skep status shop"), StringComparison.Ordinal);
+        var drift = await ShellAsync("docker service update -d --no-resolve-image --env-add HOTFIX=1 shop_other; skep status shop");
+        Assert.Contains("environment of shop_other was changed by hand", drift, StringComparison.Ordinal);
+        await ShellAsync("docker service update -d --no-resolve-image --env-rm HOTFIX --label-rm a shop_other");
+        Assert.DoesNotContain("changed by hand", await ShellAsync("skep status shop"), StringComparison.Ordinal);
+
         var poll = $"curl -s --noproxy '*' -X POST http://{Cluster.Hosts.Address("h1")}:{HookPort}{hook}";
         Assert.Contains("skep deploy --pause shop", await ShellAsync("skep rollback shop --yes"));
         Assert.Matches(@"\(paused\): \w+ rolled back \(release \d+ runs", await ShellAsync("skep deploy --pause shop; skep status"));

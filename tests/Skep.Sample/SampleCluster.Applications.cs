@@ -107,9 +107,10 @@ public sealed partial class SampleCluster
     }
 
     /// <param name="failure">Of its last run; empty if it succeeded.</param>
-    public SampleCluster Job(string name, string stack, string failure = "")
+    /// <param name="odd">The tasks of a run that has blocked the next one.</param>
+    public SampleCluster Job(string name, string stack, string failure = "", (string State, string Error, int Count)[]? odd = null)
     {
-        Service(name, "registry.example.com/jobs:2", 0, stack: stack).Change(name, row => row with
+        Service(name, "registry.example.com/jobs:2", 0, stack: stack, odd: odd).Change(name, row => row with
         {
             Mode = "replicated-job",
             IsScheduled = true,
@@ -122,6 +123,8 @@ public sealed partial class SampleCluster
             Succeeded = failure.Length == 0 ? night : night.AddDays(-1),
             Failed = failure.Length == 0 ? null : night,
             Failure = failure,
+            Started = odd is null ? null : Morning.AddMinutes(-1),
+            Skipped = odd is null ? 0 : 1,
         });
         return this;
     }

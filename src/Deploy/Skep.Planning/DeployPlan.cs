@@ -75,6 +75,15 @@ public sealed record DeployPlan
     public IEnumerable<ServiceSpec> FinalSpecs =>
         Services.Where(step => !step.IsSkipped || step.Present?.Spec.IsJob() == true).Select(step => step.Spec);
 
+    /// <inheritdoc cref="Releases.Release.Containers"/>
+    public string Containers => string.Join(' ',
+        from step in Services
+        let spec = step.Action is ServiceAction.None or ServiceAction.Retry ? step.Present?.Spec : step.Spec
+        where !step.Wanted.IsJob && !step.Spec.IsFileService()
+        let container = spec?.TaskTemplate.ContainerSpec
+        where container is not null
+        select $"{step.Name}:{ContainerHash.Of(container.Image, container.Command, container.Args, container.Env)}");
+
     /// <summary>Whether it changes services or networks.</summary>
     public bool HasChanges => StartsEdges || IsolatedNetwork is not null || Networks.Count + Removed.Count > 0 || Services.Any(step => step.IsChange);
 

@@ -109,7 +109,7 @@ public sealed record LinkFailure(string From, string To, string Cause, DateTimeO
     /// <summary>Small packets cross the overlay network, but large ones do not.</summary>
     public const string Mtu = "mtu";
 
-    /// <summary>Some packets are lost on the overlay network, or are a second late.</summary>
+    /// <summary>Some packets are lost on the overlay network, or much delayed.</summary>
     public const string Loss = "loss";
 
     /// <summary>The overlay network works, but the edge reaches no port of the other node. So it cannot leave its own.</summary>

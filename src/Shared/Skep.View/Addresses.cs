@@ -29,6 +29,9 @@ public sealed record AddressRow(string Address, string Rule, string ServiceId, s
     [System.Text.Json.Serialization.JsonIgnore]
     public Trouble? CertificateTrouble { get; init; }
 
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool UsesInternalCa { get; init; }
+
     /// <summary>The service that has the same route, and gets all its requests.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public string? ShadowedBy { get; init; }
@@ -118,7 +121,7 @@ public sealed partial class Addresses
                 return new AddressRow(TextOf(route), route.Rule.Text, service.Id, service.Name, route.Port, certificate,
                     own.Min(name => _certificates.Find(name, _now)?.Until), service.Running, service.Wanted,
                     wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"{service.Name} has no running tasks." : ""))
-                { Hosts = route.Rule.Hosts, CertificateTrouble = ofCertificate, ShadowedBy = shadowed.GetValueOrDefault(route) };
+                { Hosts = route.Rule.Hosts, CertificateTrouble = ofCertificate, ShadowedBy = shadowed.GetValueOrDefault(route), UsesInternalCa = UsesInternalCa(route) };
             }));
         }
         if (labels.Max(RootChange.Read) is { } changed && now - changed < RootChangeWarning
@@ -126,7 +129,7 @@ public sealed partial class Addresses
         {
             var text = FormattableString.Invariant($"The internal CA was removed, and has a new root since {changed:yyyy-MM-dd}. ")
                 + "Clients with the old root reject new certificates.";
-            troubles.Add(NewRoot = About(affected, "warning", text, "add the new root on your clients: `skep edge certificate root`"));
+            troubles.Add(NewRoot = About(affected, "warning", text, "add the new root on your clients: `skep edge certificate root`") with { Since = changed });
         }
         var twins = (namesakes ?? []).ToList();
         (Rows, Troubles, Errors) = (rows, [.. troubles, .. twins], errors.Concat(twins).ToLookup(trouble => trouble.Id));

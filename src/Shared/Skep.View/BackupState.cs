@@ -10,6 +10,9 @@ public sealed record BackupState(string Volume, string Repository)
     /// <summary>Backups without a schedule of the cluster are made daily or weekly.</summary>
     public static readonly TimeSpan Old = TimeSpan.FromDays(8);
 
+    /// <summary>Part of the <see cref="Deadline"/>. The scheduler looks only from time to time, and a restore test may come first.</summary>
+    public static readonly TimeSpan Slack = TimeSpan.FromMinutes(1);
+
     /// <summary>A backup may wait for others.</summary>
     private static readonly TimeSpan Late = TimeSpan.FromHours(6);
 
@@ -82,6 +85,9 @@ public sealed record BackupState(string Volume, string Repository)
     public static IReadOnlyDictionary<string, BackupState> ByVolume(IEnumerable<IReadOnlyDictionary<string, string>?> secrets) =>
         secrets.Select(Of).OfType<BackupState>().DistinctBy(state => state.Volume).ToDictionary(state => state.Volume);
 
+    /// <summary>Whether the backup that is due has used half of its time.</summary>
+    public bool IsSlow(DateTimeOffset now) => !(Saved >= Due) && Deadline > Due && now - Due > (Deadline - Due - Slack) / 2;
+
     /// <summary>What is wrong with the backups, each as a clause with the command that helps.</summary>
     /// <param name="node">The name of the volume's node, if it is known.</param>
     public IEnumerable<(string Text, string Command)> Faults(string? node, DateTimeOffset now)
@@ -94,9 +100,10 @@ public sealed record BackupState(string Volume, string Repository)
             yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", Health.BackupAdvice.SchedulerLogs);
         if (VerifyFailure is not null)
             yield return ($"the restore test of {Volume} failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
-        if (PruneFailure is not null)
+        if (PruneFailure is not null && Failure is null)
         {
-            yield return ($"old backups of {Volume} are not removed: {PruneFailure.Reason.TrimEnd('.')}. For append-only storage, set keep: all",
+            yield return ($"old backups of {Volume} are not removed: {PruneFailure.Reason.TrimEnd('.')}. Check that the storage is not full. "
+                + "For append-only storage, set keep: all",
                 $"skep volume snapshots {Volume}");
         }
         if (now - SizeDrop?.At < Old)

@@ -91,16 +91,13 @@ public abstract partial class ClusterPicture
             conditions.AddRange(ClusterBackup is { } backup ? [BackupConditions.OfCluster(backup, facts)] : []);
             conditions.AddRange(schedules.Select(schedule => ScheduleConditions.Of(schedule, facts)));
         }
-        conditions.AddRange([.. Repositories.Select(ConditionOf), .. StoppedServices.Of(facts, Explained()), .. StoppedServices.OfRegistry(facts)]);
+        conditions.AddRange(Repositories.Select(repository => GitOpsConditions.Of(repository, facts)));
+        conditions.AddRange([.. StoppedServices.Of(facts, Explained()), .. StoppedServices.OfRegistry(facts)]);
         var verdict = new Verdict(HasLeader ? conditions : cluster.WithoutLeader(conditions, LastChange));
         return (verdict, new(facts, verdict, routes, schedules));
 
         HashSet<string> Explained() => [.. conditions.SelectMany(condition => condition.Causes).Where(cause => !cause.IsAboutData).Select(cause => cause.Id)];
     }
-
-    private Condition ConditionOf(Trouble repository) => Condition.Of(
-        "gitops", repository.Id, repository.Name, repository.Severity == "warning" ? [repository] : [],
-        repository.Severity == Condition.Unknown ? repository.Text.Split('\n')[0] : null, repository.Text.Split('\n')[0], Time);
 
     /// <summary>Why the tasks of each service do not run, by its ID. A full network or a broken registry is one cause for all.</summary>
     private (ILookup<string, Trouble> Causes, List<Trouble> FullNetworks) FindCauses()

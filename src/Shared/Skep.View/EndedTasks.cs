@@ -23,6 +23,8 @@ internal static class EndedTasks
         if (ended.Count == 0)
             return null;
         var last = ended.MaxBy(task => task.Since)!;
+        if (service.Mode == "global" && last.Error.Contains("no longer meets constraints", StringComparison.Ordinal))
+            return Evicted(about, last);
         var (why, remedy) = last.Error.Length > 0 ? FailureCause.Of(about, last) : (last.State == "complete"
             ? "it completed successfully" : "its node was drained or lost", "");
         var who = ended.Count == 1 ? $"{ServiceTroubles.Called(last)} exited" : string.Create(CultureInfo.InvariantCulture,
@@ -31,5 +33,19 @@ internal static class EndedTasks
             $"{who} {ServiceTroubles.Ago(about.Now - last.Since)} ago and will not be restarted under the restart "
             + $"policy of {service.Name}: {why}.",
             $"{(remedy.Length > 0 ? $"{remedy}. Then " : "")}`docker service update --force {service.Name}` starts it again", since: null, cause: "ended", last);
+    }
+
+    /// <summary>The service has not changed, so it is the node that has lost a label.</summary>
+    private static Trouble Evicted(ServiceCase about, TaskRow task)
+    {
+        const string Prefix = "node.labels.";
+        var (constraints, labels) = (about.Needs().Constraints, about.Nodes.FirstOrDefault(node => node.Id == task.NodeId)?.Labels);
+        var flags = string.Concat(
+            from constraint in constraints
+            let sides = constraint.Split("==", StringSplitOptions.TrimEntries)
+            where sides.Length == 2 && sides[0].StartsWith(Prefix, StringComparison.Ordinal) && labels?.GetValueOrDefault(sides[0][Prefix.Length..]) != sides[1]
+            select $"--label-add {sides[0][Prefix.Length..]}={sides[1]} ");
+        return about.Trouble($"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: {string.Join(", ", constraints)}.",
+            $"unless this is meant, {(flags.Length > 0 ? $"`docker node update {flags}{task.Node}`" : $"undo the change of {task.Node}")}", task.Since);
     }
 }

@@ -48,8 +48,13 @@ internal static class FullNetworks
     private static string MoreAddresses(IReadOnlyList<NetworkRow> networks, NetworkRow network, IReadOnlyList<string> users)
     {
         var next = Enumerable.Range(2, networks.Count + 1).Select(number => string.Create(CultureInfo.InvariantCulture, $"{network.Name}{number}")).First(name => networks.All(other => other.Name != name));
-        var moves = users.Take(MostCommands).Select(service => $", then `docker service update --network-rm {network.Name} --network-add {next} {service}`");
+        // The services of a project know each other by their short names.
+        var project = network.Name[..(network.Name.LastIndexOf('_') + 1)];
+        string Attachment(string service) =>
+            project.Length > 0 && service.StartsWith(project, StringComparison.Ordinal) ? $"name={next},alias={service[project.Length..].Split('@')[0]}" : next;
+        var moves = users.Take(MostCommands).Select(service => $", then `docker service update --network-rm {network.Name} --network-add {Attachment(service)} {service}`");
         return $"move its services to a larger network: `docker network create --driver overlay{network.Options} "
-            + $"{next}`{string.Concat(moves)}{(users.Count > MostCommands ? string.Create(CultureInfo.InvariantCulture, $", and so on for {users.Count - MostCommands} more") : "")}";
+            + $"{next}`{string.Concat(moves)}{(users.Count > MostCommands ? string.Create(CultureInfo.InvariantCulture, $", and so on for {users.Count - MostCommands} more") : "")}"
+            + (project.Length > 0 ? ". In a Compose file, give the network a new name and a larger subnet instead, and deploy" : "");
     }
 }

@@ -23,6 +23,11 @@ public sealed record ServiceNeeds
     /// <summary>Whether its settings from before the last update are known, and not known to be the same or to have failed.</summary>
     public bool HasPrevious { get; init; }
 
+    /// <summary>See <see cref="Docker.ContainerHash"/>. Empty with stock managers, which follow no repository.</summary>
+    public string ContainerHash { get; init; } = "";
+
+    public IReadOnlyList<string> Constraints { get; init; } = [];
+
     public IReadOnlyList<StoredFile> Files { get; init; } = [];
 }
 

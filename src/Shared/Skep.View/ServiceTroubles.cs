@@ -110,9 +110,12 @@ public static class ServiceTroubles
         var rollback = about.Service.Update == "updating" && about.Needs().HasPrevious ? $". `docker service rollback {about.Service.Name}` ends the update" : "";
         var remedy = about.Now - group.Began < UsualStart ? ""
             : group.State == "starting" ? $"check the logs: `docker service logs --tail 20 {group.Newest.Id}`{rollback}"
-            : $"on {group.Newest.Node}, `journalctl -u docker -u containerd -n 20` shows what it waits for, such as the image's registry{rollback}";
+            : $"{ForStuckTask(group.Newest.Node)}{rollback}";
         return about.Trouble($"{who} {group.State}.{why}", remedy, group.Began);
     }
+
+    internal static string ForStuckTask(string node) => $"on {node}, `journalctl -u docker -u containerd -n 20` shows what it waits for, such as "
+        + "the image's registry. If the engine hangs, `systemctl restart containerd docker` restarts it with its containers";
 
     /// <summary>Like web.2. A global service has one task on each node, which is named for it.</summary>
     internal static string Called(TaskRow task) => task.NodeId.Length > 0 && task.Name.EndsWith(task.NodeId, StringComparison.Ordinal) ? $"{task.Service} on {task.Node}" : task.Name;

@@ -61,7 +61,9 @@ public sealed class EdgeGuardTests(RunningEdge edge) : IClassFixture<RunningEdge
 
         edge.Server.MaxHeapBytes = 0;
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => response.WaitAsync(TimeSpan.FromSeconds(30)));
+        // The client sees the closed connection, or first the cancellation of its body that follows from that.
+        var failure = await Record.ExceptionAsync(() => response.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.True(failure is HttpRequestException or TaskCanceledException, $"{failure}");
     }
 
     private static async Task SendAsync(TcpClient client, string text) => await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(text));

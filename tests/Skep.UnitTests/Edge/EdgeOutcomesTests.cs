@@ -14,17 +14,18 @@ namespace Skep.UnitTests.Edge;
 public sealed class EdgeOutcomesTests(RunningEdge edge) : IClassFixture<RunningEdge>
 {
     [Theory]
-    [InlineData(1000, 1)]
-    [InlineData(1_000_000, 0)] // a download that its user cancels
-    public async Task A_client_that_gives_up_on_the_rest_of_a_small_response_got_none(int length, int unanswered)
+    [InlineData("length=1000&sent=1", 1)]
+    [InlineData("length=1000000&sent=1", 1)]
+    [InlineData("length=90000000&sent=80000000", 0)] // a download that its user pauses, and cancels
+    public async Task A_client_that_gives_up_on_the_rest_of_a_response_failed_if_the_task_held_it_up(string query, int unanswered)
     {
         edge.Metrics.Outcomes.Take();
         using (var client = await edge.ConnectAsync())
         {
-            var request = Encoding.ASCII.GetBytes($"GET /?stall={length} HTTP/1.1\r\nHost: {RunningEdge.Name}\r\n\r\n");
+            var request = Encoding.ASCII.GetBytes($"GET /?{query} HTTP/1.1\r\nHost: {RunningEdge.Name}\r\n\r\n");
             await client.GetStream().WriteAsync(request, TestContext.Current.CancellationToken);
             await client.GetStream().ReadExactlyAsync(new byte[1], TestContext.Current.CancellationToken);
-            await Task.Delay(1100, TestContext.Current.CancellationToken);
+            await Task.Delay(1500, TestContext.Current.CancellationToken);
             client.Client.LingerState = new(true, 0);
             client.Client.Close();
         }

@@ -115,10 +115,10 @@ public sealed class RunningEdge : IAsyncLifetime
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body);
         _requests.Enqueue($"{http.Request.Method} {http.Features.Get<Microsoft.AspNetCore.Http.Features.IHttpRequestFeature>()!.RawTarget}{(body.Length == 0 ? "" : $" {body.Length}")}");
-        if (http.Request.Query["stall"] is [{ } length])
+        if (http.Request.Query["length"] is [{ } length])
         {
             http.Response.ContentLength = long.Parse(length, null);
-            await http.Response.WriteAsync("a");
+            await http.Response.Body.WriteAsync(new byte[int.Parse(http.Request.Query["sent"].ToString(), null)]);
             await Task.Delay(Timeout.Infinite, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return;
         }

@@ -25,6 +25,7 @@ public sealed class DataTroublesTests
         var missed = Good with { Due = Now.AddMinutes(-90), Deadline = Now.AddMinutes(-29) };
         Assert.Equal("The backup of data is 90 min overdue.", Text(missed));
         Assert.Empty(Faults(Of(missed with { Deadline = Now.AddMinutes(1) })).Concat(Faults(Of(missed with { Saved = Now }))));
+        Assert.Equal((false, true), (missed.IsSlow(Now.AddMinutes(-61)), missed.IsSlow(Now.AddMinutes(-59))));
         Assert.Equal("The disk with data was 95 % full at its last backup.", Text(Good with { Disk = 0.95 }));
         Assert.StartsWith("Old backups of data are not removed: denied.",
             Text(Good with { PruneFailure = new(Now, "denied") }), StringComparison.Ordinal);

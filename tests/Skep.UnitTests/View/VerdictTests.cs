@@ -135,6 +135,13 @@ public sealed class VerdictTests
             cluster => Report(cluster, new(1, [.. cluster.Services.Select(service =>
                 new ProbeFailure(service.Name, 8000, ProbeFailure.NoTasks, s_since) { Nodes = [cluster.Nodes[1].Id] })])),
             "billing blog git shop", "The reverse proxy on h2 reaches", "`docker service update --force skep-edge_edge`"),
+        ["a worker that has lost its address"] = (
+            cluster => Report(cluster, new(1, []) { Links = [Link(cluster, 0, 2, LinkFailure.Outbound), Link(cluster, 1, 2, LinkFailure.Outbound)] }),
+            "billing blog git shop", "h3 accepts no connections from h1, h2 at its address", "on h3, `ip address`"),
+        ["a run that its engine does not start"] = (
+            cluster => cluster.Job("blog_feed", "blog", odd: [("preparing", "", 2)]), "blog", "is stuck on h", "`systemctl restart containerd docker`"),
+        ["a full network"] = (
+            cluster => cluster.Network("shop_default", "10.0.9.0/29", 5, 5), "", "has 0 free addresses", "--network-add name=shop_default2,alias=web shop_web"),
         ["a killed deployment"] = (cluster => cluster.Release("shop", 1, outcome: "deploying"), "shop", "release 4 of shop was interrupted", "--to 3"),
         ["a stopped backup scheduler"] = (cluster => cluster.Service(VolumeLabels.Scheduler, "skep:3", 0, stack: "skep-volumes"),
             "blog git shop", "no scheduled backup is made", "`docker service scale skep-volumes_scheduler=1`"),

@@ -16,8 +16,11 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
     private const int TcpInfo = 11;
     private const int TcpQuickAck = 12;
 
-    /// <summary>The offset of tcpi_total_retrans in Linux's struct tcp_info.</summary>
-    private const int TotalRetransmits = 100;
+    /// <summary>The offsets of tcpi_rtt and tcpi_total_retrans in Linux's struct tcp_info.</summary>
+    private const int RoundTrip = 68, TotalRetransmits = 100;
+
+    /// <summary>More than it takes around the world, so packets wait in a queue.</summary>
+    private const int LateMicroseconds = 400_000;
 
     /// <summary>Long enough for one lost packet.</summary>
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(2);
@@ -66,7 +69,7 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
         var report = new EdgeReport(routes, outcomes.Take(), answered.Count > 0,
             [.. EdgeReport.Ports.Where((_, index) => ports[index] == SocketError.Success)])
         {
-            LostProbes = answered.Count(probe => probe.WasRetransmitted),
+            LostProbes = answered.Count(probe => probe.WasLate),
             LosesLargePackets = await Task.WhenAll(small, large) is [true, false],
         };
         return JsonSerializer.Serialize(report, EdgeJson.Default.EdgeReport);
@@ -89,8 +92,8 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
     /// Resets the connection before the handshake's last ACK, so the server never accepts it. MySQL and fail2ban would block
     /// an address whose connections keep ending without a login.
     /// </summary>
-    /// <remarks>The kernel counts the retransmissions, so a busy CPU does not look like packet loss.</remarks>
-    private static async Task<(SocketError Result, bool WasRetransmitted)> HandshakeAsync(string address, int port, CancellationToken cancellation)
+    /// <remarks>The kernel measures the delay and counts the retransmissions, so a busy CPU does not look like packet loss.</remarks>
+    private static async Task<(SocketError Result, bool WasLate)> HandshakeAsync(string address, int port, CancellationToken cancellation)
     {
         if (!IPAddress.TryParse(address, out var parsed))
             return (SocketError.AddressNotAvailable, false);
@@ -105,7 +108,7 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
             var info = new byte[TotalRetransmits + sizeof(uint)];
             if (OperatingSystem.IsLinux())
                 socket.GetRawSocketOption((int)ProtocolType.Tcp, TcpInfo, info);
-            return (SocketError.Success, BitConverter.ToUInt32(info, TotalRetransmits) > 0);
+            return (SocketError.Success, BitConverter.ToUInt32(info, TotalRetransmits) > 0 || BitConverter.ToUInt32(info, RoundTrip) > LateMicroseconds);
         }
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using Skep.Routes;
 
 namespace Skep.Edge.Probes;
@@ -28,7 +29,7 @@ internal sealed class EdgeDirectory(DockerApi api, TimeProvider time)
             OwnNode = (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID;
         if (await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is not { } service)
             return _edges = [];
-        NodeAddresses = (await api.ListAsync<Types.Node>("/nodes", cancellation)).ToDictionary(node => node.ID, node => node.Status.Addr);
+        NodeAddresses = (await api.ListAsync<Types.Node>("/nodes", cancellation)).ToDictionary(node => node.ID, AddressOf);
         var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID), ("desired-state", "running"));
         var edges =
             from task in tasks
@@ -41,4 +42,9 @@ internal sealed class EdgeDirectory(DockerApi api, TimeProvider time)
         (_edges, _readAt) = ([.. edges.DistinctBy(edge => edge.Node)], time.GetTimestamp());
         return _edges;
     }
+
+    /// <summary>The first one that was seen. If a node loses it, its clients and the other engines still use it.</summary>
+    private string AddressOf(Types.Node node) =>
+        IPAddress.TryParse(NodeAddresses.GetValueOrDefault(node.ID), out var first) && !IPAddress.IsLoopback(first) && !first.Equals(IPAddress.Any)
+            ? NodeAddresses[node.ID] : node.Status.Addr;
 }

@@ -19,7 +19,7 @@ public sealed record EdgeReport(string Routes, IReadOnlyList<ServiceRequests> Re
     /// <summary>Whether a small response of that edge arrived, but a large one did not.</summary>
     public bool LosesLargePackets { get; init; }
 
-    /// <summary>How many of the <see cref="Probes"/> got through only at their second attempt.</summary>
+    /// <summary>How many of the <see cref="Probes"/> got through only at their second attempt, or late.</summary>
     public int LostProbes { get; init; }
 }
 

@@ -93,8 +93,13 @@ internal sealed class LinkResults
     {
         if (failure is null)
             failures.Remove(edge);
+        else if (failures.GetValueOrDefault(edge) is { } last && IsOverlay(last) && IsOverlay(failure))
+            failures[edge] = failure with { Since = last.Since };
         else if (failures.GetValueOrDefault(edge)?.Cause != failure.Cause)
             failures[edge] = failure;
+
+        // On a bad link, these alternate.
+        static bool IsOverlay(LinkFailure link) => link.Cause is LinkFailure.Overlay or LinkFailure.Loss or LinkFailure.Mtu;
     }
 
     private void Forget(Dictionary<string, int> running)

@@ -10,9 +10,6 @@ namespace Skep.Edge.Probes;
 /// <summary>Counts the requests of each service on one edge, and how many failed, until the controller takes the counts.</summary>
 internal sealed class RequestOutcomes
 {
-    /// <summary>Such a response fits into the socket's buffer, so a slow client cannot be what holds it up.</summary>
-    private const int SmallResponse = 64 << 10;
-
     /// <summary>A client that leaves sooner has changed its mind.</summary>
     private static readonly TimeSpan s_unanswered = TimeSpan.FromSeconds(1);
 
@@ -34,7 +31,7 @@ internal sealed class RequestOutcomes
         Interlocked.Increment(ref counter.Total);
         var (status, now) = (http.Response.StatusCode, Stopwatch.GetElapsedTime(0, began));
         var failure = http.Features.Get<TaskFailure>();
-        var hasLeft = (!http.Response.HasStarted || (failure is not null && http.Response.ContentLength <= SmallResponse && status < 300))
+        var hasLeft = (!http.Response.HasStarted || (failure is not null && status < StatusCodes.Status300MultipleChoices && IsHeldUp(http)))
             && http.RequestAborted.IsCancellationRequested;
         if (failure is { IsCutOff: true })
         {
@@ -105,6 +102,9 @@ internal sealed class RequestOutcomes
         if (owner != counter)
             owner = counter;
     }
+
+    /// <summary>Whether the task, and not the client, is why a response is incomplete. One without a length may be a stream.</summary>
+    private static bool IsHeldUp(HttpContext http) => http.Response.ContentLength < WatchedBody.MinLength || http.Features.Get<WatchedBody>()?.IsSlow == true;
 
     /// <summary>A new guard that has let nobody in may be a mistake, like a route that is gone.</summary>
     private static bool IsLost(HttpContext http, Counter counter, bool isGuarded, TimeSpan now) =>

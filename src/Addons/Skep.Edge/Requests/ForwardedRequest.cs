@@ -80,6 +80,12 @@ internal sealed class ForwardedRequest(Route route, RequestTarget target) : Http
     private static async ValueTask<bool> AwaitBodyAsync(HttpContext http, HttpResponseMessage response, CancellationToken cancellation)
     {
         var body = await response.Content.ReadAsStreamAsync(cancellation);
+        if (http.Response.ContentLength >= WatchedBody.MinLength)
+        {
+            var watched = new WatchedBody(body);
+            http.Features.Set(watched);
+            (body, response.Content) = (watched, new StreamContent(watched) { Headers = { ContentLength = http.Response.ContentLength } });
+        }
         var ready = body.ReadAsync(Memory<byte>.Empty, cancellation);
         try
         {

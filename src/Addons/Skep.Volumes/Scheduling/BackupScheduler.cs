@@ -72,6 +72,10 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
             await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, null), (VolumeLabels.Deadline, null));
 
+        // A run may hang after its backup, such as while it prunes. Then the next one is late.
+        foreach (var record in records.Values.Where(record => record.State.Saved >= record.State.Due && IsBusy(record.Volume) && wishes.Contains(record.Volume)))
+            await TryAsync(() => NoteDueAsync(record, [.. BackupPolicy.Of([.. wishes[record.Volume]]).Select(one => one.Policy)], cancellation));
+
         var homes = await MoveRecords.ReadAsync(_api, cancellation);
         var due = new List<DueWork>();
         foreach (var services in wishes.Where(services => !IsBusy(services.Key)))
@@ -114,11 +118,18 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
                 await NoteFailureAsync([record], VolumeLabels.Failure, e.Message, cancellation);
             return null;
         }
-        var (backup, verify) = (BackupTimes.NextBackup(record, policies), BackupTimes.NextVerify(record, policies));
-        if (backup != record.State.Due)
-            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, backup), (VolumeLabels.Deadline, BackupTimes.Deadline(backup, policies, context.Now)));
+        var (backup, verify) = (await NoteDueAsync(record, policies, cancellation), BackupTimes.NextVerify(record, policies));
         // What has waited longer comes first, so neither keeps the other from ever being done.
         return (verify < backup ? verify : backup) is { } since && since <= context.Now ? new(record, verify < backup, since) : null;
+    }
+
+    /// <returns>When the next backup is due.</returns>
+    private async Task<DateTimeOffset?> NoteDueAsync(BackupRecord record, List<BackupPolicy> policies, CancellationToken cancellation)
+    {
+        var due = BackupTimes.NextBackup(record, policies);
+        if (due != record.State.Due)
+            await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, due), (VolumeLabels.Deadline, BackupTimes.Deadline(due, policies, context.Now)));
+        return due;
     }
 
     /// <summary>Pins a service as soon as it asks for backups. A drain before the first one would start it on an empty volume.</summary>

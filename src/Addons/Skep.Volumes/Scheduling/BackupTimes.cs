@@ -11,12 +11,9 @@ internal static class BackupTimes
     private static readonly TimeSpan BackupRetry = TimeSpan.FromHours(1);
     private static readonly TimeSpan VerifyRetry = TimeSpan.FromDays(1);
 
-    /// <summary>The scheduler looks only from time to time, and a restore test may come first.</summary>
-    private static readonly TimeSpan s_slack = TimeSpan.FromMinutes(1);
-
     /// <summary>When a backup that is due has missed its turn. One that is made up for has a whole turn too.</summary>
     public static DateTimeOffset? Deadline(DateTimeOffset? due, IEnumerable<BackupPolicy> policies, DateTimeOffset now) =>
-        due is not { } time ? null : policies.Min(policy => policy.Schedule?.After(time > now ? time : policy.Schedule.After(now) ?? now))?.ToUniversalTime() + s_slack;
+        due is not { } time ? null : policies.Min(policy => policy.Schedule?.After(time > now ? time : policy.Schedule.After(now) ?? now))?.ToUniversalTime() + BackupState.Slack;
 
     public static DateTimeOffset? NextBackup(BackupRecord record, IEnumerable<BackupPolicy> policies) =>
         policies.Min(policy => Next(policy.Schedule, record.State.Saved ?? record.Made, record.State.Failure, BackupRetry));

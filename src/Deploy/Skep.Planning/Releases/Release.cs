@@ -47,6 +47,9 @@ public sealed record Release(string Project, int Number)
     /// <summary>Jobs that still ran when the next release began. They are servers, and a rollback starts them again.</summary>
     public IReadOnlyList<string> RunningJobs { get; init; } = [];
 
+    /// <summary>For each server that it deployed, its name and <see cref="ContainerHash"/>, with a colon between them.</summary>
+    public string Containers { get; init; } = "";
+
     /// <summary>The specs with image digests and without volume pins; null if the user may not read configs.</summary>
     /// <remarks>Secrets and large configs have a name but no content.</remarks>
     public Deployment? Content { get; init; }
@@ -78,6 +81,7 @@ public sealed record Release(string Project, int Number)
             Commit = Text(".commit"),
             Keep = Count(".keep") is > 0 and var keep ? keep : ReleaseHistory.DefaultKeep,
             RunningJobs = Text(".running-jobs").Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            Containers = Text(".containers"),
             Content = config.Data is { Length: > 0 } data ? ReleaseContent.Read(project, data) : null,
         };
     }
@@ -98,7 +102,7 @@ public sealed record Release(string Project, int Number)
             (".mixed", IsMixed ? "true" : ""), (".keep", Keep), (".running-jobs", string.Join(' ', RunningJobs)),
             (".services", Names(_ => true)), (".idle", Names(spec => spec.Mode.Replicated?.Replicas == 0)),
             (".volumes", Names(spec => spec.Mounts().Any(VolumeLabels.IsNamed))), (".backups", Names(spec => VolumeLabels.HasSchedule(spec.Labels))),
-            (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
+            (".containers", Containers), (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
             (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];

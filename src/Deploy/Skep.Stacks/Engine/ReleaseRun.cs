@@ -103,6 +103,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             Commit = plan.Restores?.Commit ?? options.Commit,
             Keep = keep,
             RunningJobs = plan.Restores?.RunningJobs ?? [],
+            Containers = plan.Containers,
             Content = plan.Record,
         };
         await CreateAsync(release, cancellation);

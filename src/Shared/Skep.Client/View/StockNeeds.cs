@@ -15,6 +15,7 @@ internal static class StockNeeds
             Memory = task.Resources?.Reservations?.MemoryBytes ?? 0,
             MemoryLimit = task.Resources?.Limits?.MemoryBytes ?? 0,
             HealthCheck = string.Join(' ', container?.Healthcheck?.Test?.Skip(1) ?? []),
+            Constraints = task.Placement?.Constraints ?? [],
             PreviousImage = service.PreviousSpec?.TaskTemplate.ContainerSpec?.Image.Split('@')[0] ?? "",
             HasPrevious = service.PreviousSpec is not null,
             // Whether they still exist shows only when an engine misses one.

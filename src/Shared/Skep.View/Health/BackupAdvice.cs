@@ -26,10 +26,14 @@ internal static partial class BackupAdvice
         var error = fault.Split(": ", 2)[^1].TrimEnd('.');
         var fix = error.Contains("already locked", StringComparison.Ordinal) ? Unlock
             : Refusal().IsMatch(error) ? $"if the storage has new credentials, give them to `{VolumeLabels.UpCommand}`. Then"
+            : StorageError().IsMatch(error) ? "check that the storage works and is not full, then"
             : "fix the cause, then";
         return ($"{fix} retry with `{command}`", SharedCause.Of(error, volume, $"`{command}`", node, VolumeLabels.ClusterRepository));
     }
 
     [GeneratedRegex(@"\b40[13]\b|unauthorized|forbidden|access ?denied|access ?key|credentials|signature|publickey", RegexOptions.IgnoreCase)]
     private static partial Regex Refusal();
+
+    [GeneratedRegex(@"\(50\d\)|\b50\d [A-Z]|[Qq]uota")]
+    private static partial Regex StorageError();
 }

@@ -22,7 +22,8 @@ internal static class BackupConditions
             where volume.Backup is not null || volume.IsScheduled
             let saved = volume.Backup?.Saved
             select Condition.Of(Kind, volume.Name, facts.ServicesById[volume.ServiceId].Application,
-                volume.IsScheduled && stopped.Length > 0 ? stopped : volume.Faults, doubt: null,
+                volume.IsScheduled && stopped.Length > 0 ? stopped : volume.Faults,
+                volume.Backup?.IsSlow(facts.Now) == true ? $"The backup of {volume.Name} was due {facts.Ago(volume.Backup.Due!.Value)}, and is not done yet." : null,
                 saved is null ? "Its first backup is not due yet." : $"The last backup succeeded {facts.Ago(saved.Value)}.", saved ?? facts.Now);
     }
 

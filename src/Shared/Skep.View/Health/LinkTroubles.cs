@@ -4,7 +4,7 @@ namespace Skep.View.Health;
 
 /// <summary>Finds the nodes that are to blame for the failed connections between edges.</summary>
 /// <param name="edge">The edges' service.</param>
-internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
+internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts, ClusterConditions cluster)
 {
     public const string Kind = "link";
 
@@ -20,6 +20,12 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
         var troubles = new List<Trouble?>();
         Blame(link => link.Cause == LinkFailure.Loss, OfLoss);
         Blame(link => link.Cause is LinkFailure.Overlay or LinkFailure.Mtu, OfOverlay);
+        // If several edges reach no port of one node, it is not they who are cut off.
+        foreach (var links in open.Where(link => link.Cause == LinkFailure.Outbound).GroupBy(link => link.To).Where(to => to.Count() > 1).Take(MaxNodes).ToList())
+        {
+            troubles.Add(OfAddress(links.Key, [.. links]));
+            open.RemoveAll(link => link.From == links.Key || link.To == links.Key);
+        }
         foreach (var link in open.FindAll(link => link.Cause is LinkFailure.Silent or LinkFailure.Outdated or LinkFailure.Outbound).Take(MaxNodes))
         {
             var isOutbound = link.Cause == LinkFailure.Outbound;
@@ -52,8 +58,8 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
     { Cause = LinkFailure.Overlay };
 
     private Trouble OfLoss(string node, List<LinkFailure> links) => About(node, links,
-        $"Packets between {NameOf(node)} and {PeersOf(node, links)} are lost or a second late, so requests are slow or fail.",
-        $"on {NameOf(node)}, `ip -s link` and `tc qdisc` show errors and limits of its devices, and {Firewall}. Otherwise ask its provider. "
+        $"Packets between {NameOf(node)} and {PeersOf(node, links)} are lost or much delayed, so requests are slow or fail.",
+        $"on {NameOf(node)}, `ip -s link` and `tc qdisc` show errors and limits of its devices, and {Firewall}. Otherwise ask its provider, which may throttle it. "
         + $"Meanwhile, `docker node update --availability drain {NameOf(node)}` moves its tasks") with
     { Severity = "warning", Cause = LinkFailure.Overlay };
 
@@ -65,6 +71,12 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts)
     private Trouble? OfProxy(LinkFailure link) => ContainerOn(link.To) is not { } container ? null : About(link.To, [link],
         $"The proxy on {NameOf(link.To)} {(link.Cause == LinkFailure.Silent ? "does not answer" : "gets no new routes or certificates from its controller")}.",
         $"on {NameOf(link.To)}, `docker rm --force {container[..Math.Min(container.Length, 12)]}` replaces the proxy");
+
+    /// <summary>A manager has an entry already, which knows both of its addresses.</summary>
+    private Trouble OfAddress(string node, List<LinkFailure> links) =>
+        facts.NodesById.GetValueOrDefault(node) is { Manager: "unreachable" } manager && cluster.CauseOf(manager) is { } known ? known
+        : About(node, links, $"{NameOf(node)} accepts no connections from {PeersOf(node, links)} at its address, on any port.",
+            $"on {NameOf(node)}, `ip address` must show the address with which it joined, because nodes cannot change that. If it does, {Firewall}");
 
     private Trouble OfOutbound(LinkFailure link) => About(link.From, [link],
         $"{NameOf(link.From)} forwards no connections of its containers to other hosts, such as {NameOf(link.To)}.",

@@ -45,6 +45,10 @@ public sealed record ReleaseRow(int Number, string Outcome, string Action, int R
     /// <summary>Its services with x-backup.</summary>
     [JsonIgnore]
     public string Backups { get; init; } = "";
+
+    /// <summary>Its servers, each as SERVICE:HASH. See <see cref="ContainerHash"/>.</summary>
+    [JsonIgnore]
+    public string Containers { get; init; } = "";
 }
 
 /// <summary>The releases of all projects.</summary>
@@ -94,5 +98,6 @@ internal sealed class ReleaseRecords
         Ports = Text(config, ".ports"),
         WithVolumes = Text(config, ".volumes"),
         Backups = Text(config, ".backups"),
+        Containers = Text(config, ".containers"),
     };
 }

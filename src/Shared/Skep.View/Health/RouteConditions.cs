@@ -91,9 +91,12 @@ internal sealed class RouteConditions(
     ];
 
     private Condition CertificateOf(AddressRow row, ServiceRow service) => Condition.Of(
-        "certificate", row.Address, service.Application, row.CertificateTrouble is { } trouble ? [Adapt(trouble)] : [],
+        "certificate", row.Address, service.Application, (row.CertificateTrouble ?? NewRootOf(row)) is { } trouble ? [Adapt(trouble)] : [],
         row.Certificate.Contains(Addresses.Ordered, StringComparison.Ordinal) ? $"The certificate for {row.Address} is being ordered." : null,
         row.Until is { } until ? FormattableString.Invariant($"It is valid until {until:yyyy-MM-dd}.") : "It is chosen by the requested hostname.", facts.Now);
+
+    /// <summary>Nobody knows when its clients have the new root, so after a day only the cluster is warned.</summary>
+    private Trouble? NewRootOf(AddressRow row) => row.UsesInternalCa && facts.Now - addresses.NewRoot?.Since < TimeSpan.FromDays(1) ? addresses.NewRoot : null;
 
     /// <summary>The advice of a namespace's routes is for use inside it.</summary>
     private Trouble Adapt(Trouble trouble)

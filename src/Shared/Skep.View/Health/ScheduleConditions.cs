@@ -36,6 +36,9 @@ internal static class ScheduleConditions
 
     private static readonly TimeSpan s_long = TimeSpan.FromHours(1);
 
+    /// <summary>Longer than the usual grace periods.</summary>
+    private static readonly TimeSpan s_stop = TimeSpan.FromMinutes(2);
+
     private static readonly Trouble s_paused =
         new("warning", "cluster", "", "cluster", "Scheduled runs are skipped, because cron jobs are paused.", "`skep cluster resume`") { Cause = "schedule" };
 
@@ -49,6 +52,13 @@ internal static class ScheduleConditions
             schedule.Failed ?? schedule.Succeeded ?? facts.Now);
     }
 
+    /// <summary>A task that blocks a run, and that its engine neither starts nor stops. Forcing a run would only wait for it.</summary>
+    private static TaskRow? StuckTask(ScheduleRow schedule, HealthFacts facts) => schedule.Started is null ? null
+        : facts.TasksOfService(schedule.ServiceId).FirstOrDefault(task => facts.NodesById.GetValueOrDefault(task.NodeId)?.State == "ready"
+            && (task.DesiredState is "shutdown" or "remove") is var isGivenUp && (task.State == "running"
+                ? isGivenUp && facts.Now - task.Since > s_stop
+                : TaskStates.IsStarting(task.State) && (isGivenUp || schedule.Skipped > 0) && facts.Now - task.Since > ServiceTroubles.UsualStart));
+
     private static List<Trouble> CausesOf(ScheduleRow schedule, ServiceRow service, HealthFacts facts)
     {
         var name = service.Name;
@@ -61,6 +71,11 @@ internal static class ScheduleConditions
         if (schedule.WasPaused && facts.IsPaused)
             return [s_paused];
         var (own, run) = (facts.Causes[service.Id].ToList(), $"`docker service update --detach --force {name}`");
+        if (StuckTask(schedule, facts) is { } stuck)
+        {
+            var state = stuck.State == "running" ? "does not stop" : $"is still {stuck.State}";
+            return [About($"A run of {name} is stuck on {stuck.Node}: its task {state}, so no later run starts.", ServiceTroubles.ForStuckTask(stuck.Node), stuck.Since)];
+        }
         var isStuck = !schedule.HasTimeout && (schedule.Skipped >= MaxSkipped || (schedule.Skipped > 0 && facts.Now - schedule.Started > s_long));
         if (own.Count > 0 && (schedule.Failed is null || own.TrueForAll(cause => cause.LogOf is null)))
             return own;

@@ -39,7 +39,8 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
         var restart = service.Stack.Length > 0
             ? HealthFacts.Skep(_application.Suffix, $"restart -p {_application.Project}") : $"`docker service update --force {service.Name}`";
         if (counts.Unanswered > counts.Errors + counts.Missing)
-            return OrRollBack($"if it hangs, {restart} restarts it. If it is overloaded, add replicas. Check the logs: {Logs}");
+            return OrRollBack($"if it hangs, {restart} restarts it. If it is overloaded, add replicas. Check the logs: {Logs}. "
+                + "If they show that it answers, `skep doctor` checks the network");
         return OrRollBack((source, status) switch
         {
             (FailureTraits.Edge, 429) => "unless this is an attack, raise the rate limit or the limit on concurrent requests of its route",

@@ -83,7 +83,8 @@ internal static class AutomationWords
         _ when followed[FollowedRepository.FaultLabel].Length > 0 =>
             "the leader keeps retrying. To change the URL, branch or token, repeat with its other options: "
             + $"`skep deploy --follow '{followed[FollowedRepository.AddressLabel]}' --token-file FILE`",
-        FollowedRepository.Failed => "push a commit that fixes it. `skep history --kind repository` lists earlier commits",
+        FollowedRepository.Failed => "push a commit that fixes it. `skep history --kind repository` lists earlier commits. If the cause is "
+            + $"elsewhere, repair it, and retry with the same options: `skep deploy --follow '{followed[FollowedRepository.AddressLabel]}'`",
         FollowedRepository.RolledBack or FollowedRepository.Replaced =>
             $"the next commit deploys {followed.Project} again. To prevent that: `skep deploy --pause {followed.Name}`",
         _ => "",

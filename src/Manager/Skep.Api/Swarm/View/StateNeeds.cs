@@ -15,6 +15,8 @@ internal static class StateNeeds
             Memory = task?.Resources?.Reservations?.MemoryBytes ?? 0,
             MemoryLimit = task?.Resources?.Limits?.MemoryBytes ?? 0,
             HealthCheck = string.Join(' ', container?.Healthcheck?.Test.Skip(1) ?? []),
+            ContainerHash = container is null ? "" : Docker.ContainerHash.Of(container.Image, container.Command, container.Args, container.Env),
+            Constraints = [.. task?.Placement?.Constraints ?? []],
             PreviousImage = service.PreviousSpec?.Task?.Container?.Image.Split('@')[0] ?? "",
             HasPrevious = service.PreviousSpec is { } previous && !IsRestartOf(previous, service.Spec) && !HasFailed(state, service, previous.Task),
             Files =
