@@ -46,6 +46,16 @@ public sealed partial class SampleCluster
         return Change(service, row => row with { Labels = new Dictionary<string, string> { [RouteLabels.Ports] = $"{host}:8000/https" } });
     }
 
+    /// <summary>The hostname has a certificate of an internal CA whose root has changed.</summary>
+    public SampleCluster NewRoot(string host, double hoursAgo)
+    {
+        var certificate = new Dictionary<string, string>();
+        new KeptCertificate(host, Morning.AddHours(-hoursAgo), Morning.AddDays(80), KeptCertificate.Internal).Write(certificate);
+        _configs.RemoveAll(config => config.Name == $"{EdgeNames.Stack}_{host}");
+        _configs.AddRange([new($"{EdgeNames.Stack}_{host}", certificate, Morning), new($"{EdgeNames.Stack}_ca", RootChange.LabelsOf(Morning.AddHours(-hoursAgo)), Morning)]);
+        return this;
+    }
+
     public SampleCluster FailedOrder(string host, string failure)
     {
         var order = new Dictionary<string, string>();

@@ -75,12 +75,11 @@ public sealed class RunningEdge : IAsyncLifetime
     }
 
     /// <summary>The edge soon has the same certificates as those of another CA.</summary>
-    public void IssueBy(string issuer) =>
-        _news = _news! with { Version = issuer, Certificates = [.. _news.Certificates.Select(old => old with
-        {
-            By = issuer,
-            Content = SealedCertificate.Seal(_key, SealedCertificate.Open(_key, old.Content)),
-        })] };
+    public void IssueBy(string issuer)
+    {
+        var issued = _news!.Certificates.Select(old => old with { By = issuer, Content = SealedCertificate.Seal(_key, SealedCertificate.Open(_key, old.Content)) });
+        _news = _news with { Version = issuer, Certificates = [.. issued] };
+    }
 
     /// <summary>What the application has got since the last look: methods, targets and lengths of bodies.</summary>
     public IReadOnlyList<string> TakeRequests()

@@ -120,6 +120,19 @@ public sealed class ServiceTroublesTests
     }
 
     [Fact]
+    public void A_node_that_has_lost_the_label_for_a_global_service_gets_it_back()
+    {
+        TaskRow task = new("t", "web.n", "s", "web", "n", "w1", Web.Image, "rejected", "shutdown", Now, "assigned node no longer meets constraints", null, null);
+        var trouble = Assert.Single(ServiceTroubles.Of(Case() with
+        {
+            Service = Web with { Mode = "global" },
+            Tasks = () => [task],
+            Needs = () => new() { Constraints = ["node.role==worker", "node.labels.edge == true"] },
+        }));
+        Assert.Equal("unless this is meant, `docker node update --label-add edge=true w1`", trouble.Remedy);
+    }
+
+    [Fact]
     public void A_task_that_nobody_starts_again_is_told()
     {
         TaskRow Task(string id, string state, string desired, double hours) => new(id, "web.1", "s", "web", "n", "w1", Web.Image, state, desired, Now.AddHours(-hours), state == "failed" ? "task: non-zero exit (3)" : "", null, "c");

@@ -142,6 +142,8 @@ public sealed class VerdictTests
             cluster => cluster.Job("blog_feed", "blog", odd: [("preparing", "", 2)]), "blog", "is stuck on h", "`systemctl restart containerd docker`"),
         ["a full network"] = (
             cluster => cluster.Network("shop_default", "10.0.9.0/29", 5, 5), "", "has 0 free addresses", "--network-add name=shop_default2,alias=web shop_web"),
+        ["a new root"] = (cluster => cluster.NewRoot("shop.example.com", 1), "shop", "has a new root", "`skep edge certificate root`"),
+        ["a root of last week"] = (cluster => cluster.NewRoot("shop.example.com", 170), "", "has a new root", "`skep edge certificate root`"),
         ["a killed deployment"] = (cluster => cluster.Release("shop", 1, outcome: "deploying"), "shop", "release 4 of shop was interrupted", "--to 3"),
         ["a stopped backup scheduler"] = (cluster => cluster.Service(VolumeLabels.Scheduler, "skep:3", 0, stack: "skep-volumes"),
             "blog git shop", "no scheduled backup is made", "`docker service scale skep-volumes_scheduler=1`"),
