@@ -36,7 +36,7 @@ internal static class ClusterTroubles
                 string.Create(CultureInfo.InvariantCulture,
                     $"{ServiceTroubles.Names(lost)} {(lost.Count == 1 ? "is" : "are")} unreachable from the other "
                     + $"managers.{(margin > 0 ? "" : " If one more manager fails, the cluster loses its quorum.")}{moved}"),
-                $"{restore}start it again. If it runs, `skep doctor` finds the cause, such as a blocked port 2377. "
+                $"{restore}start it again. If it runs, `skep doctor` finds the cause, such as a blocked port 2377 or a wrong route. "
                 + $"If its host is permanently lost: {promote}, and then `docker node demote {lost[0]}`");
         }
         else if (managers.Count == 2)

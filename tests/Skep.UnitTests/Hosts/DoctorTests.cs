@@ -114,6 +114,15 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public void Hosts_that_reach_no_port_of_each_other_have_their_routes_checked_first()
+    {
+        var seen = Connected(Healthy(), "w1", "w2", "7946/tcp", null);
+        Assert.DoesNotContain("ip route get", Assert.Single(Checks.Run(Connected(seen, "w1", "w2", "4789/udp", 1))).Remedy, StringComparison.Ordinal);
+        var findings = Checks.Run(Connected(seen, "w1", "w2", "4789/udp", null));
+        Assert.Equal(2, findings.Count(finding => finding.Remedy.Contains("ssh w1 ip route get 10.0.0.", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void The_problems_of_applications_are_those_of_the_verdict()
     {
         var verdict = Sample.Scenes.Make("fire").Overview;

@@ -48,6 +48,10 @@ public sealed class VerdictTests
         ["errors since an update of the database"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { UpdatedAt = s_since, Update = "completed" }), new(1, []) { Requests = [s_errors] }),
             "shop", "5xx", "the update of shop_db, `docker service rollback shop_db`"),
+        ["one replica that fails first after an update of the database"] = (
+            cluster => Report(cluster.Change("shop_db", db => db with { UpdatedAt = s_since, Update = "completed" }),
+                new(1, []) { Requests = [new("shop_web", new(10, 4, 0), s_since) { Traits = new(500, TaskOf(cluster, "shop_web").Id) }] }),
+            "shop", "All of those went to", "the update of shop_db, `docker service rollback shop_db`"),
         ["a server that hangs"] = (cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(10, 0, 10) }] }),
             "shop", "got no response", "`skep restart -p shop`"),
         ["lost pages"] = (cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(10, 0, 0, 9) }] }),
@@ -143,6 +147,10 @@ public sealed class VerdictTests
         ["a full network"] = (
             cluster => cluster.Network("shop_default", "10.0.9.0/29", 5, 5), "", "has 0 free addresses", "--network-add name=shop_default2,alias=web shop_web"),
         ["a new root"] = (cluster => cluster.NewRoot("shop.example.com", 1), "shop", "has a new root", "`skep edge certificate root`"),
+        ["handshakes that fail for a known reason"] = (
+            cluster => Report(cluster.NewRoot("shop.example.com", 1),
+                new(1, []) { Requests = [new("shop_web", new(9, 0, 0, 9), s_since) { Traits = new(FailureTraits.FailedHandshake, "edge") }] }),
+            "shop", "has a new root", "`skep edge certificate root`"),
         ["a root of last week"] = (cluster => cluster.NewRoot("shop.example.com", 170), "", "has a new root", "`skep edge certificate root`"),
         ["a killed deployment"] = (cluster => cluster.Release("shop", 1, outcome: "deploying"), "shop", "release 4 of shop was interrupted", "--to 3"),
         ["a stopped backup scheduler"] = (cluster => cluster.Service(VolumeLabels.Scheduler, "skep:3", 0, stack: "skep-volumes"),

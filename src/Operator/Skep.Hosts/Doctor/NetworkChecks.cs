@@ -31,7 +31,7 @@ internal static class NetworkChecks
             yield return new Finding(Severity.Trouble, port.First().To.Name,
                 $"port {port.Key.Port} is unreachable from {Checks.Some(shut)}. "
                 + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : port.Key.Port == DataPort ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
-                Opening(seen, port.First().To, parts[1], parts[0]));
+                Routing(seen, port.First(connection => connection.Time is null)) + Opening(seen, port.First().To, parts[1], parts[0]));
         }
         var complaining = seen.Hosts.Where(host => host.Signs.Complaints > 0).ToList();
         if (complaining.Count > 0)
@@ -55,6 +55,16 @@ internal static class NetworkChecks
             $"find that MTU with: ssh {lost.From.Target} tracepath {lost.To.Facts.Addresses.ElementAtOrDefault(0)}. Have the provider correct it, or "
             + (seen.Spec?.Mesh is null ? "recreate the networks with --opt com.docker.network.driver.mtu=MTU"
                 : "let it pass IP fragments, or recreate the networks with --opt com.docker.network.driver.mtu=N, where N is 80 less"));
+
+    /// <returns>The beginning of the advice; empty unless nothing gets from the one host to the other.</returns>
+    private static string Routing(Examination seen, Connection shut)
+    {
+        var all = seen.Connections.Where(connection => connection.From == shut.From && connection.To == shut.To && connection.Port != Connections.FullSize).ToList();
+        static string Command(SeenHost from, SeenHost to) => $"ssh {from.Target} ip route get {to.Signs.Advertised ?? to.Facts.Addresses.ElementAtOrDefault(0)}";
+        return all.Count < 2 || all.Exists(connection => connection.Time is not null) ? ""
+            : $"no port of {shut.To.Name} is reachable from {shut.From.Name}, so first check the routes in both directions: "
+            + $"{Command(shut.From, shut.To)}; {Command(shut.To, shut.From)}. If they are right, ";
+    }
 
     /// <summary>VXLAN checks no sender, so the advice never opens a port to all.</summary>
     private static string Opening(Examination seen, SeenHost host, string protocol, string port)

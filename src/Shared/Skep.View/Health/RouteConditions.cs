@@ -95,6 +95,9 @@ internal sealed class RouteConditions(
         row.Certificate.Contains(Addresses.Ordered, StringComparison.Ordinal) ? $"The certificate for {row.Address} is being ordered." : null,
         row.Until is { } until ? FormattableString.Invariant($"It is valid until {until:yyyy-MM-dd}.") : "It is chosen by the requested hostname.", facts.Now);
 
+    private Trouble? CertificateTroubleOf(ServiceRow service) => addresses.Rows.Where(row => row.ServiceId == service.Id)
+        .Select(row => row.CertificateTrouble ?? NewRootOf(row)).OfType<Trouble>().Select(Adapt).FirstOrDefault();
+
     /// <summary>Nobody knows when its clients have the new root, so after a day only the cluster is warned.</summary>
     private Trouble? NewRootOf(AddressRow row) => row.UsesInternalCa && facts.Now - addresses.NewRoot?.Since < TimeSpan.FromDays(1) ? addresses.NewRoot : null;
 
@@ -156,6 +159,8 @@ internal sealed class RouteConditions(
             return ([(isRefused ? null : _cutOff.Value) ?? Unreachable(service, failure, tasks)], null);
         if (failure is { IsPartial: false } || proxy.Doubt is not null || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
             return ([], $"Requests to {service.Name} fail: {Describe(requests!)}.");
+        if (requests.Traits.Status == FailureTraits.FailedHandshake && CertificateTroubleOf(service) is { } certificate)
+            return ([certificate], null);
         return (CausesInApplication(service, requests) is [_, ..] causes ? causes : [Failing(service, requests, tasks)], null);
     }
 

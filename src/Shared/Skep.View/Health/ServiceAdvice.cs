@@ -35,7 +35,10 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
                 + "not trust its CA: if that was changed, `skep edge up --authority CA` changes it back";
         }
         if (task is not null)
-            return $"{Replace}. If that does not help, check its files and data on {task.Node}, and its log: `docker service logs --tail 20 {task.Id}`";
+        {
+            var own = $"{Replace}. If that does not help, check its files and data on {task.Node}, and its log: `docker service logs --tail 20 {task.Id}`";
+            return OrRollBack(own, mayDepend: true);
+        }
         var restart = service.Stack.Length > 0
             ? HealthFacts.Skep(_application.Suffix, $"restart -p {_application.Project}") : $"`docker service update --force {service.Name}`";
         if (counts.Unanswered > counts.Errors + counts.Missing)
@@ -44,7 +47,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
         return OrRollBack((source, status) switch
         {
             (FailureTraits.Edge, 429) => "unless this is an attack, raise the rate limit or the limit on concurrent requests of its route",
-            (FailureTraits.Edge, 413) => "unless this is meant, raise the limit on request bodies of its route",
+            (FailureTraits.Edge, 413) => "unless this is meant, raise the limit on request bodies of its route, such as skep.edge.max-body",
             (FailureTraits.Edge, >= 300 and < 400) => "correct the redirect of its route",
             (FailureTraits.Edge, 404) =>
                 $"unless this is meant, correct the hostname, path or rule of its route{FormerHosts()}: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
@@ -62,7 +65,10 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
     {
         var updated = facts.Applications[service.Application]
             .Where(other => other.Id == service.Id || (mayDepend && other is { IsJob: false, Update: "completed", Application.Length: > 0 }))
-            .MaxBy(other => other.UpdatedAt)!;
+            .Where(other => since - other.UpdatedAt <= s_afterUpdate)
+            .OrderByDescending(other => other.UpdatedAt)
+            // A restart, which the reader may just have tried, must not hide the update before it.
+            .FirstOrDefault(other => other.Update.StartsWith("rollback", StringComparison.Ordinal) || facts.CaseOf(other).Needs().HasPrevious) ?? service;
         var release = facts.Releases.Current(service.Application);
         var isDeployed = release?.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace;
         if (since - updated.UpdatedAt >= s_atOnce && remedy.Length > 0 && ChangedMeanwhile() is { } other)

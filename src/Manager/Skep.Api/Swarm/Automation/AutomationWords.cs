@@ -69,7 +69,8 @@ internal static class AutomationWords
             .. from stored in repositories
                let followed = stored.Observe(stacks.Contains(stored.Project), configs)
                let remedy = RemedyOf(followed)
-               let text = $"{followed.Standing}.\n  {followed.Why}".TrimEnd()
+               let isHeld = followed is { IsPaused: true, State: FollowedRepository.Deployed }
+               let text = isHeld ? $"{followed.Standing}. Newer commits are not deployed." : $"{followed.Standing}.\n  {followed.Why}".TrimEnd()
                let severity = remedy.Length > 0 ? "warning" : followed.State == FollowedRepository.Deployed ? "good" : Condition.Unknown
                select new Trouble(severity, "repository", followed.Name, followed.Project, text, remedy),
         ];
@@ -81,8 +82,8 @@ internal static class AutomationWords
             + $"{(followed.IsPaused ? $"`skep deploy --resume {followed.Name}`, and " : "")}the next commit deploys {followed.Project} again",
         _ when followed.IsPaused => $"`skep deploy --resume {followed.Name}` deploys new commits again",
         _ when followed[FollowedRepository.FaultLabel].Length > 0 =>
-            "the leader keeps retrying. To change the URL, branch or token, repeat with its other options: "
-            + $"`skep deploy --follow '{followed[FollowedRepository.AddressLabel]}' --token-file FILE`",
+            "fix the cause; the leader keeps retrying. To change the URL, the branch or its --token-file, correct this, and add its other options: "
+            + $"`skep deploy --follow '{followed[FollowedRepository.AddressLabel]}'`",
         FollowedRepository.Failed => "push a commit that fixes it. `skep history --kind repository` lists earlier commits. If the cause is "
             + $"elsewhere, repair it, and retry with the same options: `skep deploy --follow '{followed[FollowedRepository.AddressLabel]}'`",
         FollowedRepository.RolledBack or FollowedRepository.Replaced =>
