@@ -193,6 +193,16 @@ public sealed class VerdictTests
     public void A_deployment_that_was_undone_is_no_problem(string outcome) =>
         Assert.Equal(Condition.Good, Scenes.Applications().Release("shop", 1, outcome: outcome).Overview.Health);
 
+    [Theory]
+    [InlineData("interrupted")]
+    [InlineData("failed")]
+    public void No_advice_rolls_back_to_a_release_that_was_undone(string outcome)
+    {
+        var cluster = Updated(Scenes.Applications(), "shop_web").Release("shop", 0, outcome: outcome);
+        Report(cluster, new(1, []) { Requests = [s_errors] });
+        Assert.DoesNotContain("rollback", Assert.Single(cluster.Overview.Troubles).Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Backups_that_fail_for_different_reasons_stay_apart_and_an_application_sees_only_its_own()
     {

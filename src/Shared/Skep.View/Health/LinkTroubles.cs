@@ -79,7 +79,7 @@ internal sealed class LinkTroubles(ServiceRow edge, HealthFacts facts, ClusterCo
             $"on {NameOf(node)}, `ip address` must show the address with which it joined, because nodes cannot change that. If it does, {Firewall}");
 
     private Trouble OfOutbound(LinkFailure link) => About(link.From, [link],
-        $"{NameOf(link.From)} forwards no connections of its containers to other hosts, such as {NameOf(link.To)}.",
+        $"{NameOf(link.From)} forwards no connections of its containers to other hosts, such as {NameOf(link.To)}. Its published ports may fail too.",
         $"on {NameOf(link.From)}, `sysctl net.ipv4.ip_forward` must be 1. {Firewall}, such as one in DOCKER-USER or FORWARD. `ip route` must show "
         + "no other route into the subnet of docker_gwbridge. If all is right, `systemctl restart docker` restores Docker's rules and that bridge");
 

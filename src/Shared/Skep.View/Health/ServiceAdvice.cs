@@ -54,7 +54,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             (FailureTraits.Edge, >= 400 and < 500) => "unless this is meant, correct the allow list, login or rule of its route",
             (FailureTraits.Edge, >= 500) => $"check the route, and any authentication service that it asks: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
             _ when counts.Missing > counts.Errors => $"check its files, data and settings, and the logs: {Logs}",
-            _ => $"check the logs, and what it depends on: {Logs}. If they show nothing, it may be out of memory, processes or connections: "
+            _ => $"check the logs, and what it depends on: {Logs}. If they show nothing, it may be out of disk space, memory, processes or connections: "
                 + $"{restart} restarts it. If it cannot connect to a service that runs, `skep doctor` checks the network",
         }, mayDepend: source != FailureTraits.Edge);
     }
@@ -73,6 +73,10 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
         var isDeployed = release?.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace;
         if (since - updated.UpdatedAt >= s_atOnce && remedy.Length > 0 && ChangedMeanwhile() is { } other)
             remedy = $"{remedy}. It began when {other.Name} was changed: `skep history {other.Name}`";
+        // After a deployment has undone itself, the previous settings are those of the release that failed.
+        if (facts.Releases.Of(service.Application).FirstOrDefault() is { Outcome: "failed" or "interrupted" } undone
+            && undone.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace)
+            return remedy;
         if (since - updated.UpdatedAt > s_afterUpdate || updated.Update.StartsWith("rollback", StringComparison.Ordinal)
             || (isDeployed && release!.Action != "deploy") || !facts.CaseOf(updated).Needs().HasPrevious || remedy.Contains(" rollback ", StringComparison.Ordinal))
             return remedy;
