@@ -46,11 +46,11 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     internal string AnotherPort(string port)
     {
         // Like host:80->8080/tcp.
-        if (Service.Ports.FirstOrDefault(published => published.Contains($":{port}->", StringComparison.Ordinal)) is not { } found || !int.TryParse(port, CultureInfo.InvariantCulture, out var number))
+        if (!int.TryParse(port, CultureInfo.InvariantCulture, out var number) || Service.Publishing(number) is not { } found)
             return "";
         do
             number++;
-        while (Services.Any(other => other.Ports.Any(published => published.Contains($":{number}->", StringComparison.Ordinal))));
+        while (Services.Any(other => other.Publishing(number) is not null));
         var target = found[(found.IndexOf("->", StringComparison.Ordinal) + 2)..].Split('/');
         var mode = found.StartsWith("host", StringComparison.Ordinal) ? "host" : "ingress";
         var rest = $"mode={mode},target={target[0]}{(target[^1] == "tcp" ? "" : $",protocol={target[^1]}")}";

@@ -48,6 +48,9 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
 
     public ServiceRow? Named(string name) => Applications[""].FirstOrDefault(service => service.Name == name);
 
+    /// <returns>The ID if no node has it.</returns>
+    public string NodeName(string id) => NodesById.GetValueOrDefault(id)?.Name ?? id;
+
     public List<TaskRow> RunningTasks(ServiceRow service) =>
         [.. TasksOfService(service.Id).Where(task => task is { State: "running", DesiredState: "running" })];
 

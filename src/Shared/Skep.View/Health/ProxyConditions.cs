@@ -50,7 +50,7 @@ internal sealed class ProxyConditions
         var stale = IsFresh ? null : probes?.At is { } at ? $"The proxy's controller last reported {facts.Ago(at)}."
             : $"The proxy's controller has not reported yet. One of an older version never does: {start} upgrades it.";
         Doubt = stale ?? (isNotable && (lost.Count > 0 || !edge.IsWhole) ? $"The proxy runs on {edge.Running} of {edge.Wanted + lost.Count} nodes." : null)
-            ?? (probes!.Links is [_, ..] && probes.Links.Count >= NotableShare * edge.Wanted ? $"A connection to {NameOf(probes.Links[0].To)} has just failed." : null);
+            ?? (probes!.Links is [_, ..] && probes.Links.Count >= NotableShare * edge.Wanted ? $"A connection to {facts.NodeName(probes.Links[0].To)} has just failed." : null);
         var proxy = Condition.Of("proxy", edge.Name, "", own, stale, $"It runs on {edge.Running} of {edge.Wanted} nodes.", probes?.At);
         _silence = probes?.At is { } last && !IsFresh ? SilenceOf(cluster, space, last, start) : [];
         Conditions =
@@ -82,8 +82,6 @@ internal sealed class ProxyConditions
         { State: Condition.Unknown, Causes: [] } => route with { Causes = _silence },
         _ => route,
     };
-
-    private string NameOf(string node) => _facts.NodesById.GetValueOrDefault(node)?.Name ?? node;
 
     /// <summary>Clients still try the address of a node that had an edge, unless it was drained on purpose.</summary>
     private List<NodeRow> LostNodes(ServiceRow edge) =>

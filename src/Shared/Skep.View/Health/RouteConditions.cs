@@ -65,7 +65,7 @@ internal sealed class RouteConditions(
         if (rows.DistinctBy(row => facts.ServicesById[row.ServiceId].Application).Count() < 2 || addresses.FailureOf(rows[0])?.Nodes is not { } nodes
             || !rows.TrueForAll(row => addresses.FailureOf(row) is { IsPartial: false, Cause: not ProbeFailure.Refused } one && one.Nodes.SequenceEqual(nodes)))
             return null;
-        var names = ServiceTroubles.Names([.. nodes.Select(node => facts.NodesById.GetValueOrDefault(node)?.Name ?? node)]);
+        var names = ServiceTroubles.Names([.. nodes.Select(facts.NodeName)]);
         return new("critical", "proxy", "", "proxy", $"The reverse proxy{(nodes.Count > 0 ? $" on {names}" : "")} reaches the tasks of none of its routes.",
             nodes.Count == 0 ? $"{HealthFacts.Skep(suffix, "edge up")} restores its networks and settings. If that does not help, `skep doctor` checks the nodes"
             : $"`docker service update --force {EdgeNames.Edge}{suffix}` replaces it. If that does not help, restart Docker on {names}");
@@ -191,7 +191,7 @@ internal sealed class RouteConditions(
 
     private Trouble Unreachable(ServiceRow service, ProbeFailure failure, List<TaskRow> tasks)
     {
-        var nodes = failure.Nodes.Select(node => facts.NodesById.GetValueOrDefault(node)?.Name ?? node).ToList();
+        var nodes = failure.Nodes.Select(facts.NodeName).ToList();
         var text = $"The proxy{(nodes.Count > 0 ? $" on {ServiceTroubles.Names(nodes)}" : "")} cannot reach {service.Name}: "
             + (failure.Cause == ProbeFailure.NoTasks ? "the engine's DNS does not know its tasks." : $"{failure.Text}.");
         var advice = new ServiceAdvice(facts, service, failure.Since);
