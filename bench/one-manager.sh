@@ -17,6 +17,7 @@ alone() { # SCRIPT ARGUMENTS
     fi
     for tool in curl jq unshare; do command -v "$tool" >/dev/null || { echo "$script needs $tool" >&2; exit 2; }; done
     [ -n "${SKEP_BUILT:-}" ] || ./build >&2
+    bench/require-optimized || exit
     exec timeout --kill-after=30 900 unshare --net "$script" --inside
 }
 

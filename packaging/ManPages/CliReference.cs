@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using Skep.Cli;
 using Skep.Cli.Help;
+using Skep.Lab;
 
 namespace Skep.ManPages;
 
@@ -19,7 +20,7 @@ internal static partial class CliReference
             "# CLI reference",
             "This page is generated from the help texts of `skep` and [`skepd`](#skepd). To regenerate it:",
             Code(RegenerateCommand),
-            .. Section(SkepCommand.Create(), "skep"),
+            .. Section(SkepCommand.Create(LabCommand.Create()), "skep"),
             "## Old spellings",
             "These commands of 0.2.0 and belt still work, with the same options.",
             "| Old | Current |\n| --- | --- |"

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Cli;
+using Skep.Lab;
 using Skep.ManPages;
 
 // Skep.ManPages FOLDER writes the manual pages of skepd, skep and each of skep's commands. They are made from what --help says.
@@ -35,7 +36,7 @@ Write(new ManPage(SkepdHelp.Command(), "skepd", 8, ["skep(1)", "dockerd(8)"]), "
     The Docker API.
 
     """);
-WriteWithCommands(SkepCommand.Create(), "skep", ["skepd(8)", "docker(1)"]);
+WriteWithCommands(SkepCommand.Create(LabCommand.Create()), "skep", ["skepd(8)", "docker(1)"]);
 return 0;
 
 void WriteWithCommands(Command command, string call, string[] seeAlso)

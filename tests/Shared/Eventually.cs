@@ -20,6 +20,9 @@ internal static class Eventually
     /// <summary>Between looks that cost another process something.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>A look that starts a program takes the CPU from what it waits for. So a pause is three looks long, up to this.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(400);
+
     /// <summary>Waits until the condition holds.</summary>
     /// <param name="condition">What is waited for.</param>
     /// <param name="meanwhile">Done after each look in vain: a clock of the test's own goes on, say.</param>
@@ -53,12 +56,15 @@ internal static class Eventually
 
     private static async Task<T> LookAsync<T>(string what, double seconds, TimeSpan pause, Func<Task<T>> look, Func<T, bool> isWanted, Action? meanwhile)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(pause))
+        for (var clock = Stopwatch.StartNew(); ;)
         {
+            var began = clock.Elapsed;
             var seen = await look();
+            var cost = clock.Elapsed - began;
             if (isWanted(seen)) return seen;
             if (clock.Elapsed.TotalSeconds > seconds) Assert.Fail($"waited {seconds} s in vain for {what}; seen last: {Show(seen)}");
             meanwhile?.Invoke();
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(3 * cost.Ticks, pause.Ticks, MaxPause.Ticks)));
         }
     }
 

@@ -5,8 +5,8 @@ namespace Skep.EndToEnd;
 
 /// <summary>Affinity rules on real engines.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
-public sealed class AffinityTests(SecondCluster second) : SecondClusterTest(second)
+[Long(Part.Automation)]
+public sealed class AffinityTests(SecondCluster second) : ThirdClusterTest(second)
 {
     [Fact]
     public async Task Tasks_follow_the_service_that_they_require()

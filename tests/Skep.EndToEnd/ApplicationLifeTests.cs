@@ -7,7 +7,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>PostgreSQL and a web application go through 30 deployments and rollbacks while a client writes rows.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Applications)]
 public sealed class ApplicationLifeTests
 {
     private const string Volume = $"{OrdersProject.Name}_data";

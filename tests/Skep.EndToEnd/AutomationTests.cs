@@ -25,7 +25,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task Labelled_services_are_rebalanced_automatically_and_a_failed_move_keeps_the_old_task()
     {
         OnlySkepd(OnlySkep);
@@ -75,7 +75,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task Replicas_follow_requests_from_two_to_eight_and_back_and_none_fails()
     {
         OnlySkepd(OnlySkep);
@@ -126,7 +126,7 @@ public sealed class AutomationTests(SecondCluster second) : SecondClusterTest(se
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task Replicas_follow_processor_memory_a_query_and_a_queue()
     {
         OnlySkepd(OnlySkep);

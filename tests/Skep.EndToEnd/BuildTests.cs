@@ -5,7 +5,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>What skep deploy builds, and what that restarts.</summary>
-[Trait("Category", "long")]
+[Long(Part.Deployments)]
 public sealed class BuildTests(SecondCluster second) : SecondClusterTest(second)
 {
     private const string Quick = "x-quick: &quick { stop_signal: KILL, deploy: { update_config: { monitor: 1s } } }";

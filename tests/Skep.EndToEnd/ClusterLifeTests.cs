@@ -9,7 +9,7 @@ namespace Skep.EndToEnd;
 /// On whole machines and under a writing client, a stock swarm with PostgreSQL from docker stack deploy is adopted,
 /// gains and loses a node, has its engines upgraded, and returns to stock.
 /// </summary>
-[Trait("Category", "long")]
+[Long(Part.Operations)]
 public sealed class ClusterLifeTests : IAsyncLifetime
 {
     /// <summary>No service is pinned. The backup scheduler pins db, and nothing pins notes and shards.</summary>

@@ -3,8 +3,8 @@ using Xunit;
 using Xunit.Sdk;
 using Xunit.v3;
 
-// Most of the time is spent waiting, so three collections run side by side: the classes of the shared cluster are one, each other class is its own.
-[assembly: Parallelization(Mode = ParallelMode.Collections, MaxThreads = 3)]
+// Four collections keep two cores busy. The classes of each shared cluster are one, and each other class is its own.
+[assembly: Parallelization(Mode = ParallelMode.Collections, MaxThreads = 4)]
 [assembly: TestCollectionOrderer(typeof(Skep.EndToEnd.SharedClusterFirst))]
 [assembly: AssemblyFixture(typeof(Cluster))]
 
@@ -59,6 +59,18 @@ public sealed class SharedClusterFirst : ITestCollectionOrderer
 {
     public const string Name = "the shared cluster";
 
+    /// <summary>The classes that take minutes. Begun last, one of them would run alone at the end.</summary>
+    private static readonly string[] s_longClasses =
+    [
+        nameof(ShortLifecycleTests), nameof(HostsTests), nameof(Compose.ProjectFolderTests), nameof(PackagesTests),
+        nameof(ManagersTests), nameof(GuideTests),
+    ];
+
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
-        where TTestCollection : ITestCollection => [.. testCollections.OrderByDescending(collection => collection.TestCollectionDisplayName is Name or SecondClusterTest.Collection)];
+        where TTestCollection : ITestCollection => [.. testCollections.OrderBy(collection => RankOf(collection.TestCollectionDisplayName))];
+
+    private static int RankOf(string collection) =>
+        collection is Name or SecondClusterTest.Collection or ThirdClusterTest.Collection ? 0
+        : s_longClasses.Any(name => collection.Contains($".{name}", StringComparison.Ordinal)) ? 1
+        : 2;
 }

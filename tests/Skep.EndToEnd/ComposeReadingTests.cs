@@ -10,7 +10,7 @@ public sealed class ComposeReadingTests(SecondCluster second) : SecondClusterTes
     private const string Quick = "image: \"box:1\", stop_signal: KILL, deploy: { update_config: { monitor: 1s } }";
 
     [Theory]
-    [Trait("Category", "long")]
+    [Long(Part.Compose)]
     [InlineData("2.26")]
     [InlineData(null)]
     [InlineData("5")]
@@ -61,7 +61,7 @@ public sealed class ComposeReadingTests(SecondCluster second) : SecondClusterTes
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Compose)]
     public async Task Named_services_are_deployed_with_their_dependencies_and_a_rollback_knows_the_others()
     {
         using var ann = new Workstation(Cluster);

@@ -6,7 +6,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>The page of skep dashboard, in a real browser, with real engines behind it.</summary>
-public sealed partial class DashboardTests(SecondCluster second) : SecondClusterTest(second)
+public sealed partial class DashboardTests(SecondCluster second) : ThirdClusterTest(second)
 {
     [Fact]
     public async Task What_is_wrong_stands_on_the_first_screen_in_words_with_its_remedy()

@@ -5,8 +5,8 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>What skep deploy refuses, keeps and locks, on real engines. Run it with both kinds of managers.</summary>
-[Trait("Category", "long")]
-public sealed class DeployGuardTests(SecondCluster second) : SecondClusterTest(second), IDisposable
+[Long(Part.Deployments)]
+public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(second), IDisposable
 {
     private const string Box = "image: 'box:1', command: sleep 1d, stop_signal: KILL";
     private const string Quick = "update_config: { monitor: 1s }";

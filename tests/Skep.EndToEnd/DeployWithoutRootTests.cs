@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>A pipeline and a team build and deploy with nothing but a certificate. m1 manages, m2 is the team's, and m3 builds.</summary>
-[Trait("Category", "long")]
+[Long(Part.Deployments)]
 public sealed class DeployWithoutRootTests
 {
     private const string Compose = """

@@ -10,7 +10,7 @@ public sealed class DoctorOverlapTests(SecondCluster second) : SecondClusterTest
     private string Manager => Cluster.Peer.Socket(Cluster.Hosts);
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Hosts)]
     public async Task The_advice_moves_the_network_and_its_services_return()
     {
         await Cluster.Docker($"network create -d overlay --subnet 10.{Cluster.Hosts.Number}.0.0/24 clash");

@@ -9,7 +9,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>People use an application all the time while its operator updates it, makes it smaller, empties a node and loses an edge.</summary>
-[Trait("Category", "long")]
+[Long(Part.Proxy)]
 public sealed class EdgeLoadTests(SecondCluster second) : SecondClusterTest(second)
 {
     private const string Name = "app.example.test";

@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>Several projects behind the reverse proxy on real engines, through mistakes, changes and outages.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Proxy)]
 public sealed class EdgeOperationsTests : IAsyncDisposable
 {
     /// <summary>Answers /who with the variable NAME, and /cgi-bin/slow too, but after a minute if it is "far".</summary>

@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>Real programs behind the reverse proxy, and real Traefik in its place.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Proxy)]
 public sealed class EdgeProgramsTests : IAsyncDisposable
 {
     /// <summary>Engines accept any certificate of a registry with this name.</summary>

@@ -13,7 +13,7 @@ public sealed class ExperimentTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(100);
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Scale)]
     public async Task One_manager_brings_all_tasks_to_run()
     {
         var figures = await RunAsync("swarm2k");
@@ -37,11 +37,11 @@ public sealed class ExperimentTests
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Scale)]
     public async Task Engines_in_ten_sites_run_all_tasks() => Assert.Equal(10, (await RunAsync("c2m"))["sites"]!.GetValue<int>());
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Scale)]
     public async Task Managers_in_three_sites_survive_the_loss_of_each()
     {
         SkipUnlessPossible();
@@ -68,7 +68,7 @@ public sealed class ExperimentTests
     public async Task Three_managers_with_a_hundred_engines_fit_on_a_machine_of_512_MB()
     {
         SkipUnlessPossible();
-        var result = await Command.Run($"{Hosts.Repository}/bench/small-machine", [], Limit);
+        var result = await Command.Run($"{Hosts.Repository}/bench/small-machine", ["--any-build"], Limit);
         Assert.SkipWhen(result.ExitCode == 3, result.Err);
         var figures = JsonNode.Parse(result.OrFail().Out)!;
         Assert.Equal((3, 100, 1000), (figures["managers"]!.GetValue<int>(), figures["nodes"]!.GetValue<int>(), figures["tasks_running"]!.GetValue<int>()));

@@ -6,7 +6,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>From three whole machines to https, although skep up has drained the manager.</summary>
-[Trait("Category", "long")]
+[Long(Part.Proxy)]
 public sealed class FirstAddressTests
 {
     [Fact]

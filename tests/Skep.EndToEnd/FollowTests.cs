@@ -78,7 +78,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task A_commit_resolves_a_tag_again_only_for_a_changed_service_or_with_pull_policy_always()
     {
         const string Image = "127.0.0.1:5000/app:latest";
@@ -124,7 +124,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task Files_of_sops_are_decrypted()
     {
         await BeginAsync(await TestPrograms.FromCondaAsync("go-sops", "sops"), await Monitoring.ProgramAsync("age", "age-keygen"));
@@ -167,7 +167,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task A_commit_fails_for_what_its_checkout_lacks()
     {
         const string Follow = "--follow ../shop.git#main";
@@ -211,7 +211,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Automation)]
     public async Task A_private_repository_is_read_with_a_token_and_its_forge_is_told()
     {
         await BeginAsync(await TestPrograms.FromCondaAsync("gitea", "gitea"));

@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>Data that docker compose up has written reaches the cluster, with real PostgreSQL. Run it with both kinds of managers.</summary>
-[Trait("Category", "long")]
+[Long(Part.Compose)]
 public sealed class FromComposeTests(SecondCluster second) : SecondClusterTest(second), IDisposable
 {
     private const string Query = "psql -h db -At -c 'select count(*) from orders'";

@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>Access with TLS, newer engines, and managers whose machines are switched off for their upgrade.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Hosts)]
 public sealed class HostChangesTests
 {
     [Fact]

@@ -19,7 +19,7 @@ public sealed class ManagerFaultsTests
     public Task Whatever_happens_to_managers_nothing_acknowledged_is_lost() => RunAsync(count: 3, seconds: 30);
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Scale)]
     public Task Five_managers_lose_nothing_acknowledged_either() => RunAsync(count: 5, seconds: 20);
 
     private static async Task RunAsync(int count, int seconds)

@@ -4,8 +4,8 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>The only manager loses its network, while the engines of its workers keep running.</summary>
-[Trait("Category", "long")]
-public sealed class ManagerOutageTests(SecondCluster second) : SecondClusterTest(second)
+[Long(Part.Automation)]
+public sealed class ManagerOutageTests(SecondCluster second) : ThirdClusterTest(second)
 {
     [Theory]
     [InlineData(1)]

@@ -7,7 +7,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>skep up and skep apply on many simulated hosts, which vanish and come back.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Scale)]
 public sealed class ManyHostsTests
 {
     private const int Hosts = 60;

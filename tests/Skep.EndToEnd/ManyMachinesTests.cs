@@ -6,7 +6,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>skep apply with groups of machines, whose provider is not at its best.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Scale)]
 public sealed class ManyMachinesTests
 {
     private const int Machines = 500;

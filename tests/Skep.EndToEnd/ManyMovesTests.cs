@@ -5,7 +5,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>Rebalancing with a real skepd and 5,000 simulated engines.</summary>
-[Trait("Category", "long")]
+[Long(Part.Scale)]
 public sealed class ManyMovesTests
 {
     private const int Nodes = 5000;

@@ -6,7 +6,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>Teams on real engines. lab/namespaces has their routing meshes, which need IPVS.</summary>
 [Trait("Category", "slow")]
-public sealed class NamespaceTests(SecondCluster second) : SecondClusterTest(second), IDisposable
+public sealed class NamespaceTests(SecondCluster second) : ThirdClusterTest(second), IDisposable
 {
     private const string Project = """
         version: "3.8"

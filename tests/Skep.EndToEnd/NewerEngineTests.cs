@@ -19,7 +19,7 @@ public sealed class NewerEngineTests : IAsyncLifetime
         _hosts = await Hosts.Up(1);
         try
         {
-            await _hosts.StartEngine("h1", "28", oldestApi: "1.44");
+            await _hosts.StartEngine("h1", "newest");
         }
         catch (InvalidOperationException e) when (e.Message.Contains("newer-engine:", StringComparison.Ordinal))
         {
@@ -64,7 +64,7 @@ public sealed class NewerEngineTests : IAsyncLifetime
 
     private async Task<CommandResult> NewDocker(string line) => (await TryDocker(Hosts.NewerDockerCli, line)).OrFail();
 
-    private async Task<CommandResult> OldDocker(string line) => (await TryDocker(Cluster.DockerCli, line)).OrFail();
+    private async Task<CommandResult> OldDocker(string line) => (await TryDocker(Hosts.SystemDockerCli, line)).OrFail();
 
     private Task<CommandResult> TryDocker(string cli, string line) => Command.Run(cli, ["-H", Socket, .. Command.Words(line)], Limit);
 }

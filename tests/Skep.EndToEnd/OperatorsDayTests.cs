@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>An ordinary day, with what goes wrong on one: nothing is drained, demoted, removed or restarted that nobody asked for.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Operations)]
 public sealed class OperatorsDayTests
 {
     private const string DockerMounts = "--mount type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock --mount type=bind,src=/usr/bin/docker,dst=/usr/bin/docker,ro --mount type=bind,src=/lib,dst=/lib,ro --mount type=bind,src=/lib64,dst=/lib64,ro";

@@ -117,7 +117,7 @@ public sealed class PassThroughTests(Cluster cluster) : ClusterTest(cluster)
         await Eventually.SeeAsync("both tasks' lines", 20, async () => (await Cluster.Docker("service logs --raw talk")).Lines, lines => lines.Count(l => l.StartsWith("hello from", StringComparison.Ordinal)) == 2);
     }
 
-    public static TheoryData<string> Clis => ["/usr/bin/docker", "/usr/local/bin/docker"];
+    public static TheoryData<string> Clis => [Lab.Cluster.DockerCli, "/usr/local/bin/docker"];
 
     [Theory]
     [MemberData(nameof(Clis))]
@@ -125,6 +125,11 @@ public sealed class PassThroughTests(Cluster cluster) : ClusterTest(cluster)
     public async Task Each_docker_command_installed_here_works(string cli)
     {
         Assert.SkipUnless(File.Exists(cli), $"there is no {cli} here");
+        await AssertWorksAsync(Cluster, cli);
+    }
+
+    internal static async Task AssertWorksAsync(Cluster cluster, string cli)
+    {
         Console.WriteLine($"    {cli}: {(await Command.Run(cli, ["--version"], TimeSpan.FromSeconds(10))).Out.Trim()}");
         await Ok("version");
         await Ok("info");
@@ -144,6 +149,6 @@ public sealed class PassThroughTests(Cluster cluster) : ClusterTest(cluster)
         await Ok("swarm join-token worker");
         await Ok("service rm web");
 
-        async Task<CommandResult> Ok(string line) => (await Cluster.TryDocker(line, cli: cli)).OrFail();
+        async Task<CommandResult> Ok(string line) => (await cluster.TryDocker(line, cli: cli)).OrFail();
     }
 }

@@ -6,8 +6,8 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>What one line of a Compose file brings, with programs from the cluster's image store: https, and backups.</summary>
-[Trait("Category", "long")]
-public sealed class ProjectCareTests(SecondCluster second) : SecondClusterTest(second), IDisposable
+[Long(Part.Deployments)]
+public sealed class ProjectCareTests(SecondCluster second) : ThirdClusterTest(second), IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("skep-project-");
     private readonly Dictionary<string, string> _environment = [];

@@ -5,7 +5,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>skep ps, logs, exec, run, restart and down in a project's folder. Run it with both kinds of managers.</summary>
-[Trait("Category", "long")]
+[Long(Part.Deployments)]
 public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTest(second), IDisposable
 {
     private readonly ProjectShell _shell = new(second.Cluster, "day");

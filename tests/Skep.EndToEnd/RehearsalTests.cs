@@ -8,7 +8,7 @@ namespace Skep.EndToEnd;
 [Trait("Category", "slow")]
 public sealed class RehearsalTests
 {
-    private static readonly string Directories = Path.Combine(Hosts.Repository, "tests/Skep.UnitTests/Stock/Directories");
+    private static readonly string Directories = Path.Combine(Hosts.Repository, "tests/Unit/Skep.Manager.Tests/Stock/Directories");
 
     [Theory]
     [InlineData("unlocked", null)]

@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>Builds with buildx through a manager that is reached by ssh or TLS. See also <see cref="BuildKitTests"/>.</summary>
-[Trait("Category", "long")]
+[Long(Part.Deployments)]
 public sealed class RemoteBuildTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>skep access on three managers, by two admins.</summary>
-[Trait("Category", "long")]
+[Long(Part.Hosts)]
 public sealed class ReplicatedAccessTests : IAsyncDisposable
 {
     private static readonly string[] s_managers = ["m1", "m2", "m3"];

@@ -6,7 +6,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>A cluster that skepd created goes to stock managers and back, and nothing starts that was not announced.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Migration)]
 public sealed class ReturnToStockTests : IAsyncLifetime
 {
     private const string Job = "service create -d -q --no-resolve-image --restart-condition none";
@@ -36,7 +36,7 @@ public sealed class ReturnToStockTests : IAsyncLifetime
 
     [Theory]
     [InlineData(null)]
-    [InlineData("28")]
+    [InlineData("20")]
     public async Task An_engine_that_never_restarted_takes_over_and_no_job_runs(string? engineVersion)
     {
         await InitAsync(engineVersion);

@@ -6,7 +6,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>100 containers on two engines, with the time that each step takes.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Scale)]
 public sealed class ScaleTests(Cluster cluster) : ClusterTest(cluster)
 {
     [Fact]

@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>x-backup, and skep node recover from the backup that it made.</summary>
 [Trait("Category", "slow")]
-public sealed class ScheduledBackupTests(SecondCluster second) : SecondClusterTest(second), IDisposable
+public sealed class ScheduledBackupTests(SecondCluster second) : ThirdClusterTest(second), IDisposable
 {
     private const string Volume = "notes_data";
 

@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>A follower that is stopped most of the time, but answers its engines often enough to keep their sessions.</summary>
-[Trait("Category", "long")]
+[Long(Part.Scale)]
 public sealed class StallingManagerTests
 {
     private const int Engines = 30;

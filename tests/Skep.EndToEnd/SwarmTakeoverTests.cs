@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>skep adopt --all and skep return-to-stock --all exchange the managers of a whole swarm.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Migration)]
 public sealed class SwarmTakeoverTests
 {
     private const int Networks = 6;

@@ -38,9 +38,10 @@ public sealed class TakeoverTests : IAsyncLifetime
 
     [Theory]
     [InlineData(null, true)]
+    [InlineData("20", false)]
     [InlineData("26", false)]
-    [Trait("Category", "long")]
-    public Task So_are_the_managers_of_locked_swarms_and_of_newer_engines(string? engineVersion, bool isLocked) => ExchangeAndReturn(engineVersion, isLocked);
+    [Long(Part.Migration)]
+    public Task So_are_the_managers_of_locked_swarms_and_of_older_engines(string? engineVersion, bool isLocked) => ExchangeAndReturn(engineVersion, isLocked);
 
     [Fact]
     public async Task A_takeover_that_fails_half_way_leaves_the_swarm_with_its_manager()
@@ -65,7 +66,7 @@ public sealed class TakeoverTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Migration)]
     public async Task A_skepd_that_is_killed_in_the_middle_leads_back_or_forward()
     {
         var seed = int.TryParse(Environment.GetEnvironmentVariable("SKEP_FAULT_SEED"), out var given) ? given : Random.Shared.Next();

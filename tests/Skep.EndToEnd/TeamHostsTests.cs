@@ -5,7 +5,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>From cluster.yaml to a colleague's docker command in a namespace, on whole machines.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
+[Long(Part.Hosts)]
 public sealed class TeamHostsTests
 {
     [Fact]

@@ -74,7 +74,7 @@ internal static class ParityCommand
         if (json is not null) json = Path.GetFullPath(json);
         Environment.CurrentDirectory = Scenario.Folder; // for the files that docker commands name
         var run = new ParityRun(chosen, allowed, Console.Out);
-        await run.Run(engine == "20" ? null : engine, inNamespace);
+        await run.Run(engine, inNamespace);
         if (json is not null) await File.WriteAllTextAsync(json, JsonSerializer.Serialize(run.Results, Indented));
         if (!isShort && only.Count == 0 && engine == "20")
             foreach (var entry in allowed.Where(a => !a.WasUsed))

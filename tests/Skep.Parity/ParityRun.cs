@@ -16,7 +16,7 @@ internal sealed class ParityRun(IReadOnlyList<Scenario> scenarios, IReadOnlyList
     public IReadOnlyList<StepResult> Results => _results;
 
     /// <summary>Makes the clusters, runs all scenarios, and removes the clusters.</summary>
-    public async Task Run(string? engine, bool inNamespace = false)
+    public async Task Run(string engine, bool inNamespace = false)
     {
         var hosts = Math.Max(2, scenarios.SelectMany(s => s.Steps).Max(s => s.Host[1] - '0'));
         await output.WriteLineAsync($"parity: starting two clusters of {hosts} hosts");
@@ -35,7 +35,7 @@ internal sealed class ParityRun(IReadOnlyList<Scenario> scenarios, IReadOnlyList
         foreach (var scenario in scenarios) await Run(scenario, stock, skepd, common);
     }
 
-    private static async Task<(Side Stock, Side Skepd)> StartBoth(int hosts, string? engine)
+    private static async Task<(Side Stock, Side Skepd)> StartBoth(int hosts, string engine)
     {
         var starting = new[] { Side.Start(isStock: true, hosts, engine), Side.Start(isStock: false, hosts, engine) };
         try

@@ -30,9 +30,9 @@ internal sealed partial class Side : IAsyncDisposable
     public string Address(string host) => _hosts.Address(host);
 
     /// <summary>Makes the hosts and starts the engines, with a skepd beside each but h2's where skepd manages; then the cluster of h1 and h2.</summary>
-    public static async Task<Side> Start(bool isStock, int count, string? engine)
+    public static async Task<Side> Start(bool isStock, int count, string engine)
     {
-        var side = new Side(await Hosts.Up(count), isStock, engine == "28" ? Hosts.NewerDockerCli : Cluster.DockerCli);
+        var side = new Side(await Hosts.Up(count), isStock, engine == "28" ? Hosts.NewerDockerCli : Hosts.SystemDockerCli);
         try
         {
             await Task.WhenAll(side.HostNames.Select(host => side._hosts.StartEngine(host, engine)));

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Net;
+using Skep.Capacity;
+using Skep.Cli;
 using Skep.Engines.Simulated;
 
 namespace Skep.Lab;
@@ -24,7 +26,7 @@ internal static class AgentsCommand
     {
         Description = "Write a JSON report to this file every 3 s",
     };
-    private static readonly Option<bool> Json = LabOptions.Json();
+    private static readonly Option<bool> Json = CommonOptions.Json();
     private static readonly Option<int> Seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private static readonly Option<string> StartLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
     private static readonly Option<double> FailRate = new("--fail-rate")
@@ -51,7 +53,7 @@ internal static class AgentsCommand
     {
         Description = "Fraction of nodes that send heartbeats but whose tasks stay in PREPARING, 0 to 1",
     };
-    private static readonly Option<double?> Duration = LabOptions.OptionalDuration("--duration", "Stop after this time (default: on Ctrl-C or SIGTERM)");
+    private static readonly Option<double?> Duration = NumberOptions.OptionalDuration("--duration", "Stop after this time (default: on Ctrl-C or SIGTERM)");
     private static readonly Option<string> Prefix = new("--prefix") { Description = "Hostnames are PREFIX and a number", DefaultValueFactory = _ => "agent-" };
     private static readonly Option<string?> SiteAddresses = new("--site-addresses")
     {
@@ -63,7 +65,7 @@ internal static class AgentsCommand
         DefaultValueFactory = _ => 64,
     };
     private static readonly Option<bool> BatchStatuses = new("--batch-statuses") { Description = $"Up to {BatchedStatuses} task statuses in a call; stock engines send one" };
-    private static readonly Option<double> StatusInterval = LabOptions.Seconds("--status-interval", "Interval between progress lines; 0 for none", 5);
+    private static readonly Option<double> StatusInterval = NumberOptions.Seconds("--status-interval", "Interval between progress lines; 0 for none", 5);
 
     public static Command Create()
     {
@@ -110,16 +112,16 @@ internal static class AgentsCommand
         {
             Managers = ParseManagers(arguments.GetValue(Manager)!),
             Token = arguments.GetValue(Token)!,
-            Count = Within("--count", arguments.GetValue(Count), 1, 100_000),
-            JoinParallel = Within("--join-parallel", arguments.GetValue(JoinParallel), 1, 10_000),
+            Count = NumberOptions.Within("--count", arguments.GetValue(Count), 1, 100_000),
+            JoinParallel = NumberOptions.Within("--join-parallel", arguments.GetValue(JoinParallel), 1, 10_000),
             Prefix = arguments.GetValue(Prefix)!,
             Sites = [.. (arguments.GetValue(SiteAddresses)?.Split(',') ?? []).Select(ParseSite)],
             StatusesPerCall = arguments.GetValue(BatchStatuses) ? BatchedStatuses : 1,
             Seed = arguments.GetValue(Seed),
-            Simulation = new SimulationOptions { MinStartLatency = min, MaxStartLatency = max, FailRate = Within("--fail-rate", arguments.GetValue(FailRate), 0, 1) },
+            Simulation = new SimulationOptions { MinStartLatency = min, MaxStartLatency = max, FailRate = NumberOptions.Within("--fail-rate", arguments.GetValue(FailRate), 0, 1) },
             Trouble = ReadTrouble(arguments),
-            Duration = arguments.GetValue(Duration) is { } seconds ? TimeSpan.FromSeconds(Within("--duration", seconds, 0, 1e9)) : null,
-            StatusInterval = TimeSpan.FromSeconds(Within("--status-interval", arguments.GetValue(StatusInterval), 0, 1e6)),
+            Duration = arguments.GetValue(Duration) is { } seconds ? TimeSpan.FromSeconds(NumberOptions.Within("--duration", seconds, 0, 1e9)) : null,
+            StatusInterval = TimeSpan.FromSeconds(NumberOptions.Within("--status-interval", arguments.GetValue(StatusInterval), 0, 1e6)),
             ReportPath = arguments.GetValue(Report),
         };
     }
@@ -131,9 +133,9 @@ internal static class AgentsCommand
 
     private static TroubleOptions ReadTrouble(ParseResult arguments)
     {
-        var deaths = Within("--deaths", arguments.GetValue(Deaths), 0, 60_000);
+        var deaths = NumberOptions.Within("--deaths", arguments.GetValue(Deaths), 0, 60_000);
         var returns = arguments.GetValue(ReturnAfter) is { } text ? ParseSeconds("--return-after", text) : default((TimeSpan, TimeSpan)?);
-        var empty = Within("--return-empty", arguments.GetValue(ReturnEmpty), 0, 1);
+        var empty = NumberOptions.Within("--return-empty", arguments.GetValue(ReturnEmpty), 0, 1);
         if (returns is not null && deaths == 0)
             throw new CommandException("--return-after requires --deaths");
         if (empty > 0 && returns is null)
@@ -146,7 +148,7 @@ internal static class AgentsCommand
             ReturnEmpty = empty,
             SlowShare = share,
             SlowFactor = factor,
-            StuckShare = Within("--stuck", arguments.GetValue(Stuck), 0, 1),
+            StuckShare = NumberOptions.Within("--stuck", arguments.GetValue(Stuck), 0, 1),
         };
     }
 
@@ -184,8 +186,4 @@ internal static class AgentsCommand
     }
 
     private const int DefaultPort = 2377;
-
-    /// <exception cref="CommandException">The value is out of range.</exception>
-    internal static T Within<T>(string option, T value, T least, T most) where T : IComparable<T> =>
-        value.CompareTo(least) >= 0 && value.CompareTo(most) <= 0 ? value : throw new CommandException($"{option} {value} is not between {least} and {most}");
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Skep.Cli;
 using Skep.Lab.Cloud;
 using Skep.Lab.Experiments;
+using Skep.Lab.Rehearsing;
 using Skep.Lab.Sites;
 
 namespace Skep.Lab;
@@ -10,7 +12,10 @@ public static class LabCommand
 {
     public static Command Create()
     {
-        var command = new Command("lab", "Run scale experiments with simulated engines. Example: skep lab swarm2k --help") { AgentsCommand.Create(), CloudCommand.Create() };
+        var command = new Command(LabProgram.Command, LabProgram.Description)
+        {
+            AgentsCommand.Create(), CloudCommand.Create(), RehearseCommand.Create(),
+        };
         foreach (var experiment in ExperimentCommand.CreateAll())
             command.Add(experiment);
         command.Add(new SitesCommand().Create());

@@ -70,8 +70,8 @@ internal static class ExchangeCommands
         {
             if (direction == Direction.Adopt && arguments.GetValue(copy) is { } folder)
             {
-                await RehearseAsync(folder, arguments.GetValue(json), cancellation);
-                return;
+                string[] options = arguments.GetValue(json) ? [json.Name] : [];
+                throw LabProgram.Exec([LabProgram.Command, LabProgram.Rehearse, .. options, Path.GetFullPath(folder)]);
             }
             var targets = arguments.GetValue(hosts)!.SelectMany(HostPattern.Expand).ToList();
             if (arguments.GetValue(all) != targets.Count > 0)
@@ -125,22 +125,6 @@ internal static class ExchangeCommands
 
     private static JsonNode ToJson(Types.ExchangeReport report) =>
         JsonSerializer.SerializeToNode(report, GoJson.TypeOf<Types.ExchangeReport>())!;
-
-    private static async Task RehearseAsync(string folder, bool asJson, CancellationToken cancellation)
-    {
-        var cluster = RestoreCommand.ReadStock(folder);
-        StockReport.Warn(cluster);
-        if (!asJson)
-            Console.WriteLine($"Starting skepd with {cluster.Nodes} simulated engines. This takes about 15 s ...");
-        using var rehearsal = new Rehearsal();
-        var (running, disturbed) = await rehearsal.RunAsync(cluster, cancellation);
-        if (asJson)
-            Console.WriteLine(new JsonObject { ["running"] = running, ["disturbed"] = new JsonArray([.. disturbed.Select(task => (JsonNode)task)]) }.ToJsonString());
-        else if (disturbed.Count == 0)
-            Console.WriteLine($"All {running} running tasks would stay where they are.");
-        else
-            Console.WriteLine($"{running - disturbed.Count} of {running} running tasks would stay where they are. These would not:\n  {string.Join("\n  ", disturbed)}");
-    }
 
     private static async Task RunAsync(DockerApi api, Direction direction, long? takenAt, bool isTrial,
         bool asJson, Action<Types.ExchangeReport> confirm, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Skep.Capacity;
 using Skep.Cli.Automation;
 using Skep.Cli.Containers;
 using Skep.Cli.Deploy;
@@ -14,33 +15,32 @@ using Skep.Cli.Projects;
 using Skep.Cli.Recovery;
 using Skep.Cli.Top;
 using Skep.Cli.Volumes;
-using Skep.Lab;
-using Skep.Lab.Plan;
 
 namespace Skep.Cli;
 
 /// <summary>skep, the operator's tool. Commands that read or control a cluster use only the Docker API and ssh, so they work with stock managers too.</summary>
 internal static class SkepCommand
 {
-    public static RootCommand Create()
-    {
-        var root = new RootCommand("""
-            Deploy applications to Skep and Docker Swarm clusters, and manage the clusters.
+    private const string Description = """
+        Deploy applications to Skep and Docker Swarm clusters, and manage the clusters.
 
-            Examples:
-              skep up root@10.0.0.1 root@10.0.0.2   create a cluster over ssh
-              skep deploy                           deploy the Compose project here
-              skep status                           show nodes and services
-              skep logs -f web                      follow the logs of a service
-              skep doctor                           find problems and their fixes
-            """);
-        var host = new Option<string?>("--host", "-H")
-        {
-            Description = "Manager to connect to: unix://PATH, tcp://ADDR:PORT or ssh://USER@HOST "
-                + "(default: DOCKER_HOST, or the current Docker context)",
-            Recursive = true,
-        };
-        root.Options.Add(host);
+        Examples:
+          skep up root@10.0.0.1 root@10.0.0.2   create a cluster over ssh
+          skep deploy                           deploy the Compose project here
+          skep status                           show nodes and services
+          skep logs -f web                      follow the logs of a service
+          skep doctor                           find problems and their fixes
+        """;
+
+    private const string LabHeading = "Experiments";
+
+    /// <summary>An interrupted command gets time to clean up, such as the processes of a lab experiment.</summary>
+    private static readonly TimeSpan s_terminationTimeout = TimeSpan.FromSeconds(20);
+
+    /// <param name="lab">The commands of skep-lab, for the manual. skep itself knows only their group.</param>
+    public static RootCommand Create(Command? lab = null)
+    {
+        var host = HostOption();
         (string Heading, IReadOnlyList<Command> Commands)[] groups =
         [
             ("Applications", [
@@ -57,11 +57,35 @@ internal static class SkepCommand
             ("Add-ons", [
                 EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host),
                 MonitorCommand.Create(host)]),
-            ("Experiments", [OperatingSystem.IsLinux() ? LabCommand.Create() : LinuxOnly.Command("lab")]),
+            (LabHeading, [lab ?? new Command(LabProgram.Command, LabProgram.Description)]),
         ];
-        foreach (var command in groups.SelectMany(group => group.Commands).Append(Follow.LeaderCommand.Create()).Append(ExecAgentCommand.Create()))
-            root.Subcommands.Add(command);
+        var root = Root(host, groups);
+        root.Add(Follow.LeaderCommand.Create());
+        root.Add(ExecAgentCommand.Create());
         OldSpelling.AddAll(root);
+        return root;
+    }
+
+    /// <summary>The command line of skep-lab: skep's options and help, without its other commands.</summary>
+    public static RootCommand CreateOnly(Command lab) => Root(HostOption(), [(LabHeading, [lab])]);
+
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(ParseResult parsed) => UsageError.Report(parsed, Console.Error)
+        ? 1
+        : await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = s_terminationTimeout });
+
+    private static Option<string?> HostOption() => new("--host", "-H")
+    {
+        Description = "Manager to connect to: unix://PATH, tcp://ADDR:PORT or ssh://USER@HOST "
+            + "(default: DOCKER_HOST, or the current Docker context)",
+        Recursive = true,
+    };
+
+    private static RootCommand Root(Option host, (string Heading, IReadOnlyList<Command> Commands)[] groups)
+    {
+        var root = new RootCommand(Description) { host };
+        foreach (var command in groups.SelectMany(group => group.Commands))
+            root.Add(command);
         var help = root.Options.OfType<HelpOption>().Single();
         (help.Description, help.Action) = ("Show this help", new TerminalHelp(groups));
         return root;
@@ -91,7 +115,7 @@ internal static class SkepCommand
             NameCommand.Create(host), BackupCommand.Create(host), RestoreCommand.Create(), RecoverCommand.Create(host),
             ExchangeCommands.Adopt(host), ExchangeCommands.Return(host),
             RebalanceCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host),
-            NetworksCommand.Create(host), OperatingSystem.IsLinux() ? PlanCommand.Create() : LinuxOnly.Command("plan"),
+            NetworksCommand.Create(host), PlanCommand.Create(),
         };
         foreach (var hidden in StorageCommands.CreateHidden(host))
             command.Add(hidden);

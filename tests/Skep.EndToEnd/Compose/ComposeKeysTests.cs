@@ -44,7 +44,7 @@ public sealed class ComposeKeysTests
     [Theory]
     [InlineData(null)]
     [InlineData("5")]
-    [Trait("Category", "long")]
+    [Long(Part.Compose)]
     public async Task A_container_sees_what_it_sees_with_compose_or_the_plan_names_the_key(string? version)
     {
         Assert.SkipWhen(Cluster.WhyUnavailable() is not null, Cluster.WhyUnavailable() ?? "");
@@ -54,10 +54,10 @@ public sealed class ComposeKeysTests
         Assert.Empty(keys.Except(KeyCases.All.Select(one => one.Key)).Except(["build"]));
         var cases = KeyCases.All.Where(one => keys.Contains(one.Key)).ToLookup(one => one.Support);
 
-        await using var cluster = new Cluster { EngineVersion = "28" };
+        await using var cluster = new Cluster();
         await cluster.NeedAsync();
         Assert.Null(cluster.Failure);
-        await cluster.Hosts.StartEngine("h3", "28");
+        await cluster.Hosts.StartEngine("h3");
         await Monitoring.LoadImageAsync(cluster.Hosts, "volume image");
         await RunAsync("bash", ["-c", Images, "-", cluster.Hosts.Folder, .. ((string[])["h1", "h2", "h3"]).Select(cluster.Hosts.EngineSocket)]);
         using var ours = new ComposeFolder(cluster) { ComposeVersion = version, Timeout = Timeout };

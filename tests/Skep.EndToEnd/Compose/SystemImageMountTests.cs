@@ -26,7 +26,7 @@ public sealed class SystemImageMountTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Compose)]
     public async Task A_large_file_is_mounted_alone_edited_and_rolled_back_on_Docker_26()
     {
         await StartAsync("26");
@@ -62,7 +62,7 @@ public sealed class SystemImageMountTests : IAsyncLifetime
     [Fact]
     public async Task A_large_file_is_refused_on_Docker_20_before_anything_changes()
     {
-        await StartAsync(engineVersion: null);
+        await StartAsync("20");
         const string Project = """
             name: shop
             services:
@@ -95,7 +95,7 @@ public sealed class SystemImageMountTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "long")]
+    [Long(Part.Compose)]
     public async Task GitOps_ships_a_folder_exactly_as_a_local_deployment_would()
     {
         Assert.SkipUnless(Peer.FromEnvironment() is SkepdPeer, "stock managers follow nothing");

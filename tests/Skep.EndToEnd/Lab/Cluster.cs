@@ -30,10 +30,11 @@ public sealed class Cluster : IAsyncLifetime
     /// <summary>The hosts below.</summary>
     public Hosts Hosts => hosts ?? throw new InvalidOperationException("there is no lab");
 
-    /// <summary>The docker command of the tests: DOCKER_CLI, or the distribution's, or the first in PATH.</summary>
-    public static string DockerCli { get; } = Environment.GetEnvironmentVariable("DOCKER_CLI") ?? (File.Exists("/usr/bin/docker") ? "/usr/bin/docker" : "docker");
+    /// <summary>The docker command of the tests: DOCKER_CLI, or the one that fits the engines.</summary>
+    public static string DockerCli { get; } = Environment.GetEnvironmentVariable("DOCKER_CLI")
+        ?? (Hosts.DefaultEngine is "newest" or "28" ? Hosts.NewerDockerCli : Hosts.SystemDockerCli);
 
-    /// <summary>"26" or "28"; null for the system's.</summary>
+    /// <summary>See <see cref="Hosts.StartEngine"/>.</summary>
     public string? EngineVersion { get; init; }
 
     /// <summary>Further options of docker swarm init.</summary>
@@ -146,12 +147,12 @@ public sealed class Cluster : IAsyncLifetime
         var manager = Peer.Socket(Hosts);
         using var client = EngineHttp.Client(manager);
         foreach (var service in await EngineHttp.ListAsync(manager, "/services"))
-            (await client.DeleteAsync($"/v1.41/services/{service!["ID"]}")).EnsureSuccessStatusCode().Dispose();
+            (await client.DeleteAsync($"/services/{service!["ID"]}")).EnsureSuccessStatusCode().Dispose();
         // Releases, volume records and the reverse proxy's certificates outlive their stacks.
         foreach (var config in await EngineHttp.ListAsync(manager, "/configs"))
         {
             if (config!["Spec"]!["Labels"]?["io.skep.record"] is not null || ((string)config["Spec"]!["Name"]!).StartsWith("skep-edge_", StringComparison.Ordinal))
-                (await client.DeleteAsync($"/v1.41/configs/{config["ID"]}")).Dispose();
+                (await client.DeleteAsync($"/configs/{config["ID"]}")).Dispose();
         }
         // Stock managers keep the completed tasks of a removed job.
         foreach (var host in Peer is SkepdPeer ? [] : (string[])["h1", "h2"])
@@ -162,7 +163,7 @@ public sealed class Cluster : IAsyncLifetime
         {
             await Eventually.SeeAsync($"network {network!["Name"]} to go", 20, async () =>
             {
-                using var answer = await client.DeleteAsync($"/v1.41/networks/{network["Id"]}");
+                using var answer = await client.DeleteAsync($"/networks/{network["Id"]}");
                 return answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.NotFound ? null : await answer.Content.ReadAsStringAsync();
             }, refusal => refusal is null);
         }

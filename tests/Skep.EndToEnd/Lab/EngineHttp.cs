@@ -34,7 +34,7 @@ public static class EngineHttp
     public static async Task<JsonArray> ListAsync(string socket, string path)
     {
         using var client = Client(socket);
-        return JsonNode.Parse(await client.GetStringAsync("/v1.41" + path))!.AsArray();
+        return JsonNode.Parse(await client.GetStringAsync(path))!.AsArray();
     }
 
     /// <summary>Running and wanted tasks of a service as docker service ls shows them, e.g. "6/6"; or why the manager does not say.</summary>

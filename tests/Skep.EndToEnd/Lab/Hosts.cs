@@ -57,16 +57,21 @@ public sealed class Hosts : IAsyncDisposable
         throw new InvalidOperationException($"all lab numbers from {FirstNumber} to {LastNumber} are in use");
     }
 
-    /// <summary>The docker command that belongs to engine 28. It is there once such an engine has run.</summary>
-    public static string NewerDockerCli => Path.Combine(Repository, ".skep/engine-28/bin/docker");
+    /// <summary>The engine that tests get unless they name one. See lab/netlab for the names.</summary>
+    public static string DefaultEngine { get; } = Environment.GetEnvironmentVariable("SKEP_ENGINE") ?? "newest";
+
+    /// <summary>The docker command of the distribution: 20.10 on Debian 12.</summary>
+    public static string SystemDockerCli => File.Exists("/usr/bin/docker") ? "/usr/bin/docker" : "docker";
+
+    /// <summary>The docker command that belongs to engine 28. scripts/fetch-test-programs fetches it.</summary>
+    public static string NewerDockerCli => Path.Combine(Repository, ".skep/engine-28/client/docker");
 
     /// <summary>Starts a stock engine on a host and loads the image box:1 into it.</summary>
     /// <param name="host">Which host.</param>
-    /// <param name="version">"26" or "28"; null for the system's.</param>
-    /// <param name="oldestApi">The oldest version of the API that it shall accept; null for its own choice.</param>
-    public async Task StartEngine(string host, string? version = null, string? oldestApi = null)
+    /// <param name="version">"20", "26", "28" or "newest"; null for <see cref="DefaultEngine"/>.</param>
+    public async Task StartEngine(string host, string? version = null)
     {
-        (await Run(180, version is null ? ["engine", host] : ["engine", host, version], oldestApi is null ? null : ("DOCKER_MIN_API_VERSION", oldestApi))).OrFail();
+        await Netlab(180, "engine", host, version ?? DefaultEngine);
         await LoadImage(host);
     }
 
@@ -115,11 +120,9 @@ public sealed class Hosts : IAsyncDisposable
 
     private async Task<CommandResult> Netlab(double seconds, params string[] arguments) => (await Run(seconds, arguments)).OrFail();
 
-    private Task<CommandResult> Run(double seconds, string[] arguments, (string Name, string Value)? variable = null)
+    private Task<CommandResult> Run(double seconds, string[] arguments)
     {
         var environment = new Dictionary<string, string> { ["LAB"] = Number.ToString(CultureInfo.InvariantCulture), ["LAB_DIR"] = Folder };
-        if (variable is var (name, value))
-            environment[name] = value;
         return Command.Run(Path.Combine(Repository, "lab/netlab"), arguments, TimeSpan.FromSeconds(seconds), environment: environment);
     }
 

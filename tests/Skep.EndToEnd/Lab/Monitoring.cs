@@ -32,7 +32,6 @@ public static class Monitoring
     /// <param name="skep">The program of this build, or of a release.</param>
     public static async Task<string> LoadImageOfAsync(string skep, Hosts hosts, string image, params string[] names)
     {
-        Assert.SkipWhen(File.Exists(skep + ".dll"), "skep is a quick build, which has no system image; run ./build skep first");
         var script = $"""
             set -e
             image=$(mktemp); trap 'rm -f "$image"' EXIT

@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd.Volumes;
 
 /// <summary>The days for which people have backups: a new cluster, a vanished storage, a host that is lost or has rejoined.</summary>
-[Trait("Category", "long")]
+[Long(Part.Volumes)]
 public sealed class BackupIdentityTests
 {
     [Fact]

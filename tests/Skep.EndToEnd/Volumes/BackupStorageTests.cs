@@ -3,7 +3,7 @@ using Xunit;
 namespace Skep.EndToEnd.Volumes;
 
 /// <summary>Backups to each kind of storage, and all that can be done with their snapshots.</summary>
-[Trait("Category", "long")]
+[Long(Part.Volumes)]
 public sealed class BackupStorageTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Skep.EndToEnd.Volumes;
 
-[Trait("Category", "long")]
+[Long(Part.Volumes)]
 public sealed class NamespaceBackupTests
 {
     [Fact]

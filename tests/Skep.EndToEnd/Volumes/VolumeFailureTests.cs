@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd.Volumes;
 
 /// <summary>Moves, backups and restores that fail half way.</summary>
-[Trait("Category", "long")]
+[Long(Part.Volumes)]
 public sealed class VolumeFailureTests
 {
     /// <summary>On h3 it acknowledges a write, and then fails.</summary>

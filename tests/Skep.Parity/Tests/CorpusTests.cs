@@ -29,11 +29,11 @@ public sealed partial class CorpusTests
     [Fact]
     public async Task Every_flag_of_every_swarm_command_is_used()
     {
-        Assert.SkipUnless(File.Exists(Cluster.DockerCli), $"{Cluster.DockerCli} is not installed");
+        Assert.SkipUnless(File.Exists(Hosts.SystemDockerCli), $"{Hosts.SystemDockerCli} is not installed");
         var missing = new List<string>();
         foreach (var command in Commands)
         {
-            var help = await Command.Run(Cluster.DockerCli, [.. command.Split(' '), "--help"], TimeSpan.FromSeconds(10));
+            var help = await Command.Run(Hosts.SystemDockerCli, [.. command.Split(' '), "--help"], TimeSpan.FromSeconds(10));
             var steps = _corpus.SelectMany(s => s.Steps).Where(s => s.IsDocker && $"{s.Rest} ".StartsWith(command + " ", StringComparison.Ordinal)).Select(s => $"{s.Rest} ").ToList();
             if (steps.Count == 0) missing.Add(command);
             foreach (Match flag in Flag().Matches(help.Out))

@@ -24,7 +24,7 @@ internal sealed class AgentsProcess : IDisposable
     public static AgentsProcess Start(LabNetwork network, string folder, ExperimentPlan plan, IEnumerable<string> managers, string token)
     {
         var report = Path.Combine(folder, "agents.json");
-        var program = Environment.ProcessPath ?? throw new CommandException("the path of skep itself is not known");
+        var program = Environment.ProcessPath ?? throw new CommandException("the path of skep-lab itself is not known");
         string[] sites = plan.Sites is { Map.Names: var names }
             ? ["--site-addresses", string.Join(',', names.Select((name, site) => $"{name}={SiteLayout.EnginesAddress(site)}"))]
             : [];

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Skep.Lab.Plan;
+using Skep.Capacity;
+using Skep.Cli;
 using Skep.Lab.Sites;
 
 namespace Skep.Lab.Experiments;
@@ -22,19 +23,19 @@ internal sealed class ExperimentCommand
     private readonly Option<double> _loss = SiteOptions.Loss();
     private readonly Option<int> _seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
     private readonly Option<string> _startLatency = new("--start-latency") { Description = "How long a container takes to start: SECONDS or MIN-MAX", DefaultValueFactory = _ => "0.2-0.5" };
-    private readonly Option<double> _idle = LabOptions.Seconds("--idle", "Idle time before the burst, to measure the cost of the nodes alone", 0);
+    private readonly Option<double> _idle = NumberOptions.Seconds("--idle", "Idle time before the burst, to measure the cost of the nodes alone", 0);
     private readonly Option<double?> _managerCpus = new("--manager-cpus")
     {
         Description = "Limit each manager to this many CPUs, such as 0.25 (default: no limit)",
     };
-    private readonly Option<bool> _json = LabOptions.Json();
+    private readonly Option<bool> _json = CommonOptions.Json();
     private readonly Option<string?> _html = new("--html") { Description = $"Write the report to this file, or '{NoFile}' (default: lab-NAME.html in the current folder; with --json: {NoFile})" };
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the directory with logs and data" };
 
     private ExperimentCommand(ExperimentPlan plan)
     {
         _default = plan;
-        _timeLimit = LabOptions.Seconds("--time-limit", "Stop after this time, and report the results so far", plan.TimeLimit.TotalSeconds);
+        _timeLimit = NumberOptions.Seconds("--time-limit", "Stop after this time, and report the results so far", plan.TimeLimit.TotalSeconds);
         _sites = SiteOptions.Sites(plan.Sites is null ? "no delay" : "ten sites, 12 to 150 ms from the managers");
         _managers = new Option<int>("--managers") { Description = "Number of managers, 1 to 7", DefaultValueFactory = _ => plan.Managers };
         _nodes = new Option<int>("--nodes") { Description = "Number of simulated engines", DefaultValueFactory = _ => plan.Nodes };
@@ -122,7 +123,7 @@ internal sealed class ExperimentCommand
     private ExperimentPlan Read(ParseResult arguments) => _default with
     {
         Managers = Within(_managers, arguments.GetValue(_managers), 1, 7),
-        ManagerCpus = arguments.GetValue(_managerCpus) is { } cpus ? AgentsCommand.Within(_managerCpus.Name, cpus, 0.01, 1024) : null,
+        ManagerCpus = arguments.GetValue(_managerCpus) is { } cpus ? NumberOptions.Within(_managerCpus.Name, cpus, 0.01, 1024) : null,
         Nodes = Within(_nodes, arguments.GetValue(_nodes), 1, 20_000),
         Tasks = Within(_tasks, arguments.GetValue(_tasks), 1, 10_000_000),
         Networks = _default.Networks > 0 ? Within(_networks, arguments.GetValue(_networks), 1, 50_000) : 0,
@@ -170,5 +171,5 @@ internal sealed class ExperimentCommand
     }
 
     private static T Within<T>(Option<T> option, T value, T least, T most) where T : IComparable<T> =>
-        AgentsCommand.Within(option.Name, value, least, most);
+        NumberOptions.Within(option.Name, value, least, most);
 }

@@ -1,5 +1,5 @@
 using System.Net;
-using Skep.Lab.Plan;
+using Skep.Capacity;
 
 namespace Skep.Lab.Sites;
 

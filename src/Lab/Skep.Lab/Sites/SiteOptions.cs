@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Capacity;
 
 namespace Skep.Lab.Sites;
 
@@ -16,5 +17,5 @@ internal static class SiteOptions
 
     /// <returns>A fraction.</returns>
     public static double ReadLoss(ParseResult arguments, Option<double> loss) =>
-        AgentsCommand.Within(loss.Name, arguments.GetValue(loss), 0, MaxLossPercent) / 100;
+        NumberOptions.Within(loss.Name, arguments.GetValue(loss), 0, MaxLossPercent) / 100;
 }

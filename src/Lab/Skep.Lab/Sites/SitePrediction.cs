@@ -1,4 +1,4 @@
-using Skep.Lab.Plan;
+using Skep.Capacity;
 
 namespace Skep.Lab.Sites;
 

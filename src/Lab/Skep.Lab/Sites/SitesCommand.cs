@@ -2,8 +2,9 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Skep.Capacity;
+using Skep.Cli;
 using Skep.Lab.Experiments;
-using Skep.Lab.Plan;
 using Spectre.Console;
 
 namespace Skep.Lab.Sites;
@@ -22,11 +23,11 @@ internal sealed partial class SitesCommand
         Description = "MANAGERS(SITES), or a comma-separated list (default: 3(1),3(3),5(3),5(4),6(4), as far as there are sites)",
     };
     private readonly Option<int> _nodes = new("--nodes") { Description = "Number of simulated engines", DefaultValueFactory = _ => 120 };
-    private readonly Option<double> _outage = LabOptions.Seconds("--outage", "Keep each site cut off this long; 2m shows its evacuation", 20);
+    private readonly Option<double> _outage = NumberOptions.Seconds("--outage", "Keep each site cut off this long; 2m shows its evacuation", 20);
     private readonly Option<string> _peer = ExperimentCommand.PeerOption();
-    private readonly Option<double> _timeLimit = LabOptions.Seconds("--time-limit", "Time limit of each topology, besides the outages", 600);
+    private readonly Option<double> _timeLimit = NumberOptions.Seconds("--time-limit", "Time limit of each topology, besides the outages", 600);
     private readonly Option<int> _seed = new("--seed") { Description = "Random seed", DefaultValueFactory = _ => 1 };
-    private readonly Option<bool> _json = LabOptions.Json();
+    private readonly Option<bool> _json = CommonOptions.Json();
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the directory with the last topology's logs and data" };
 
     public Command Create()
@@ -51,7 +52,7 @@ internal sealed partial class SitesCommand
     {
         var map = SitesSpec.Parse(arguments.GetValue(_sites) ?? SiteMap.ExampleSpec);
         var sizes = arguments.GetValue(_topologies)?.Split(',').Select(text => ParseTopology(text, map)) ?? s_usual.Where(size => size.Sites <= map.Count);
-        var nodes = AgentsCommand.Within(_nodes.Name, arguments.GetValue(_nodes), map.Count, 5000);
+        var nodes = NumberOptions.Within(_nodes.Name, arguments.GetValue(_nodes), map.Count, 5000);
         var disk = MeasuredCosts.Load().Costs.Disk;
         return
         [
@@ -63,7 +64,7 @@ internal sealed partial class SitesCommand
                 Managers = size.Managers,
                 Sites = new(map, TopologyChoice.BestPlacement(map, size.Managers, size.Sites, disk), SiteOptions.ReadLoss(arguments, _loss)),
                 Peer = ExperimentCommand.ParsePeer(arguments.GetValue(_peer)),
-                TimeLimit = TimeSpan.FromSeconds(AgentsCommand.Within(_timeLimit.Name, arguments.GetValue(_timeLimit), 1, 86_400)),
+                TimeLimit = TimeSpan.FromSeconds(NumberOptions.Within(_timeLimit.Name, arguments.GetValue(_timeLimit), 1, 86_400)),
                 Seed = arguments.GetValue(_seed),
             }),
         ];
@@ -99,7 +100,7 @@ internal sealed partial class SitesCommand
     private async Task RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var (plans, isJson) = (Read(arguments), arguments.GetValue(_json));
-        var outage = TimeSpan.FromSeconds(AgentsCommand.Within(_outage.Name, arguments.GetValue(_outage), 0, 3600));
+        var outage = TimeSpan.FromSeconds(NumberOptions.Within(_outage.Name, arguments.GetValue(_outage), 0, 3600));
         var clock = Stopwatch.StartNew();
         var narrator = new Narrator(isJson ? Console.Error : Console.Out, () => clock.Elapsed.TotalSeconds);
         var rows = new List<SiteFigures>();

@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using Skep.Capacity;
 using Skep.Docker;
 using Skep.Lab.Experiments;
-using Skep.Lab.Plan;
 
 namespace Skep.Lab.Sites;
 

@@ -93,7 +93,8 @@ internal static class UninstallScripts
         cd /etc/systemd/system 2>/dev/null &&
             rm -f skepd.service skepd.socket skepd-away.service skep-prune.service skep-prune.timer skep-system-image.service docker.socket.d/skepd.conf docker.service.d/skepd.conf
         [ ! -d /var/lib/skep ] || { find /var/lib/skep -mindepth 1 -delete; rmdir /var/lib/skep 2>/dev/null || true; }
-        rm -rf /usr/local/bin/skep /usr/local/bin/skepd /usr/local/share/skep /usr/lib/skep /etc/skep /etc/default/skepd /etc/sysctl.d/90-skep.conf \
+        rm -f /usr/local/bin/skep /usr/local/bin/skepd /usr/local/bin/skep-lab
+        rm -rf /usr/local/share/skep /usr/lib/skep /etc/skep /etc/default/skepd /etc/sysctl.d/90-skep.conf \
             /var/lib/skep-system-image /var/lib/skep-recovery /var/cache/skep /run/skep.sock /run/skep-removed
         [ ! -d /run/systemd/system ] || systemctl daemon-reload
         """;

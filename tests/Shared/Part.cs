@@ -1,0 +1,30 @@
+namespace Skep.Tests;
+
+/// <summary>The parts of <c>./test long</c>, which reads this list. Split a part that takes 30 minutes.</summary>
+internal enum Part
+{
+    Applications, // WordPress, and an application's whole life
+    Automation, // GitOps, autoscaling, rebalancing and affinity
+    Compose, // Compose's keys, mounted folders and real programs
+    Deployments, // builds, guards and the commands of a project
+    Disaster, // skep cluster recover
+    Health1, // the health status under single faults, and pairs of them
+    Health2, // the same, with other faults
+    Health3, // the same, with other faults
+    Health4, // the same, with other faults
+    Hosts, // skep apply, users and teams on whole machines
+    Kernel1, // virtual IPs, published ports and names, in a virtual machine
+    Kernel2, // the registry and namespaces, in a virtual machine
+    Kernel3, // the kernel's WireGuard and encrypted overlays, in a virtual machine
+    Kernel4, // encrypting a running cluster, in a virtual machine
+    Migration, // from stock managers and back
+    Operations, // an operator's day, and a cluster's whole life
+    Proxy, // the reverse proxy with real programs and under load
+    Scale, // large simulated clusters, and managers under faults
+    Tutorial, // the tutorial, the first deployment and the macOS archives
+    Upgrade2, // from release 0.2.0
+    Upgrade3, // from release 0.3.0
+    Upkeep, // log rotation, image removal and skep uninstall
+    Volumes, // backups, restores and moves
+    Wireguard, // the mesh and the firewall
+}
