@@ -1,4 +1,4 @@
-# Publishes the packages of a tag vVERSION, with their checksums and the install script.
+# Publishes the packages of a tag vVERSION, with their checksums and the install script, once all tests pass.
 name: release
 
 on:
@@ -8,6 +8,16 @@ on:
 permissions: {}
 
 jobs:
+  ci:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/ci.yml
+
+  long:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/long.yml
+
   package:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -23,7 +33,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: 10.0.x
+          # The lock files fit only this SDK.
+          global-json-file: .github/global.json
       - name: Check that the tag is the version
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - name: Build
@@ -51,7 +62,7 @@ jobs:
         run: sh install skep && skep --version
 
   publish:
-    needs: try
+    needs: [ci, long, try]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
