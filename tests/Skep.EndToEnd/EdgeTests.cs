@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Skep.EndToEnd.Lab;
 using Xunit;
 
@@ -39,6 +41,8 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
             Assert.Equal(Outside, (await client.GetStringAsync($"https://{Name}/cgi-bin/who")).Trim());
             Assert.Equal($"https://{Name}/x", (await client.GetAsync($"http://{Name}/x")).Headers.Location?.AbsoluteUri);
             Assert.Contains($"Host(`{Name}`)", (await SkepTool.Run("-H", socket, "edge", "ls")).OrFail().Out, StringComparison.Ordinal);
+            using (var visitor = await authority.ClientAsync(nodes[0]))
+                await MoreConnectionsThanTheSoftLimitStayOpenAsync(nodes[0].Address, visitor);
 
             await Cluster.Docker("service update -d -q --force web");
             var answers = new List<HttpStatusCode?>();
@@ -58,6 +62,43 @@ public sealed class EdgeTests(SecondCluster second) : SecondClusterTest(second)
             await Cluster.TryDocker("stack rm routed");
             await Cluster.TryDocker("stack rm skep-edge");
             Assert.Equal(["stop the reverse proxy"], SkepTool.Changes(down));
+        }
+    }
+
+    /// <summary>Docker 29 gives containers a soft limit of 1,024 open files, which the native proxy must raise.</summary>
+    private async Task MoreConnectionsThanTheSoftLimitStayOpenAsync(IPAddress node, HttpClient visitor)
+    {
+        Assert.Equal("1024", (await Cluster.Engine("h1", "run --rm --network none box:1 sh -c 'ulimit -Sn'")).Out.Trim());
+        var request = Encoding.ASCII.GetBytes($"GET /x HTTP/1.1\r\nHost: {Name}\r\n\r\n");
+        var connections = new List<TcpClient>();
+        try
+        {
+            while (connections.Count < 1_200)
+            {
+                connections.Add(new());
+                await connections[^1].ConnectAsync(node, 80);
+                await ExpectRedirectAsync(connections[^1]);
+            }
+            Assert.Equal(HttpStatusCode.OK, await AskAsync(visitor));
+            // None was closed to make room.
+            foreach (var connection in connections)
+                await ExpectRedirectAsync(connection);
+        }
+        finally
+        {
+            connections.ForEach(connection => connection.Dispose());
+        }
+
+        async Task ExpectRedirectAsync(TcpClient connection)
+        {
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+            using var response = new StreamReader(connection.GetStream(), leaveOpen: true);
+            await connection.GetStream().WriteAsync(request, timeout.Token);
+            Assert.StartsWith("HTTP/1.1 308", await response.ReadLineAsync(timeout.Token), StringComparison.Ordinal);
+            while (await response.ReadLineAsync(timeout.Token) is { Length: > 0 })
+            {
+                // The rest of the head. There is no body.
+            }
         }
     }
 

@@ -19,8 +19,6 @@ public sealed class EdgeServer : IAsyncDisposable
 {
     public const string HealthPath = "/.well-known/skep-health";
 
-    internal const int MostConnections = 16_000;
-
     /// <summary>Of the request line, and of all headers. It is Traefik's limit.</summary>
     private const int MaxHeadBytes = 1 << 20;
 
@@ -48,14 +46,17 @@ public sealed class EdgeServer : IAsyncDisposable
     /// <param name="control">See <see cref="EdgeControl"/>.</param>
     /// <param name="resolve">See <see cref="TaskAddresses"/>; null for the engine's DNS.</param>
     /// <param name="metrics">Counts requests; null if nobody wants to know.</param>
-    public EdgeServer(int httpPort, int httpsPort, byte[] key, Uri control, Action<string> say, Func<string, Task<IPAddress[]>>? resolve = null, RequestMetrics? metrics = null)
+    /// <param name="openFiles">The limit on the process's open files, from which that on connections follows.</param>
+    public EdgeServer(
+        int httpPort, int httpsPort, byte[] key, Uri control, Action<string> say,
+        Func<string, Task<IPAddress[]>>? resolve = null, RequestMetrics? metrics = null, int openFiles = int.MaxValue)
     {
         _known = new KnownRoutes(key, control, say) { OnSettings = settings => metrics?.Configure(settings) };
         var outcomes = metrics?.Outcomes ?? new();
         var builder = WebServer.CreateBuilder(s_shutdown.Closed, kestrel =>
         {
             SetLimits(kestrel);
-            Listen(kestrel, httpPort, httpsPort, new(_known, outcomes));
+            Listen(kestrel, httpPort, httpsPort, new(_known, outcomes), new(openFiles, say, TimeProvider.System));
         });
         // Nothing here blocks, so requests go on where their bytes arrive.
         builder.WebHost.UseSockets(sockets => (sockets.UnsafePreferInlineScheduling, sockets.MaxReadBufferSize) = (true, 2 * MaxHeadBytes));
@@ -120,7 +121,6 @@ public sealed class EdgeServer : IAsyncDisposable
         // One character for each byte, so that headers pass unchanged.
         kestrel.RequestHeaderEncodingSelector = kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
         var limits = kestrel.Limits;
-        limits.MaxConcurrentConnections = MostConnections;
         limits.MaxRequestBufferSize = 2 * MaxHeadBytes;
         limits.MaxRequestLineSize = limits.MaxRequestHeadersTotalSize = limits.Http2.MaxRequestHeaderFieldSize = MaxHeadBytes;
         limits.MaxRequestHeaderCount = MaxHeaders;
@@ -132,12 +132,18 @@ public sealed class EdgeServer : IAsyncDisposable
         limits.MinRequestBodyDataRate = limits.MinResponseDataRate = null;
     }
 
-    private void Listen(KestrelServerOptions kestrel, int httpPort, int httpsPort, FailedHandshakes handshakes)
+    private void Listen(
+        KestrelServerOptions kestrel, int httpPort, int httpsPort, FailedHandshakes handshakes, ConnectionLimit limit)
     {
-        var shares = new ConnectionShares(MostConnections) { IsExempt = peer => _known.Proxies.Trusts(peer) };
+        var shares = new ConnectionShares(limit.Max)
+        {
+            IsExempt = peer => _known.Proxies.Trusts(peer),
+            Refuse = limit.Refuse,
+        };
         void Admit(ListenOptions listen, HttpProtocols protocols)
         {
             listen.Protocols = protocols;
+            listen.Use(limit.Enforce);
             listen.Use(next => ProxyProtocol.Accept(next, () => _known.Proxies));
             listen.Use(shares.Limit);
             listen.Use(_memory.Watch);

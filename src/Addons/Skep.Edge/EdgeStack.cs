@@ -34,7 +34,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
     private const int HttpsPort = 8443;
     private const long ControlMemory = 512 << 20;
 
-    /// <summary>Enough for <see cref="EdgeServer.MostConnections"/>, of which an idle one takes some 50 KB.</summary>
+    /// <summary>Enough for <see cref="Requests.ConnectionLimit.Ceiling"/>, of which an idle one takes some 50 KB.</summary>
     private const long EdgeMemory = 1L << 30;
 
     /// <summary>A namespace may demand a limit.</summary>

@@ -11,6 +11,7 @@ using Skep.Daemon.Swarm;
 using Skep.Errands.Faults;
 using Skep.History;
 
+OpenFileLimit.Raise();
 if (args is [StandIn.Command])
     return await StandIn.RunAsync();
 return await new CommandLine().RunAsync(args, RunAsync, Console.Out, Console.Error);

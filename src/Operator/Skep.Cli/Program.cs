@@ -3,7 +3,9 @@ using Skep.Cli;
 using Skep.Cli.Containers;
 using Skep.Cli.Help;
 using Skep.Cli.Machines;
+using Skep.Work;
 
+OpenFileLimit.Raise();
 if (DockerCommand.ArgumentsIn(args) is { } dockerArguments)
     return await DockerCommand.RunAsync(dockerArguments, CancellationToken.None);
 var parsed = ExecCommand.Parse(SkepCommand.Create(), args);

@@ -28,6 +28,11 @@ public sealed class LoneSkepd : IAsyncDisposable
     /// <summary>Serves /metrics on the loopback.</summary>
     public int MetricsPort { get; }
 
+    /// <summary>A command that gets skepd's command line as further arguments, and replaces itself with skepd.</summary>
+    public IReadOnlyList<string> Launcher { get; init; } = [];
+
+    public int ProcessId => _process!.Id;
+
     public string DataDirectory => Path.Combine(_folder, "data");
 
     /// <summary>What it wrote on standard error since its last start: the log, and why it ended.</summary>
@@ -47,7 +52,12 @@ public sealed class LoneSkepd : IAsyncDisposable
     public async Task<int?> StartAsync(params string[] more)
     {
         Assert.SkipUnless(File.Exists(SkepdPeer.Program), $"{SkepdPeer.Program} is not there; run ./build first");
-        var start = new ProcessStartInfo(SkepdPeer.Program, ["-H", Socket, "--engine", "none", "--data-dir", DataDirectory, "--metrics-addr", $"127.0.0.1:{MetricsPort}", .. more]) { RedirectStandardError = true, RedirectStandardOutput = true };
+        string[] command =
+        [
+            .. Launcher, SkepdPeer.Program, "-H", Socket, "--engine", "none", "--data-dir", DataDirectory,
+            "--metrics-addr", $"127.0.0.1:{MetricsPort}", .. more,
+        ];
+        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true, RedirectStandardOutput = true };
         lock (_errors) _errors.Clear();
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);

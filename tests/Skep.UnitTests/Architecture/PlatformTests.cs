@@ -22,8 +22,9 @@ public sealed class PlatformTests
             where !IsLinuxOnly(type)
             from method in type.GetMethods(All)
             where method.Attributes.HasFlag(MethodAttributes.PinvokeImpl)
-            select method.Name;
-        Assert.Equal(["Close", "Fsync", "Open"], calls.Distinct().Order(StringComparer.Ordinal));
+            // LibraryImport may call a generated <NAME>g____PInvoke.
+            select method.Name.TrimStart('<').Split('>')[0];
+        Assert.Equal(["Close", "Fsync", "Open", "getrlimit", "setrlimit"], calls.Distinct().Order(StringComparer.Ordinal));
     }
 
     /// <summary>It is marked itself, or only Linux can create it.</summary>

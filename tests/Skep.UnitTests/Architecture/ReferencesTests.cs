@@ -40,7 +40,7 @@ public sealed class ReferencesTests
         ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web"],
         ["Skep.Volumes"] = ["Skep.Client", "Skep.Cron", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web"],
-        ["Skep.Lab"] = ["Skep.Engines", "Skep.Client", "Skep.Docker", "Skep.Hosts", "Skep.Raft", "Skep.Rpc", "Skep.Wire"],
+        ["Skep.Lab"] = ["Skep.Engines", "Skep.Client", "Skep.Docker", "Skep.Hosts", "Skep.Raft", "Skep.Rpc", "Skep.Wire", "Skep.Work"],
     };
 
     public static TheoryData<string> Parts => [.. Allowed.Keys];

@@ -14,6 +14,9 @@ internal sealed class ConnectionShares(int most)
     /// <summary>Whether an address is that of a load balancer, which has the connections of all clients.</summary>
     public Func<IPAddress, bool> IsExempt { get; init; } = _ => false;
 
+    /// <summary>Closes a connection. It also gets the reason.</summary>
+    public Action<ConnectionContext, string> Refuse { get; init; } = (connection, _) => connection.Abort();
+
     public ConnectionDelegate Limit(ConnectionDelegate next) => async connection =>
     {
         if (connection.RemoteEndPoint is not IPEndPoint { Address: var client } || IsExempt(client))
@@ -27,7 +30,7 @@ internal sealed class ConnectionShares(int most)
             if (MayHave(all, own))
                 await next(connection);
             else
-                connection.Abort();
+                Refuse(connection, $"{TrustedProxies.Unmapped(client)} has used up its share of the {most} connections");
         }
         finally
         {

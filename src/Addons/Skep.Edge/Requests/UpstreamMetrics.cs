@@ -30,6 +30,8 @@ internal sealed class UpstreamMetrics(Action<string> log, TimeProvider time)
         ForwarderError.ResponseBodyDestination => "response_incomplete",
         ForwarderError.Request or ForwarderError.RequestBodyDestination => failure switch
         {
+            // One HTTP/2 connection can need a connection to a task for each of its streams.
+            { InnerException: SocketException { SocketErrorCode: SocketError.TooManyOpenSockets } } => "too_many_open_files",
             _ when IsConnectFailure(failure) => CauseOf(failure!.InnerException as SocketException),
             HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } => "tls_error",
             HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse or HttpRequestError.HttpProtocolError } => "invalid_response",

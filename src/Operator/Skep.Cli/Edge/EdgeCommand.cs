@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Edge;
+using Skep.Work;
 
 namespace Skep.Cli.Edge;
 
@@ -88,7 +89,11 @@ internal static class EdgeCommand
             EdgeServer.PrepareProcess();
             var log = new AccessLog(Console.Out);
             var figures = new RequestMetrics(log) { AlwaysLogs = arguments.GetValue(isLogged) };
-            await using var server = new EdgeServer(arguments.GetValue(http), arguments.GetValue(https), await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), AuthorityOptions.UriOf(arguments.GetRequiredValue(control)), Console.WriteLine, metrics: figures)
+            await using var server = new EdgeServer(
+                arguments.GetValue(http), arguments.GetValue(https),
+                await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation),
+                AuthorityOptions.UriOf(arguments.GetRequiredValue(control)), Console.WriteLine,
+                metrics: figures, openFiles: OpenFileLimit.Current)
             {
                 StateFolder = Directory.Exists(arguments.GetValue(state)) ? arguments.GetValue(state) : null,
                 Gateways = EdgeHealth.Gateways(),
