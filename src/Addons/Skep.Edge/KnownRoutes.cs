@@ -7,6 +7,7 @@ using System.Text.Json;
 using Skep.Edge.Certificates;
 using Skep.Edge.Requests;
 using Skep.Routes;
+using Skep.Web;
 
 namespace Skep.Edge;
 
@@ -149,7 +150,7 @@ internal sealed class KnownRoutes(byte[] key, Uri control, Action<string> say) :
             var pem = SealedCertificate.Open(key, certificate.Content);
             var chain = new X509Certificate2Collection();
             chain.ImportFromPem(pem);
-            return new(certificate, SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(pem, pem), [.. chain.Skip(1)], offline: true));
+            return new(certificate, ServerCertificates.ContextOf(X509Certificate2.CreateFromPem(pem, pem), chain));
         }
         catch (CryptographicException e)
         {

@@ -37,6 +37,9 @@ public sealed class RunningEdge : IAsyncLifetime
     /// <summary>Trusts the application's certificate.</summary>
     public X509Certificate2 Certificate { get; } = Create();
 
+    /// <summary>A chain with its key, to serve instead of <see cref="Certificate"/>.</summary>
+    internal string? Pem { get; init; }
+
     internal EdgeServer Server => _edge!;
 
     internal RequestMetrics Metrics { get; } = new(log: null);
@@ -48,7 +51,7 @@ public sealed class RunningEdge : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var (control, application, grpc) = (TestPort.Take(), ApplicationPort, TestPort.Take());
-        var pem = Certificate.ExportCertificatePem() + "\n" + Certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
+        var pem = Pem ?? Certificate.ExportCertificatePem() + "\n" + Certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
         _news = new EdgeNews("1", [new RoutedService("web", new() { ["skep.ports"] = $"{Name}:{application}/http secure.{Name}:{application}/https grpc.{Name}:{grpc}/https" })],
             [.. new[] { $"secure.{Name}", $"grpc.{Name}" }.Select(host => new SealedCertificate(host, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1), SealedCertificate.Seal(_key, pem)))]);
         _others = WebServer.CreateBuilder(TimeSpan.Zero, kestrel =>

@@ -12,6 +12,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Skep.Api.Access;
 using Skep.History;
+using Skep.Web;
 
 namespace Skep.Api.Hosting;
 
@@ -123,7 +124,7 @@ public sealed class ServerTls
         var isCopy = Read(caFile, "CA certificates", () => File.ReadAllText(caFile).StartsWith(UserList.CopyHeader, StringComparison.Ordinal));
         var chain = Read(certFile, "server certificate", () => Certificates(certFile));
         var certificate = Read(keyFile, "private key", () => X509Certificate2.CreateFromPemFile(certFile, keyFile));
-        var server = SslStreamCertificateContext.Create(certificate, chain, offline: true);
+        var server = ServerCertificates.ContextOf(certificate, chain);
         var settings = Settings(server);
         settings.ClientCertificateRequired = true;
         settings.RemoteCertificateValidationCallback = (_, client, sent, _) => MayConnect((X509Certificate2?)client, sent?.ChainPolicy.ExtraStore);
