@@ -44,6 +44,14 @@ public sealed class StockCluster
     /// <summary>The cluster itself, with its root CA and its settings.</summary>
     public Cluster Cluster => _store.Clusters.Values.First();
 
+    /// <summary>Names the cluster volumes, with which skepd refuses the cluster; null if there are none.</summary>
+    public string? VolumeRefusal => Docker.ClusterVolumes.RefusalOf(
+        _store.Volumes.Values.Select(volume => (volume.Spec?.Annotations?.Name ?? volume.Id, volume.Spec?.Group ?? "")),
+        from service in _store.Services.Values
+        from mount in service.Spec?.Task?.Container?.Mounts ?? []
+        where mount.Type == Mount.Types.Type.Cluster
+        select (service.Spec.Annotations.Name, mount.Source));
+
     /// <summary>What keeps skepd from taking the manager's place, each as a sentence.</summary>
     public IEnumerable<string> Obstacles()
     {
@@ -53,6 +61,8 @@ public sealed class StockCluster
             yield return "The key of the cluster's root CA is with an external CA, which skepd cannot take over yet.";
         if (Cluster.RootCa?.RootRotation is not null)
             yield return "The root CA is being rotated: try again when \"docker swarm ca --rotate\" is done.";
+        if (VolumeRefusal is { } refusal)
+            yield return refusal;
     }
 
     /// <summary>The names of the managers besides the one that runs on this node. One that was demoted counts until it has a worker's certificate, without which it would not find its way.</summary>
@@ -67,7 +77,7 @@ public sealed class StockCluster
         get
         {
             if (_store.Others.Count > 0)
-                yield return $"{_store.Others.Count} cluster volumes or extensions are left out, because skepd does not support them";
+                yield return $"{_store.Others.Count} extensions or their resources are left out, because skepd does not support them";
             if (_store.Services.Values.Where(service => service.Spec?.Task?.RuntimeCase == TaskSpec.RuntimeOneofCase.Generic).Select(service => service.Spec.Annotations.Name).ToList() is { Count: > 0 } plugins)
                 yield return "skepd does not run plugin services, so these will stop being managed: "
                     + $"{string.Join(", ", plugins)}";
@@ -83,6 +93,8 @@ public sealed class StockCluster
     {
         if (!HasRootKey)
             throw new InvalidDataException("the key of this cluster's root CA is not in it but with an external CA: such a stock cluster cannot be restored yet");
+        if (VolumeRefusal is { } refusal)
+            throw new InvalidDataException(refusal);
         if (engine is not null && _store.Nodes.TryGetValue(engine.NodeId, out var node))
             node.Certificate = new Certificate { Cn = engine.NodeId, Certificate_ = engine.Certificate, Status = new IssuanceStatus { State = IssuanceStatus.Types.State.Issued } };
         var store = new StateStore();

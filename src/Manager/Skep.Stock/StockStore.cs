@@ -19,7 +19,9 @@ internal sealed class StockStore
 
     public Dictionary<string, Config> Configs { get; } = [];
 
-    /// <summary>Cluster volumes, resources and extensions, which Skep does not know.</summary>
+    public Dictionary<string, Volume> Volumes { get; } = [];
+
+    /// <summary>Resources and extensions, which Skep does not know.</summary>
     public Dictionary<string, string> Others { get; } = [];
 
     public void Load(StoreSnapshot snapshot)
@@ -31,7 +33,8 @@ internal sealed class StockStore
         Fill(Networks, snapshot.Networks, network => network.Id);
         Fill(Secrets, snapshot.Secrets, secret => secret.Id);
         Fill(Configs, snapshot.Configs, config => config.Id);
-        foreach (var id in snapshot.Volumes.Select(volume => volume.Id).Concat(snapshot.Resources.Select(resource => resource.Id)).Concat(snapshot.Extensions.Select(extension => extension.Id)))
+        Fill(Volumes, snapshot.Volumes, volume => volume.Id);
+        foreach (var id in snapshot.Resources.Select(resource => resource.Id).Concat(snapshot.Extensions.Select(extension => extension.Id)))
             Others[id] = id;
     }
 
@@ -47,7 +50,7 @@ internal sealed class StockStore
             case StoreAction.TargetOneofCase.Network: Put(Networks, action.Network.Id, action.Network, isRemoval); break;
             case StoreAction.TargetOneofCase.Secret: Put(Secrets, action.Secret.Id, action.Secret, isRemoval); break;
             case StoreAction.TargetOneofCase.Config: Put(Configs, action.Config.Id, action.Config, isRemoval); break;
-            case StoreAction.TargetOneofCase.Volume: Put(Others, action.Volume.Id, action.Volume.Id, isRemoval); break;
+            case StoreAction.TargetOneofCase.Volume: Put(Volumes, action.Volume.Id, action.Volume, isRemoval); break;
             case StoreAction.TargetOneofCase.Resource: Put(Others, action.Resource.Id, action.Resource.Id, isRemoval); break;
             case StoreAction.TargetOneofCase.Extension: Put(Others, action.Extension.Id, action.Extension.Id, isRemoval); break;
         }

@@ -16,7 +16,7 @@ internal static class StockReport
         }
         Console.WriteLine($"cluster {cluster.Id} up to log entry {cluster.LastIndex}, by the manager at {(cluster.ManagerAddr.Length > 0 ? cluster.ManagerAddr : "an unknown address")}");
         Console.WriteLine(Amounts.OfCluster(cluster.Services, cluster.Tasks, cluster.Nodes, cluster.Secrets, cluster.Configs, cluster.Networks));
-        foreach (var flaw in FlawsOf(cluster))
+        foreach (var flaw in FindingsOf(cluster))
             Console.WriteLine(flaw);
     }
 
@@ -29,6 +29,9 @@ internal static class StockReport
 
     private static IEnumerable<string> FlawsOf(StockCluster cluster) => cluster.Flaws.Concat(cluster.Losses);
 
+    private static IEnumerable<string> FindingsOf(StockCluster cluster) =>
+        cluster.VolumeRefusal is { } refusal ? FlawsOf(cluster).Append(refusal) : FlawsOf(cluster);
+
     private static JsonObject Json(StockCluster cluster) => new()
     {
         ["clusterId"] = cluster.Id,
@@ -40,6 +43,6 @@ internal static class StockReport
         ["secrets"] = cluster.Secrets,
         ["configs"] = cluster.Configs,
         ["networks"] = cluster.Networks,
-        ["flaws"] = new JsonArray([.. FlawsOf(cluster).Select(flaw => JsonValue.Create(flaw))]),
+        ["flaws"] = new JsonArray([.. FindingsOf(cluster).Select(flaw => JsonValue.Create(flaw))]),
     };
 }

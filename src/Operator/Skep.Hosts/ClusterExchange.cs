@@ -52,6 +52,9 @@ public sealed class ClusterExchange(
             manager = await LeaderAsync(manager, HostFacts.EngineSocket, cancellation);
             using var stock = LinkTo(manager, HostFacts.EngineSocket);
             var others = await OtherManagersAsync(stock, manager, cancellation);
+            // skepd would refuse too, but only after it has been installed.
+            if (await stock.ClusterVolumeRefusalAsync(cancellation) is { } refusal)
+                throw new CommandException($"nothing was changed. {refusal}");
             foreach (var host in hosts.Where(host => _facts[host].SkepVersion is null))
                 await InstallAsync(host, isTrial, cancellation);
             if (isTrial && _facts[manager].SkepVersion is null)

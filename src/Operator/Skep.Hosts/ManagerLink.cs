@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Skep.Hosts;
 
 /// <summary>The connection to one of the cluster's managers. Each of them can answer every request.</summary>
@@ -60,6 +62,21 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
 
     public async Task<IReadOnlyList<NodeFacts>> NodesAsync(CancellationToken cancellation) =>
         [.. (await api.ListAsync<Types.Node>("/nodes", cancellation)).Select(NodeFacts.From)];
+
+    /// <inheritdoc cref="ClusterVolumes.RefusalOf"/>
+    public async Task<string?> ClusterVolumeRefusalAsync(CancellationToken cancellation)
+    {
+        var volumes = (await api.GetAsync("/volumes", cancellation))["Volumes"] as JsonArray ?? [];
+        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        return ClusterVolumes.RefusalOf(
+            from volume in volumes
+            where volume?["ClusterVolume"] is not null
+            select ($"{volume!["Name"]}", $"{volume["ClusterVolume"]!["Spec"]?["Group"]}"),
+            from service in services
+            from mount in service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []
+            where mount.Type == "cluster"
+            select (service.Spec.Name, mount.Source));
+    }
 
     public async Task<string> TokenAsync(HostRole role, CancellationToken cancellation)
     {
