@@ -47,6 +47,9 @@ public static class VolumeLabels
     public const string Pruned = "skep.backup.pruned";
     public const string PruneFailure = "skep.backup.prune-failure";
 
+    /// <summary>Of such a secret: the retention that the volume's services stated last: "all", or "daily=7 last=3".</summary>
+    public const string Retention = "skep.backup.retention";
+
     /// <summary>Of such a secret: when the volume lost most of its size, and how much.</summary>
     public const string SizeDrop = "skep.backup.size-drop";
 

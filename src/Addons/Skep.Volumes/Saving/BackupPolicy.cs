@@ -35,6 +35,8 @@ public sealed record BackupPolicy
     /// <summary>Of <see cref="Before"/> and <see cref="After"/>, each.</summary>
     public TimeSpan Timeout { get; private init; } = TimeSpan.FromHours(2);
 
+    internal bool StatesRetention => KeepsAll || Keep.Count > 0;
+
     private Dictionary<string, int> Keep { get; } = [];
 
     private bool KeepsAll { get; init; }
@@ -65,9 +67,29 @@ public sealed record BackupPolicy
 
     /// <summary>How many backups of each period are kept, so that each policy gets what it wants.</summary>
     /// <returns>Null if none is ever removed.</returns>
-    internal static Dictionary<string, int>? Kept(IEnumerable<BackupPolicy> policies) => policies.Any(policy => policy.KeepsAll) ? null
-        : policies.DefaultIfEmpty(new()).SelectMany(policy => policy.Keep.Count > 0 ? policy.Keep : s_usuallyKept)
+    internal static Dictionary<string, int>? Kept(IEnumerable<BackupPolicy> policies) =>
+        !policies.Any() || policies.Any(policy => policy.KeepsAll) ? null
+        : policies.SelectMany(policy => policy.Keep.Count > 0 ? policy.Keep : s_usuallyKept)
             .GroupBy(kept => kept.Key, kept => kept.Value).ToDictionary(kept => kept.Key, kept => kept.Max());
+
+    /// <summary>What the policies keep, as the value of <see cref="VolumeLabels.Retention"/>.</summary>
+    internal static string FormatRetention(IEnumerable<BackupPolicy> policies) => Kept(policies) is { } counts
+        ? string.Join(' ', counts.Select(count => $"{count.Key}={count.Value}").Order(StringComparer.Ordinal))
+        : "all";
+
+    /// <summary>Reads <see cref="FormatRetention"/>. Any other text keeps all snapshots, like "all".</summary>
+    internal static BackupPolicy ParseRetention(string text)
+    {
+        var policy = new BackupPolicy();
+        foreach (var part in text.Split(' '))
+        {
+            if (part.Split('=') is not [var period, var number] || !s_periods.Contains(period)
+                || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count == 0)
+                return new() { KeepsAll = true };
+            policy.Keep[period] = count;
+        }
+        return policy;
+    }
 
     /// <summary>The excluded folders, each as its volume and the path below.</summary>
     /// <exception cref="CommandException">One is in no volume.</exception>

@@ -60,7 +60,8 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         Dictionary<string, string> labels = former?.State.Repository == place
             ? new(former.Labels)
             : new() { [VolumeLabels.Backup] = volume, [VolumeLabels.Repository] = place };
-        Set(labels, [(VolumeLabels.Origin, origin)]);
+        var retention = former?.Labels.GetValueOrDefault(VolumeLabels.Retention);
+        Set(labels, [(VolumeLabels.Origin, origin), (VolumeLabels.Retention, retention)]);
         var data = Encoding.UTF8.GetBytes(settings);
         // A secret cannot be changed, and an interruption must not lose its password.
         var spare = origin is null ? (await FindSpareAsync(api, volume, cancellation))?.SecretID : null;

@@ -80,6 +80,8 @@ internal sealed class BackupRun(
     public async Task CheckAsync(Helper helper, CancellationToken cancellation)
     {
         _helper = helper;
+        foreach (var record in records)
+            await new VolumeRetention(record, _policies).RememberAsync(context.Api, cancellation);
         CheckPlace(plan);
         if (_policies.Except(Running).FirstOrDefault(one => one.Policy is { Before: not null, Exclude.Count: > 0 }).Service is { } stopped)
             throw new CommandException($"{stopped.Spec.Name} does not run, so it makes no dump, and the backup would lack its data");
@@ -191,7 +193,13 @@ internal sealed class BackupRun(
     private async Task PruneAsync(BackupIdentity volume, CancellationToken cancellation)
     {
         var (record, state) = (volume.Record, volume.Record.State);
-        var expired = BackupPolicy.Kept(_policies.Select(one => one.Policy)) is not { } counts ? []
+        var retention = new VolumeRetention(record, _policies);
+        if (retention.IsUnknown && volume.Repository.Snapshots.Count > 0)
+        {
+            context.Report($"note: {record.Volume} has no retention, so all its snapshots are kept. "
+                + "To set one, give its service x-backup: {schedule: never, keep: 7}");
+        }
+        var expired = retention.Counts is not { } counts ? []
             : Retention.Expired(volume.Repository.Snapshots, _result.Snapshots[record.Volume], counts,
                 state.VerifyFailure is null ? null : state.Verified);
         var prunes = expired.Count > 0 && !(context.Now - state.Pruned < PruneInterval);

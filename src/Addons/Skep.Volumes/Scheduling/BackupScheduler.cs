@@ -63,12 +63,17 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             _runs.Remove(ended);
             await TryAsync(() => ended.Task);
         }
-        var wishes = (await _api.ListAsync<Types.Service>("/services", cancellation))
+        var all = await _api.ListAsync<Types.Service>("/services", cancellation);
+        var wishes = all
             .Where(service => VolumeLabels.HasSchedule(service.Spec.Labels))
             .SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service))
             .Where(use => !VolumeUse.IsTemplate(use.Source))
             .ToLookup(use => use.Source, use => use.service);
         var records = await BackupRecord.ListAsync(_api, cancellation);
+        var users = all.SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service))
+            .ToLookup(use => use.Source, use => use.service);
+        foreach (var record in records.Values)
+            await RememberRetentionAsync(record, [.. users[record.Volume]], cancellation);
         foreach (var record in records.Values.Where(record => record.State.Due is not null && !wishes.Contains(record.Volume)))
             await record.NoteAsync(_api, cancellation, (VolumeLabels.Due, null), (VolumeLabels.Deadline, null));
 
@@ -89,6 +94,20 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         }
         if (due.Count > 0 && HasRoom)
             await StartAsync([.. due.OrderBy(work => work.Since)], cancellation);
+    }
+
+    /// <summary>A rollback may come before the next backup. An update in progress may still be undone.</summary>
+    private async Task RememberRetentionAsync(BackupRecord record, List<Types.Service> users, CancellationToken cancellation)
+    {
+        try
+        {
+            if (!users.Exists(IsChanging))
+                await new VolumeRetention(record, BackupPolicy.Of(users)).RememberAsync(_api, cancellation);
+        }
+        catch (CommandException)
+        {
+            // The next look tries again. A backup reports a wrong label.
+        }
     }
 
     private bool HasRoom => _runs.Count(run => context.Clock.GetElapsedTime(run.Began) < SlowRun) < MaxRuns;
