@@ -13,6 +13,9 @@ namespace Skep.UnitTests.Api.Access;
 public sealed class DeployerTests : IAsyncLifetime
 {
     private const string Deployer = "deployer:shop";
+    private const string ReadOnly = """ "ReadOnly":true """;
+    private const string Writable = """ "ReadOnly":false """;
+    private const string Subpath = """ "VolumeOptions":{"Subpath":"public"} """;
 
     private SwarmHost _host = null!;
 
@@ -78,6 +81,73 @@ public sealed class DeployerTests : IAsyncLifetime
         Assert.Contains("the secret bank_key", await As(Deployer).RefusedAsync(HttpStatusCode.Forbidden, "POST", "services/create", Service("shop", "db", uses)));
         await As("admin").PostAsync("services/create", Service("shop", "first", uses), HttpStatusCode.Created);
         await As(Deployer).PostAsync("services/create", Service("shop", "db", uses), HttpStatusCode.Created);
+    }
+
+    [Theory]
+    [InlineData(ReadOnly, ReadOnly, "")]
+    [InlineData(Writable, ReadOnly, "")]
+    [InlineData(Writable, Subpath, "")]
+    [InlineData(Subpath, Subpath, "")]
+    [InlineData(ReadOnly, Writable, "gives more access")]
+    [InlineData(Subpath, Writable, "gives more access")]
+    [InlineData(Subpath, """ "VolumeOptions":{"Subpath":"private"} """, "gives more access")]
+    [InlineData(""" "ReadOnly":true,"VolumeOptions":{"NoCopy":true} """, ReadOnly, "gives more access")]
+    public async Task It_mounts_a_foreign_volume_only_as_it_was_given(string given, string wanted, string refusal)
+    {
+        await CreateAsync("services", Service("shop", "db", Mounts(given, "bank_data")));
+        await ExpectAsync(refusal, "services/create", Service("shop", "second", Mounts(wanted, "bank_data")));
+        await ExpectAsync(refusal, await UpdatePathAsync("shop_db"), Service("shop", "db", Mounts(wanted, "bank_data")));
+    }
+
+    [Theory]
+    [InlineData(""" "Mounts":[{"Type":"volume","Source":"bank_data","Target":"/d"}] """, "\"ForceUpdate\":0")]
+    [InlineData("\"Dir\":\"/\"", """ "Networks":[{"Target":"bank_default"}] """)]
+    public async Task What_an_admin_has_removed_stays_removed(string container, string task)
+    {
+        const string Refusal = "An admin must make the first deployment";
+        await CreateAsync("services", Service("shop", "db", container, task));
+        await ExpectAsync("", "services/create",
+            Service("shop", "db-run", container, task).Replace(DockerLabels.Stack, RecordLabels.RunProject));
+        await As("admin").PostAsync(await UpdatePathAsync("shop_db"), Service("shop", "db"));
+
+        await ExpectAsync(Refusal, await UpdatePathAsync("shop_db"), Service("shop", "db", container, task));
+        await ExpectAsync(Refusal, $"{await UpdatePathAsync("shop_db")}&rollback=previous", Service("shop", "db"));
+    }
+
+    [Fact]
+    public async Task The_backups_of_a_foreign_volume_stay_the_owners()
+    {
+        const string Refusal = "the volume bank_data does not belong to the project shop, and this x-backup";
+        const string Often = """ "skep.backup":"* * * * *","skep.backup.keep":"1" """;
+        var both = Mounts(ReadOnly, "bank_data", "shop_cache");
+        await CreateAsync("services", Service("shop", "db", both));
+
+        await ExpectAsync(Refusal, await UpdatePathAsync("shop_db"), Labelled(Service("shop", "db", both), Often));
+        await ExpectAsync(Refusal, "services/create", Labelled(Service("shop", "cache", Mounts(Writable, "shop_cache")), Often));
+        await ExpectAsync("", "services/create", Labelled(Service("shop", "files", Mounts(Writable, "shop_files")), Often));
+        await ExpectAsync(Refusal, "services/create", Service("shop", "link", Mounts(Writable, "shop_files", "shop_cache")));
+
+        const string Daily = """ "skep.backup":"daily" """;
+        await As("admin").PostAsync(await UpdatePathAsync("shop_db"), Labelled(Service("shop", "db", both), Daily));
+        await ExpectAsync("", await UpdatePathAsync("shop_db"),
+            Labelled(Service("shop", "db", $"{both},\"Dir\":\"/new\""), Daily));
+        await ExpectAsync(Refusal, await UpdatePathAsync("shop_db"), Labelled(Service("shop", "db", both), Often));
+    }
+
+    [Fact]
+    public async Task It_locks_a_foreign_volume_for_a_deployment_but_leaves_its_record()
+    {
+        static string RecordOn(string node) =>
+            Record("bank_data.volume", "volume", $$""" "io.skep.volume":"bank_data","io.skep.volume.node":"{{node}}" """);
+        await CreateAsync("services", Service("shop", "db", Mounts(ReadOnly, "bank_data")));
+        await CreateAsync("configs", RecordOn("first"));
+        var record = await _host.GetAsync("configs/bank_data.volume");
+
+        await ExpectAsync("", "configs/create", Record("bank_data.volume.lease", "lease"));
+        await ExpectAsync("does not belong", $"configs/{record["ID"]}/update?version={record["Version"]!["Index"]}",
+            RecordOn("other"));
+        Assert.Contains("does not belong",
+            await As(Deployer).RefusedAsync(HttpStatusCode.Forbidden, "DELETE", $"configs/{record["ID"]}"));
     }
 
     [Theory]
@@ -164,13 +234,31 @@ public sealed class DeployerTests : IAsyncLifetime
     private static string Service(string project, string name, string container = "\"Dir\":\"/\"", string task = "\"ForceUpdate\":0") =>
         $$"""{ {{Named(project, name)}},"TaskTemplate":{"ContainerSpec":{"Image":"app",{{container}} },{{task}} } }""";
 
-    private static string Routed(string project, string name, string labels) =>
-        Service(project, name).Replace("\"Labels\":{", $"\"Labels\":{{{labels},");
+    private static string Routed(string project, string name, string labels) => Labelled(Service(project, name), labels);
+
+    private static string Labelled(string service, string labels) => service.Replace("\"Labels\":{", $"\"Labels\":{{{labels},");
+
+    private static string Mounts(string options, params string[] volumes)
+    {
+        var mounts = volumes.Select(volume => $$"""{"Type":"volume","Source":"{{volume}}","Target":"/{{volume}}",{{options}} }""");
+        return $"\"Mounts\":[{string.Join(',', mounts)}]";
+    }
 
     private static string Record(string name, string kind, string labels = "\"a\":\"b\"") =>
         $$"""{"Name":"{{name}}","Data":"eA==","Labels":{"io.skep.record":"{{kind}}",{{labels}} } }""";
 
     private Task<JsonNode?> CreateAsync(string kind, string json) => _host.PostAsync($"{kind}/create", json, HttpStatusCode.Created);
+
+    private async Task<string> UpdatePathAsync(string service) =>
+        $"services/{service}/update?version={(await _host.GetAsync($"services/{service}"))["Version"]!["Index"]}";
+
+    /// <param name="refusal">Empty if the deployer may do it.</param>
+    private async Task ExpectAsync(string refusal, string path, string json)
+    {
+        var (code, answer) = await As(Deployer).CallAsync("POST", path, json);
+        Assert.True(refusal.Length == 0 ? (int)code < 300 : code == HttpStatusCode.Forbidden, $"{path}: {(int)code} {answer}");
+        Assert.Contains(refusal, answer);
+    }
 
     private SwarmHost As(string permit)
     {

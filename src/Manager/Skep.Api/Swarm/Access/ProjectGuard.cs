@@ -7,8 +7,9 @@ using Skep.Wire;
 namespace Skep.Api.Swarm.Access;
 
 /// <summary>
-/// Keeps a deployer's writes within its project. Another project's network, volume, secret, config or hostname counts as the
-/// project's own only while one of its services uses it, which somebody with more rights must have allowed.
+/// Keeps a deployer's writes within its project. It may use another project's network, volume, secret, config or hostname
+/// only while one of its services does, which somebody with more rights must have allowed. Such a volume can be mounted
+/// as it was given. Its record and its backups stay the owner's.
 /// </summary>
 /// <param name="state">That of the whole cluster.</param>
 internal sealed class ProjectGuard(ClusterState state, Permit permit)
@@ -17,9 +18,9 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
 
     private string Project => permit.Project;
 
-    /// <summary>The present and previous specs of the project's services.</summary>
+    /// <summary>The present specs of the project's services. A previous spec may have what an admin has taken away.</summary>
     private List<ServiceSpec> Deployed => field ??=
-        [.. state.Services.Values.Where(service => _scope.Owns(service.Spec.Annotations)).SelectMany(service => new[] { service.Spec, service.PreviousSpec }).OfType<ServiceSpec>()];
+        [.. state.Services.Values.Select(service => service.Spec).Where(spec => _scope.Owns(spec.Annotations))];
 
     /// <returns>Null if the write is allowed.</returns>
     public string? RefusalOf(IMessage request) => request switch
@@ -69,10 +70,52 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
         // In a namespace, the leader checks host access against its rules.
         if (permit.Namespace.Length == 0 && !Reaches.RunsTheSame(present, spec) && Reaches.Of(state, spec).FirstOrDefault().What is { } what)
             return $"only admins can create or change a service with {what}";
-        var allowed = Deployed.SelectMany(UsesOf).Select(use => use.Key).ToHashSet();
+        // A one-off container outlives the deployment that takes something away from its service.
+        var given = Deployed.FindAll(other => other == present || other.Annotations.Label(RecordLabels.RunProject) is null);
+        var allowed = given.SelectMany(UsesOf).Select(use => use.Key).ToHashSet();
         if (UsesOf(spec).FirstOrDefault(use => !use.IsOwn && !allowed.Contains(use.Key)).Name is { } foreign)
             return $"{Foreign(foreign)}. An admin must make the first deployment that uses it";
-        return RouteConflict(spec.Annotations) is { } conflict ? $"{conflict}. An admin must make the first such deployment" : null;
+        var conflict = WiderMount(given, spec) ?? ForeignBackup(present, spec) ?? RouteConflict(spec.Annotations);
+        return conflict is null ? null : $"{conflict}. An admin must make the first such deployment";
+    }
+
+    private string? WiderMount(List<ServiceSpec> given, ServiceSpec spec)
+    {
+        static bool Covers(Mount granted, Mount wanted) => (wanted.Readonly || !granted.Readonly)
+            && (granted.VolumeOptions?.Subpath is null or ""
+                || granted.VolumeOptions.Subpath == wanted.VolumeOptions?.Subpath)
+            // Without nocopy, the engine fills an empty volume from the image, also for a read-only mount.
+            && (!granted.Readonly || granted.VolumeOptions?.Nocopy != true || wanted.VolumeOptions?.Nocopy == true);
+
+        var grants = given.SelectMany(MountsOf).ToLookup(use => use.Volume, use => use.Mount);
+        return MountsOf(spec)
+            .Where(use => !IsOwnVolume(use.Volume) && !grants[use.Volume].Any(grant => Covers(grant, use.Mount)))
+            .Select(use => $"{Foreign($"the volume {use.Volume}")}, "
+                + $"and the mount at {use.Mount.Target} gives more access to it")
+            .FirstOrDefault();
+    }
+
+    private string? ForeignBackup(ServiceSpec? present, ServiceSpec spec) =>
+        ForeignBackupsOf([.. Deployed.Where(other => other != present), spec]).Except(ForeignBackupsOf(Deployed))
+            .Select(backup => $"{Foreign($"the volume {backup.Volume}")}, and this x-backup would apply to it too")
+            .FirstOrDefault();
+
+    /// <summary>A backup takes in all volumes of its service, and those of every service that shares one of them.</summary>
+    private IEnumerable<(string Volume, string Policy)> ForeignBackupsOf(List<ServiceSpec> services)
+    {
+        foreach (var service in services.Where(service => service.Annotations.Labels.Keys.Any(VolumeLabels.IsPolicy)))
+        {
+            var policy = string.Join('\0', service.Annotations.Labels.Where(label => VolumeLabels.IsPolicy(label.Key))
+                .Select(label => $"{label.Key}={label.Value.Length}:{label.Value}").Order(StringComparer.Ordinal));
+            var volumes = VolumesOf(service).ToHashSet();
+            for (var known = 0; known < volumes.Count;)
+            {
+                known = volumes.Count;
+                volumes.UnionWith(services.Select(VolumesOf).Where(volumes.Overlaps).SelectMany(shared => shared).ToList());
+            }
+            foreach (var volume in volumes.Where(volume => !IsOwnVolume(volume)))
+                yield return (volume, policy);
+        }
     }
 
     private string? RouteConflict(Annotations wanted)
@@ -106,11 +149,13 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
             yield return ($"volume {volume}", $"the volume {volume}", IsOwnVolume(volume));
     }
 
-    private IEnumerable<string> VolumesOf(ServiceSpec spec) =>
+    private IEnumerable<string> VolumesOf(ServiceSpec spec) => MountsOf(spec).Select(use => use.Volume);
+
+    private IEnumerable<(string Volume, Mount Mount)> MountsOf(ServiceSpec spec) =>
         from mount in spec.Task?.Container?.Mounts ?? []
         where mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }
         let source = permit.Namespace.Length > 0 && FullName.OwnerOfVolume(mount.Source) is var (space, inner) && space == permit.Namespace ? inner : mount.Source
-        select source.Replace("{{.Service.Name}}", Short(spec.Annotations), StringComparison.Ordinal);
+        select (source.Replace("{{.Service.Name}}", Short(spec.Annotations), StringComparison.Ordinal), mount);
 
     /// <summary>A template could complete any name that begins as it does.</summary>
     private bool IsOwnVolume(string volume) => volume.Split("{{") is [var beginning, _, ..]
@@ -132,12 +177,11 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
     private bool IsOwnRecord(Annotations config)
     {
         var name = Short(config);
-        bool IsUsable(string volume) => IsOwnVolume(volume) || Deployed.SelectMany(VolumesOf).Contains(volume);
         return config.Namespace == permit.Namespace && config.Label(DockerLabels.Stack) is null && config.Label(RecordLabels.Kind) switch
         {
             RecordLabels.Release => config.Label(RecordLabels.Project) == Project && name.Split('.')[^1] is var suffix
                 && suffix.StartsWith($"{RecordLabels.Release}-", StringComparison.Ordinal) && name == RecordLabels.NameOf(Project, suffix),
-            RecordLabels.Volume => VolumeRecord.Parse(config.Labels) is { } record && record.ConfigName == name && IsUsable(record.Volume),
+            RecordLabels.Volume => VolumeRecord.Parse(config.Labels) is { } record && record.ConfigName == name && IsOwnVolume(record.Volume),
             RecordLabels.Lease => name == RecordLabels.NameOf(Project, $"project.{RecordLabels.Lease}")
                 || (name.EndsWith($".{RecordLabels.Volume}.{RecordLabels.Lease}", StringComparison.Ordinal) && IsOwnName(name))
                 || Deployed.SelectMany(VolumesOf).Any(volume => name == RecordLabels.NameOf(volume, $"{RecordLabels.Volume}.{RecordLabels.Lease}")),
