@@ -151,6 +151,23 @@ public sealed class DeployerTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(""" "skep.scale.queue":"http://127.0.0.1:1/first" """)]
+    [InlineData(""" "skep.scale.prometheus":"http://127.0.0.1:1/first","skep.scale.query":"up" """)]
+    [InlineData(""" "skep.scale.prometheus":"http://127.0.0.1:1","skep.scale.query":"first" """)]
+    public async Task It_makes_the_managers_fetch_only_what_an_admin_has_set(string source)
+    {
+        const string Refusal = "makes the managers fetch a URL";
+        static string Scaled(string source, int max) =>
+            Labelled(Service("shop", "worker"), $$""" {{source}},"skep.scale.target":"1","skep.scale.max":"{{max}}" """);
+
+        await ExpectAsync(Refusal, "services/create", Scaled(source, max: 3));
+        await As("admin").PostAsync("services/create", Scaled(source, max: 3), HttpStatusCode.Created);
+        await ExpectAsync("", await UpdatePathAsync("shop_worker"), Scaled(source, max: 5));
+        await ExpectAsync(Refusal, await UpdatePathAsync("shop_worker"), Scaled(source.Replace("first", "second"), max: 5));
+        await ExpectAsync("", await UpdatePathAsync("shop_worker"), Scaled(""" "skep.scale.cpu":"1" """, max: 5));
+    }
+
+    [Theory]
     [InlineData(""" "skep.ports":"shop.test:80/https" """, "")]
     [InlineData(""" "skep.ports":"BANK.test/login:80/https" """, "another project has a route on")]
     [InlineData(""" "skep.ports":"bank.test/login:80000/https" """, "another project has a route on bank.test")]

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Skep.Leader.Allocation;
 using Skep.Leader.Namespaces;
+using Skep.Leader.Scaling;
 using Skep.Routes;
 using Skep.Wire;
 
@@ -75,8 +76,19 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
         var allowed = given.SelectMany(UsesOf).Select(use => use.Key).ToHashSet();
         if (UsesOf(spec).FirstOrDefault(use => !use.IsOwn && !allowed.Contains(use.Key)).Name is { } foreign)
             return $"{Foreign(foreign)}. An admin must make the first deployment that uses it";
-        var conflict = WiderMount(given, spec) ?? ForeignBackup(present, spec) ?? RouteConflict(spec.Annotations);
+        var conflict = WiderMount(given, spec) ?? ForeignBackup(present, spec) ?? NewFetch(given, spec)
+            ?? RouteConflict(spec.Annotations);
         return conflict is null ? null : $"{conflict}. An admin must make the first such deployment";
+    }
+
+    /// <summary>The leader fetches URLs on its own host. In a namespace it refuses them, whoever sets them.</summary>
+    private string? NewFetch(List<ServiceSpec> given, ServiceSpec spec)
+    {
+        var granted = given.SelectMany(other => ScalePolicy.FetchesOf(other.Annotations));
+        var added = ScalePolicy.FetchesOf(spec.Annotations).Except(granted);
+        return permit.Namespace.Length == 0 && added.FirstOrDefault().Label is { } label
+            ? $"the label {label} makes the managers fetch a URL that is new for this project"
+            : null;
     }
 
     private string? WiderMount(List<ServiceSpec> given, ServiceSpec spec)
