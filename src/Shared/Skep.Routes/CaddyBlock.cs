@@ -14,6 +14,10 @@ internal sealed partial record CaddyBlock(string Owner, string Name, IReadOnlyLi
     /// <summary>Whether it names a site: neither a snippet, nor what concerns Caddy itself.</summary>
     public static bool IsSite(string label, string value) => Matter(label) && !label.Contains('.', StringComparison.Ordinal) && value.Length > 0 && !value.StartsWith('(');
 
+    /// <summary>The directive that a part of a label names, without its numbers.</summary>
+    public static string NameOf(string part) =>
+        Parts().Match(part) is { Success: true } match ? match.Groups[2].Value : part;
+
     /// <summary>The sites and snippets of a service.</summary>
     public static IReadOnlyList<CaddyBlock> Read(RoutedService service)
     {

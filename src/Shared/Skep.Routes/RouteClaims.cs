@@ -19,6 +19,16 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
         var foreign = others.Select(other => other.Name).ToHashSet();
         IEnumerable<(string Service, string Rule)> WaysIn(RouteTable table) =>
             table.Routes.Where(route => foreign.Contains(route.Service)).Select(route => (route.Service, route.Rule.Text));
+        IEnumerable<(string Name, string Value)> HeadersIn(RouteTable table) => table.Routes
+            .Where(route => !foreign.Contains(route.Service))
+            .SelectMany(route => route.Steps.OfType<RequestHeader>()).Select(header => (header.Name, header.Value));
+        // Another project's middleware or snippet would send its token to this project's containers.
+        if (HeadersIn(after).Except(HeadersIn(before)).ToList() is [_, ..] headers)
+        {
+            var visible = new RouteTable([.. RouteSecrets.AssumeEqual(others.Select(RouteSecrets.Mask), wanted), .. wanted]);
+            if (headers.Except(HeadersIn(visible)).FirstOrDefault().Name is { } name)
+                return $"a route gets its request header {name} from another project's labels";
+        }
         return SideEffects(before, after, foreign.Contains).FirstOrDefault()
             ?? WaysIn(after).Except(WaysIn(before)).Select(way => $"{way.Rule} routes to another project's {way.Service}").FirstOrDefault();
     }

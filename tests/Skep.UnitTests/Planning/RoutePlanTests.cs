@@ -67,6 +67,21 @@ public sealed class RoutePlanTests : PlanFixture
     }
 
     [Fact]
+    public void A_deployer_plans_with_the_masked_logins_of_other_projects()
+    {
+        const string Users = "ann:$apr1$H6uskkkW$nqEu2b4C8VmgHw.ewdtsY/";
+        static string Login(string name) => $"traefik.http.middlewares.{name}.basicauth.users";
+        StartEdges();
+        var masked = RouteSecrets.Mask(Login("theirs"), Users);
+        RunOther("prod_web", (Login("theirs"), masked), (Login("both"), masked));
+        var web = Labelled("web",
+            ("traefik.http.routers.web.rule", "Host(`a.test`)"), ("traefik.http.routers.web.middlewares", "theirs,both"),
+            ("traefik.http.services.web.loadbalancer.server.port", "80"));
+
+        Assert.Empty(Plan(web, Labelled("login", (Login("both"), Users))).Refusals);
+    }
+
+    [Fact]
     public void Two_projects_may_share_a_route_to_one_Traefik_service()
     {
         (string, string)[] labels =

@@ -26,10 +26,10 @@ internal static partial class RouteChecks
 
         var others = cluster.Others.Select(service => service.Spec).ToList();
         var present = cluster.Services.Select(service => service.Spec).ToList();
-        var before = TableOf([.. present, .. others]);
+        var before = TableOf(present, others);
         var deployed = ProblemsOf(before, present, others).Select(problem => problem.Text).ToHashSet();
         List<ServiceSpec> planned = [.. plan.FinalSpecs, .. present.Where(spec => plan.Release.Inactive.Contains(spec.Name))];
-        var table = TableOf([.. planned, .. others]);
+        var table = TableOf(planned, others);
         foreach (var (service, text) in isServed ? table.Notes : [])
         {
             if (plan.Services.FirstOrDefault(step => step.Name == service) is { IsChange: true } step)
@@ -90,8 +90,14 @@ internal static partial class RouteChecks
             && (RouteLabels.Matter(lower) || lower.EndsWith("login", StringComparison.Ordinal))
         select ($"the label {label} has no effect. Route settings begin with skep.edge., as in skep.edge.login", false);
 
-    private static RouteTable TableOf(IEnumerable<ServiceSpec> services) =>
-        new(services.Select(spec => RoutedService.Of(spec.Name, spec.Labels)).OfType<RoutedService>());
+    /// <param name="others">A deployer sees their credentials masked.</param>
+    private static RouteTable TableOf(List<ServiceSpec> own, List<ServiceSpec>? others = null)
+    {
+        static List<RoutedService> Routed(List<ServiceSpec> services) =>
+            [.. services.Select(spec => RoutedService.Of(spec.Name, spec.Labels)).OfType<RoutedService>()];
+        var routed = Routed(own);
+        return new([.. routed, .. RouteSecrets.AssumeEqual(Routed(others ?? []), routed)]);
+    }
 
     /// <summary>Each hostname with the rest of the rule, such as app.example.com PathPrefix(/api).</summary>
     private static IEnumerable<string> KeysOf(Route route)

@@ -189,6 +189,46 @@ public sealed class DeployerTests : IAsyncLifetime
         Assert.Equal(refusal.Length == 0 ? HttpStatusCode.Created : HttpStatusCode.Forbidden, code);
     }
 
+    [Theory]
+    [InlineData(""" "skep.edge.login":"ann:$apr1$SECRET$nqEu2b4C8VmgHw.ewdtsY/" """)]
+    [InlineData(""" "skep.edge.request-header.Authorization":"Bearer SECRET" """)]
+    [InlineData(""" "traefik.http.middlewares.m.headers.customrequestheaders.Authorization":"SECRET" """)]
+    [InlineData(""" "caddy.reverse_proxy.header_up":"Authorization SECRET" """)]
+    public async Task It_reads_the_routes_of_other_projects_without_their_credentials(string label)
+    {
+        var bank = Routed("bank", "site", $$""" {{label}},"skep.ports":"bank.test:80/https" """);
+        await CreateAsync("services", bank);
+        await _host.PostAsync(await UpdatePathAsync("bank_site"), bank.Replace("bank.test:80", "bank.test:81"));
+        await CreateAsync("services", Routed("shop", "site", label.Replace("SECRET", "OWN")));
+
+        foreach (var path in (string[])["services", "services/bank_site", "tasks"])
+            Assert.DoesNotContain("SECRET", (await As(Deployer).GetAsync(path)).ToJsonString());
+        Assert.Contains("bank.test:81/https", (await As(Deployer).GetAsync("services/bank_site")).ToJsonString());
+        Assert.Contains("OWN", (await As(Deployer).GetAsync("services/shop_site")).ToJsonString());
+    }
+
+    [Theory]
+    [InlineData("token", "gets its request header Authorization from another project")]
+    [InlineData("login", "")]
+    [InlineData("login,own", "")]
+    public async Task It_has_no_foreign_token_sent_to_its_containers(string middlewares, string refusal)
+    {
+        await CreateAsync("services", Routed("bank", "site", """
+            "traefik.http.middlewares.token.headers.customrequestheaders.Authorization":"SECRET",
+            "traefik.http.middlewares.login.basicauth.users":"ann:$apr1$H6uskkkW$nqEu2b4C8VmgHw.ewdtsY/"
+            """));
+        var shop = Routed("shop", "site", $$"""
+            "traefik.http.routers.s.rule":"Host(`shop.test`)","traefik.http.routers.s.middlewares":"{{middlewares}}",
+            "traefik.http.services.s.loadbalancer.server.port":"80",
+            "traefik.http.middlewares.own.headers.customrequestheaders.X-Key":"OWN"
+            """);
+
+        await ExpectAsync(refusal, "services/create", shop);
+        if (refusal.Length > 0)
+            await As("admin").PostAsync("services/create", shop, HttpStatusCode.Created);
+        await ExpectAsync("", await UpdatePathAsync("shop_site"), shop.Replace("\"80\"", "\"81\""));
+    }
+
     [Fact]
     public async Task It_shares_a_hostname_once_an_admin_has()
     {

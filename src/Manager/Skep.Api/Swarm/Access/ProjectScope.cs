@@ -29,12 +29,16 @@ internal sealed class ProjectScope(string project, string space)
     /// <summary>The names, routes, ports, networks and volumes that a plan must not clash with.</summary>
     private ServiceSpec Outline(ServiceSpec spec)
     {
-        var (container, labels) = (spec.Task?.Container ?? new(), spec.Annotations.Labels);
+        var container = spec.Task?.Container ?? new();
+        var labels = spec.Annotations.Labels.Where(label => RouteLabels.Matter(label.Key))
+            .ToDictionary(label => label.Key, label => RouteSecrets.Mask(label.Key, label.Value));
+        if (spec.Annotations.Labels.TryGetValue(DockerLabels.Stack, out var stack))
+            labels[DockerLabels.Stack] = stack;
         // The registry's cleanup must know who else uses the project's images.
         var isOwnImage = container.Image.StartsWith($"{BuiltInRegistry.Address}/", StringComparison.Ordinal) && container.Image.Contains($"/{project}/", StringComparison.Ordinal);
         return new()
         {
-            Annotations = new() { Name = spec.Annotations.Name, Labels = { labels.Where(label => label.Key == DockerLabels.Stack || RouteLabels.Matter(label.Key)).ToDictionary() } },
+            Annotations = new() { Name = spec.Annotations.Name, Labels = { labels } },
             Task = new()
             {
                 Container = new()
