@@ -2,7 +2,9 @@ using Skep.Cli;
 using Skep.Cli.Containers;
 using Skep.Cli.Machines;
 using Skep.Client;
+using Skep.Work;
 
+OpenFileLimit.Raise();
 if (DockerCommand.ArgumentsIn(args) is { } dockerArguments)
     return await DockerCommand.RunAsync(dockerArguments, CancellationToken.None);
 var root = SkepCommand.Create();
