@@ -3,6 +3,7 @@
 # the checkout.
 passed=0 failed=0 skipped=0 problems=''
 reports=artifacts/tests
+# shellcheck disable=SC2034 # the suites use it
 end_to_end=tests/Skep.EndToEnd
 mkdir -p $reports
 
