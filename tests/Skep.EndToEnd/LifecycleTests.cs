@@ -4,21 +4,34 @@ using Xunit;
 namespace Skep.EndToEnd;
 
 /// <summary>A cluster on whole machines, from the first hour to the worst day.</summary>
-[Trait("Category", "long")]
+/// <remarks>The tests of the tutorial and of macOS both write to artifacts/packages, so they stay in one class.</remarks>
 public sealed class LifecycleTests
 {
     [Fact]
+    [Long(Part.Tutorial)]
     public Task The_tutorial_works_as_printed() => LabScript.RunAsync("tutorial", minutes: 40);
 
     [Fact]
-    public Task The_last_release_is_upgraded_with_its_addons_under_load() => LabScript.RunAsync("upgrade", minutes: 40);
+    [Long(Part.Tutorial)]
+    public Task The_macos_archives_install_and_the_workflows_are_valid() => LabScript.RunAsync("macos", minutes: 30);
 
     [Fact]
-    public Task One_command_recovers_a_destroyed_cluster_and_can_be_killed() => LabScript.RunAsync("disaster", minutes: 40);
+    [Long(Part.Upgrade2)]
+    public Task Release_0_2_is_upgraded_with_its_addons_under_load() =>
+        LabScript.RunAsync("upgrade", minutes: 40, "0.2.0");
 
     [Fact]
-    public Task Logs_and_images_are_bounded_and_uninstalling_keeps_the_data() => LabScript.RunAsync("upkeep", minutes: 30);
+    [Long(Part.Upgrade3)]
+    public Task Release_0_3_is_upgraded_with_its_addons_users_and_backups_under_load() =>
+        LabScript.RunAsync("upgrade", minutes: 40, "0.3.0");
 
     [Fact]
-    public Task The_macos_archives_install_and_the_release_workflow_is_valid() => LabScript.RunAsync("macos", minutes: 30);
+    [Long(Part.Disaster)]
+    public Task One_command_recovers_a_destroyed_cluster_and_can_be_killed() =>
+        LabScript.RunAsync("disaster", minutes: 40);
+
+    [Fact]
+    [Long(Part.Upkeep)]
+    public Task Logs_and_images_are_bounded_and_uninstalling_keeps_the_data() =>
+        LabScript.RunAsync("upkeep", minutes: 30);
 }

@@ -2,19 +2,87 @@ using Xunit;
 
 namespace Skep.EndToEnd.Lab;
 
-/// <summary>Runs a test that is a script in lab/.</summary>
+/// <summary>Runs a test that is a script in lab/, in a lab that no other test uses.</summary>
 public static class LabScript
 {
     private const int MissingProgram = 3;
 
-    public static async Task RunAsync(string name, int minutes, params string[] arguments)
+    /// <summary>The time that lab/vm gets for its downloads.</summary>
+    private const int SetupMinutes = 15;
+
+    public static async Task RunAsync(string name, int minutes, params string[] arguments) =>
+        AssertPassed(name, await TryAsync(name, minutes, arguments));
+
+    /// <summary>Runs it in a virtual machine, unless this kernel has IPVS, IPsec and WireGuard.</summary>
+    public static async Task RunWithFullKernelAsync(string name, int minutes)
+    {
+        string[] arguments = ["test", "-t", $"{minutes * 60}", PathOf(name)];
+        AssertPassed(name, await RunInFreeLabAsync(name, PathOf("vm"), arguments, minutes + SetupMinutes));
+    }
+
+    /// <summary>Leaves the result to the caller. Skips the test if the script cannot run here.</summary>
+    public static Task<CommandResult> TryAsync(string name, int minutes, params string[] arguments) =>
+        RunInFreeLabAsync(name, PathOf(name), arguments, minutes);
+
+    private static async Task<CommandResult> RunInFreeLabAsync(string name, string program, string[] arguments, int minutes)
     {
         Machines.SkipUnlessPossible();
-        var run = await Command.Run($"{Hosts.Repository}/lab/{name}", arguments, TimeSpan.FromMinutes(minutes));
-        Assert.SkipWhen(run.ExitCode == MissingProgram, run.Err.Trim());
-        var results = run.Lines.Where(line => line.StartsWith($"{name}: ok", StringComparison.Ordinal)).ToList();
-        results.ForEach(line => Console.WriteLine($"    {line}"));
-        run.OrFail();
-        Assert.NotEmpty(results);
+        var (number, machinesLock, hostsLock) = ReserveLab();
+        var lab = new Dictionary<string, string> { ["LAB"] = $"{number}" };
+        try
+        {
+            await ClearAsync(lab);
+            var run = await Command.Run(program, arguments, TimeSpan.FromMinutes(minutes), environment: lab);
+            Assert.SkipWhen(run.ExitCode == MissingProgram, run.Err.Trim());
+            foreach (var line in PassedChecks(name, run))
+                Console.WriteLine($"    {line}");
+            return run;
+        }
+        finally
+        {
+            // A script that is killed at its time limit cannot clean up.
+            await ClearAsync(lab);
+            await machinesLock.DisposeAsync();
+            await hostsLock.DisposeAsync();
+        }
     }
+
+    private static void AssertPassed(string name, CommandResult run) => Assert.NotEmpty(PassedChecks(name, run.OrFail()));
+
+    private static IEnumerable<string> PassedChecks(string name, CommandResult run) =>
+        run.Lines.Where(line => line.StartsWith($"{name}: ok", StringComparison.Ordinal));
+
+    private static async Task ClearAsync(Dictionary<string, string> lab)
+    {
+        foreach (var tool in (string[])["machines", "netlab"])
+            await Command.Run(PathOf(tool), ["down"], TimeSpan.FromMinutes(2), environment: lab);
+    }
+
+    /// <summary>Takes the locks of both <see cref="Machines"/> and <see cref="Hosts"/>, since a script may use either.</summary>
+    private static (int Number, FileStream MachinesLock, FileStream HostsLock) ReserveLab()
+    {
+        for (var number = 79; number >= 60; number--)
+        {
+            if (TryLock($"/tmp/.skep-machines{number}.lock") is not { } machinesLock)
+                continue;
+            if (TryLock($"/tmp/.skep-lab{number}.lock") is { } hostsLock)
+                return (number, machinesLock, hostsLock);
+            machinesLock.Dispose();
+        }
+        throw new InvalidOperationException("all lab numbers from 60 to 79 are in use");
+    }
+
+    private static FileStream? TryLock(string file)
+    {
+        try
+        {
+            return new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    private static string PathOf(string script) => $"{Hosts.Repository}/lab/{script}";
 }
