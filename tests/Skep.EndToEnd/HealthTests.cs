@@ -3,13 +3,29 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>The verdict on health beside an independent client, while real machines and engines are broken.</summary>
-[Trait("Category", "long")]
+/// <summary>
+/// The health status beside an independent client, while real machines and engines are broken. Each fault must show and
+/// lead to its repair, alone and in pairs, and no harmless event may show.
+/// </summary>
 public sealed class HealthTests
 {
     [Fact]
-    public Task Each_fault_shows_and_leads_to_its_repair_and_no_harmless_event_does() => LabScript.RunAsync("health", minutes: 80, "singles");
+    [Long(Part.Health1)]
+    public Task The_first_quarter_of_the_scenarios_passes() => RunShardAsync(1);
 
     [Fact]
-    public Task Pairs_of_faults_hide_nothing() => LabScript.RunAsync("health", minutes: 80, "pairs");
+    [Long(Part.Health2)]
+    public Task The_second_quarter_of_the_scenarios_passes() => RunShardAsync(2);
+
+    [Fact]
+    [Long(Part.Health3)]
+    public Task The_third_quarter_of_the_scenarios_passes() => RunShardAsync(3);
+
+    [Fact]
+    [Long(Part.Health4)]
+    public Task The_fourth_quarter_of_the_scenarios_passes() => RunShardAsync(4);
+
+    /// <remarks>The limit allows for failures, each of which costs a new cluster.</remarks>
+    private static Task RunShardAsync(int shard) =>
+        LabScript.RunAsync("health", minutes: 60, "--shard", $"{shard}/4", "singles", "pairs");
 }
