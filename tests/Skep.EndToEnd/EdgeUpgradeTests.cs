@@ -6,9 +6,8 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>A running reverse proxy of the last release is upgraded by this build's skep edge up.</summary>
+/// <summary>A running reverse proxy of an earlier release is upgraded by this build's skep edge up.</summary>
 [Trait("Category", "slow")]
-[Trait("Category", "long")]
 public sealed class EdgeUpgradeTests(SecondCluster second) : SecondClusterTest(second)
 {
     private const string Site = "site.example.test";
@@ -16,9 +15,16 @@ public sealed class EdgeUpgradeTests(SecondCluster second) : SecondClusterTest(s
     private string Socket => Cluster.Peer.Socket(Cluster.Hosts);
 
     [Fact]
-    public async Task The_proxy_keeps_its_options_its_CA_and_its_certificates()
+    [Long(Part.Upgrade2)]
+    public Task The_proxy_of_0_2_keeps_its_options_its_CA_and_its_certificates() => TestAsync("0.2.0");
+
+    [Fact]
+    [Long(Part.Upgrade3)]
+    public Task The_proxy_of_0_3_keeps_its_options_its_CA_and_its_certificates() => TestAsync("0.3.0");
+
+    private async Task TestAsync(string version)
     {
-        var release = await Release.BuildAsync();
+        var release = await Release.BuildAsync(version);
         var oldImage = await Monitoring.LoadImageOfAsync(release.Skep, Cluster.Hosts, "monitor image");
         var image = await Monitoring.LoadAgentAsync(Cluster.Hosts);
         await EdgeAsync(release.Skep, "up", "--image", oldImage, "--authority", "internal", "--email", "ops@example.test",

@@ -4,8 +4,7 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>Three managers of the last release, and a real engine as their worker, are upgraded to this build one by one.</summary>
-[Trait("Category", "long")]
+/// <summary>Three managers of an earlier release, and a real engine as their worker, are upgraded to this build one by one.</summary>
 public sealed class ReleaseUpgradeTests
 {
     private const string Worker = "h4";
@@ -13,10 +12,17 @@ public sealed class ReleaseUpgradeTests
     private static readonly string[] Managers = ["h1", "h2", "h3"];
 
     [Fact]
-    public async Task A_rolling_upgrade_keeps_containers_secrets_schedules_and_every_write()
+    [Long(Part.Upgrade2)]
+    public Task A_rolling_upgrade_from_0_2_keeps_containers_secrets_schedules_and_every_write() => TestAsync("0.2.0");
+
+    [Fact]
+    [Long(Part.Upgrade3)]
+    public Task A_rolling_upgrade_from_0_3_keeps_containers_secrets_schedules_and_every_write() => TestAsync("0.3.0");
+
+    private static async Task TestAsync(string version)
     {
         Assert.SkipWhen(Cluster.WhyUnavailable() is not null, Cluster.WhyUnavailable() ?? "");
-        var release = await Release.BuildAsync();
+        var release = await Release.BuildAsync(version);
         await using var hosts = await Hosts.Up(4);
         try
         {
@@ -39,11 +45,11 @@ public sealed class ReleaseUpgradeTests
         var written = new List<string>();
         foreach (var upgraded in Managers)
         {
-            Assert.Equal(Release.Version, await VersionAsync(hosts, upgraded));
+            Assert.Equal(release.Version, await VersionAsync(hosts, upgraded));
             await hosts.Stop(upgraded, "skepd");
             await StartAsync(hosts, upgraded, SkepdPeer.Program);
             await WaitForManagersAsync(hosts);
-            Assert.NotEqual(Release.Version, await VersionAsync(hosts, upgraded));
+            Assert.NotEqual(release.Version, await VersionAsync(hosts, upgraded));
 
             // Managers of both versions take writes, and each sees those of the others.
             foreach (var manager in Managers)
@@ -69,7 +75,8 @@ public sealed class ReleaseUpgradeTests
 
     private static async Task CreateClusterAsync(Hosts hosts, Release release)
     {
-        await Task.WhenAll(Managers.Select(manager => StartAsync(hosts, manager, release.Skepd)).Append(hosts.StartEngine(Worker)));
+        var managers = Managers.Select(manager => StartAsync(hosts, manager, release.Skepd));
+        await Task.WhenAll(managers.Append(hosts.StartEngine(Worker, release.Engine)));
         await DockerAsync(hosts, "h1", $"swarm init --advertise-addr {hosts.Address("h1")}");
         foreach (var manager in Managers.Skip(1))
             await DockerAsync(hosts, manager, await JoinAsync(manager, "manager"));

@@ -4,8 +4,7 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>A project that release 0.2.0 has deployed, beside that release's client and leader, and on stock managers.</summary>
-[Trait("Category", "long")]
+/// <summary>A project that an earlier release has deployed, beside that release's client and leader, and on stock managers.</summary>
 public sealed class ReleasedProjectTests
 {
     private const string Project = """
@@ -28,14 +27,24 @@ public sealed class ReleasedProjectTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     [Fact]
-    public async Task It_is_adopted_unchanged_and_its_records_survive_the_old_client_and_the_return_to_stock()
+    [Long(Part.Upgrade2)]
+    public Task A_project_of_0_2_is_adopted_unchanged_and_its_records_survive_the_old_client_and_the_return_to_stock() =>
+        TestAsync("0.2.0", ["adopt", "deploy", "deploy", "adopt", "rollback"]);
+
+    [Fact]
+    [Long(Part.Upgrade3)]
+    public Task A_project_of_0_3_is_unchanged_and_shares_its_records_with_the_old_client_and_stock_managers() =>
+        TestAsync("0.3.0", ["deploy", "deploy", "deploy", "rollback"]);
+
+    /// <param name="actions">The releases that must be recorded. Release 0.2.0 records none, so its work is adopted.</param>
+    private static async Task TestAsync(string version, string[] actions)
     {
         Assert.SkipWhen(Cluster.WhyUnavailable() is not null, Cluster.WhyUnavailable() ?? "");
-        var release = await Release.BuildAsync();
+        var release = await Release.BuildAsync(version);
         await using var hosts = await Hosts.Up(2);
         try
         {
-            await LiveAsync(hosts, release);
+            await LiveAsync(hosts, release, actions);
         }
         finally
         {
@@ -43,7 +52,7 @@ public sealed class ReleasedProjectTests
         }
     }
 
-    private static async Task LiveAsync(Hosts hosts, Release release)
+    private static async Task LiveAsync(Hosts hosts, Release release, string[] actions)
     {
         var (manager, worker) = (SkepdPeer.SocketOn(hosts, "h1"), hosts.EngineSocket("h2"));
         var (file, path) = ($"{hosts.Folder}/compose.yaml", await TestPrograms.PathWithComposeAsync());
@@ -71,7 +80,7 @@ public sealed class ReleasedProjectTests
         await SkepTool.Run("-H", manager, "rollback", "old", "--yes");
         Assert.Equal("1 2 3 2", await VersionsAsync());
         var releases = (await ReleasesAsync()).ToList();
-        Assert.Equal(["adopt", "deploy", "deploy", "adopt", "rollback"], releases);
+        Assert.Equal(actions, releases.ToArray());
 
         await hosts.Stop("h1", "skepd");
         await SkepdPeer.StartBeside(hosts, "h1");
@@ -89,7 +98,7 @@ public sealed class ReleasedProjectTests
     private static async Task CreateClusterAsync(Hosts hosts, Release release)
     {
         var socket = SkepdPeer.SocketOn(hosts, "h1");
-        await Task.WhenAll(hosts.StartEngine("h1"), hosts.StartEngine("h2"));
+        await Task.WhenAll(hosts.StartEngine("h1", release.Engine), hosts.StartEngine("h2", release.Engine));
         await hosts.Start(
             "h1", "skepd", release.Skepd, "-H", socket, "--engine", hosts.EngineSocket("h1"), "--data-dir", $"{hosts.Folder}/h1/skep");
         await Eventually.SeeAsync(
