@@ -2,12 +2,12 @@ namespace Skep.Leader.Orchestration;
 
 /// <summary>
 /// Replaces ended tasks, as their restart policy says, and starts the replacements. A replacement is created with desired state READY, so that its node can prepare
-/// it. It becomes RUNNING when the restart delay is over and its predecessor has stopped.
+/// it. It becomes RUNNING when the restart delay is over, its predecessor has stopped, and its node is not preparing it.
 /// </summary>
 /// <remarks>Cost, with n waiting replacements: O(log n) per restart (a timer) and per predecessor that stops; nothing for any other task.</remarks>
 public sealed class RestartSupervisor : IRule
 {
-    /// <summary>A replacement waits no longer than this for its predecessor to stop.</summary>
+    /// <summary>A replacement waits no longer than this for its predecessor to stop, and for its node.</summary>
     public static readonly TimeSpan OldTaskTimeout = TimeSpan.FromMinutes(1);
 
     private readonly RestartHistory _history = new();
@@ -50,8 +50,12 @@ public sealed class RestartSupervisor : IRule
             case TaskChange task:
                 if (_waitsByOldTask.TryGetValue(task.Either.Id, out var waiting) && (task.New is null || task.New.IsTerminal))
                     OldTaskStopped(waiting, task.Either.Id);
-                if ((task.New is null || task.New.DesiredState > Wire.TaskState.Ready) && _waits.TryGetValue(task.Either.Id, out var wait))
+                if (!_waits.TryGetValue(task.Either.Id, out var wait))
+                    break;
+                if (task.New is null || task.New.DesiredState > Wire.TaskState.Ready)
                     End(wait);
+                else if (wait.IsHeld && !IsBeingPrepared(task.New))
+                    _stopped.Enqueue(wait);
                 break;
             case NodeChange node when (node.New is null || NodeStates.IsDown(node.New)) && _waitsByOldTask.Count > 0:
                 _lostNodes.Enqueue((node.New ?? node.Old!).Id);
@@ -189,14 +193,28 @@ public sealed class RestartSupervisor : IRule
     {
         if (wait.Ended)
             return;
+        var task = batch.State.Tasks.Find(wait.TaskId);
+        if (task is not null && IsBeingPrepared(task) && batch.Now < wait.GiveUp)
+        {
+            wait.IsHeld = true;
+            _timers.Enqueue(wait, wait.GiveUp);
+            return;
+        }
         End(wait);
-        if (batch.State.Tasks.Find(wait.TaskId) is not { } task || task.DesiredState >= Wire.TaskState.Running)
+        if (task is null || task.DesiredState >= Wire.TaskState.Running)
             return;
         if (wait.RestartAfterwards && batch.State.Services.TryGetValue(task.ServiceId, out var service))
             Restart(batch, service, task);
         else
             batch.SetDesired(task, task.Spec.Goal);
     }
+
+    /// <summary>
+    /// An engine cancels what it does for a task when the task changes. With the containerd image store it takes its own
+    /// cancellation for a failure and rejects the task, which would pause the update.
+    /// </summary>
+    private static bool IsBeingPrepared(TaskRecord task) =>
+        task.State is >= Wire.TaskState.Assigned and < Wire.TaskState.Ready;
 
     private void End(Wait wait)
     {
@@ -224,6 +242,9 @@ public sealed class RestartSupervisor : IRule
         public DateTimeOffset GiveUp { get; } = giveUp;
 
         public bool RestartAfterwards { get; set; }
+
+        /// <summary>Only its node's preparation keeps the task from starting.</summary>
+        public bool IsHeld { get; set; }
 
         public bool Ended { get; set; }
     }

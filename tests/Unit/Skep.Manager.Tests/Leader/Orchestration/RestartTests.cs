@@ -40,6 +40,25 @@ public sealed class RestartTests
         Assert.Equal(replacement.Id, Only(harness.RunningTasksOf(web)).Id);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replacement_is_not_changed_while_its_node_prepares_it_for_up_to_a_minute(bool getsReady)
+    {
+        var harness = NewHarness();
+        var web = CreateService(harness, policy: null);
+        harness.Engines.Dead.UnionWith(harness.State.Nodes.Values.Select(node => node.Id));
+        harness.Engines.Fail(Only(harness.RunningTasksOf(web)).Id);
+        harness.Advance(TimeSpan.FromSeconds(59));
+        var replacement = Only(harness.ActiveTasksOf(web));
+        Assert.Equal((Wire.TaskState.Ready, Wire.TaskState.Assigned), (replacement.DesiredState, replacement.State));
+
+        if (getsReady)
+            harness.Engines.End(replacement.Id, Wire.TaskState.Ready);
+        harness.Advance(TimeSpan.FromSeconds(getsReady ? 0.1 : 2));
+        Assert.Equal(Wire.TaskState.Running, harness.State.Tasks.Find(replacement.Id)!.DesiredState);
+    }
+
     [Fact]
     public void A_delay_of_zero_restarts_at_once()
     {
