@@ -27,7 +27,7 @@ public sealed class ExternalAccount(string keyId, byte[] macKey)
     public static async Task RequireIfNeededAsync(Uri directory, CancellationToken cancellation)
     {
         using var http = AcmeLink.NewHttpClient();
-        http.Timeout = TimeSpan.FromSeconds(2);
+        http.Timeout = TimeSpan.FromSeconds(5);
         try
         {
             if ((await AcmeClient.ReadDirectoryAsync(http, directory, cancellation)).Meta?.ExternalAccountRequired == true)
