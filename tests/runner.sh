@@ -49,7 +49,7 @@ compile() {
 
 # The end-to-end tests run the native programs, and install their packages.
 package() {
-    ./package quick || { broken "./package failed"; finish; }
+    ./package quick || { broken "./package failed"; wait; finish; }
     rm -rf $reports/logs
 }
 

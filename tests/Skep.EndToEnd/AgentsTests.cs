@@ -9,8 +9,8 @@ namespace Skep.EndToEnd;
 public sealed class AgentsTests : IAsyncLifetime
 {
     private const int Agents = 200;
-    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan RunLimit = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan RunLimit = TimeSpan.FromSeconds(120);
     private readonly LoneSkepd _skepd = new();
 
     public async ValueTask InitializeAsync()

@@ -3,8 +3,9 @@ using Xunit;
 using Xunit.Sdk;
 using Xunit.v3;
 
-// Four collections keep two cores busy. The classes of each shared cluster are one, and each other class is its own.
-[assembly: Parallelization(Mode = ParallelMode.Collections, MaxThreads = 4)]
+// Three collections keep two cores busy, and more only cause timeouts.
+// The classes of each shared cluster are one, and each other class is its own.
+[assembly: Parallelization(Mode = ParallelMode.Collections, MaxThreads = 3)]
 [assembly: TestCollectionOrderer(typeof(Skep.EndToEnd.SharedClusterFirst))]
 [assembly: AssemblyFixture(typeof(Cluster))]
 
@@ -59,7 +60,7 @@ public sealed class SharedClusterFirst : ITestCollectionOrderer
 {
     public const string Name = "the shared cluster";
 
-    /// <summary>The classes that take minutes. Begun last, one of them would run alone at the end.</summary>
+    /// <summary>The classes that take minutes, the longest first. Begun last, one of them would run alone at the end.</summary>
     private static readonly string[] s_longClasses =
     [
         nameof(ShortLifecycleTests), nameof(HostsTests), nameof(Compose.ProjectFolderTests), nameof(PackagesTests),
@@ -71,6 +72,5 @@ public sealed class SharedClusterFirst : ITestCollectionOrderer
 
     private static int RankOf(string collection) =>
         collection is Name or SecondClusterTest.Collection or ThirdClusterTest.Collection ? 0
-        : s_longClasses.Any(name => collection.Contains($".{name}", StringComparison.Ordinal)) ? 1
-        : 2;
+        : 1 + s_longClasses.TakeWhile(name => !collection.Contains($".{name}", StringComparison.Ordinal)).Count();
 }

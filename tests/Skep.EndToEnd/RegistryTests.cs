@@ -85,6 +85,8 @@ public sealed class RegistryTests(Cluster cluster) : ClusterTest(cluster)
             await Cluster.Docker($"commit -c 'LABEL version={version}' {container} {Image}");
             await Cluster.Docker($"rm {container}");
             await Eventually.SeeAsync("the registry", 20, () => Cluster.TryDocker($"push -q {Image}"), push => push.ExitCode == 0);
+            // The engine then pulls it by digest, as other nodes do. The containerd store would forget it with its tag.
+            await Cluster.Docker($"rmi {Image}");
         }
         async Task<string> RunningAsync() =>
             (await Cluster.Docker("ps --filter name=tagged_app --format '{{.Label \"version\"}}'")).Lines[0];

@@ -12,7 +12,7 @@ public sealed class ServiceTests(Cluster cluster) : ClusterTest(cluster)
     public async Task Create_with_progress_waits_until_all_tasks_run()
     {
         var created = await Cluster.Docker("service create --no-resolve-image --stop-signal KILL --name web --replicas 6 box:1 sleep 1d");
-        Assert.Contains("verify: Service converged", created.Out, StringComparison.Ordinal);
+        Assert.Matches(@"verify: Service (\w+ )?converged", created.Out); // docker 28 names it
         Assert.Equal(6, (await Cluster.Containers("h1", "web")).Length + (await Cluster.Containers("h2", "web")).Length);
         Assert.Contains("overall progress: 6 out of 6 tasks", created.Out, StringComparison.Ordinal);
     }
@@ -77,7 +77,7 @@ public sealed class ServiceTests(Cluster cluster) : ClusterTest(cluster)
         await Cluster.WaitForReplicas("web", "4/4");
         var before = await AllContainers("web");
         var updated = await Cluster.Docker("service update --detach=false --no-resolve-image --env-add V=2 --update-monitor 1s web");
-        Assert.Contains("verify: Service converged", updated.Out, StringComparison.Ordinal);
+        Assert.Matches(@"verify: Service (\w+ )?converged", updated.Out); // docker 28 names it
         Assert.True(updated.Elapsed > TimeSpan.FromSeconds(3), $"two batches of two with 3 s between took only {updated.Elapsed.TotalSeconds:0.0} s");
         var after = await AllContainers("web");
         Assert.Equal(4, after.Length);
@@ -155,8 +155,8 @@ public sealed class ServiceTests(Cluster cluster) : ClusterTest(cluster)
         await Cluster.Docker($"{Create} --name web --replicas 0 box:1 sleep 1d");
         await Fails("service ps nosuch", "no such service: nosuch");
         await Fails("service inspect nosuch", "no such service: nosuch");
-        await Fails("service rm nosuch", "no such service: nosuch");
-        await Fails("node inspect nosuch", "No such node: nosuch");
+        await Fails("service rm nosuch", "no such service: nosuch", "service nosuch not found"); // docker 20.10 and 28
+        await Fails("node inspect nosuch", "No such node: nosuch", "node nosuch not found"); // docker 20.10 and 28
         await Fails($"{Create} --name web box:1", "name conflicts with an existing object");
         await Fails($"{Create} --name 'bad name' box:1", "name must be valid as a DNS name component");
         await Fails($"{Create} --name x --network nosuch box:1", "No such network: nosuch", "network nosuch not found"); // docker 20.10 and 28
