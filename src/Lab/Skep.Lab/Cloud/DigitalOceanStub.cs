@@ -92,7 +92,8 @@ public sealed class DigitalOceanStub : IAsyncDisposable
             {
                 _ = AnswerAsync(await _listener.GetContextAsync());
             }
-            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException or InvalidOperationException && !_listener.IsListening)
+            catch (Exception e) when (e is ObjectDisposedException
+                || (e is HttpListenerException or InvalidOperationException && !_listener.IsListening))
             {
                 return;
             }

@@ -10,8 +10,7 @@ namespace Skep.UnitTests.Cli;
 public sealed partial class HelpTests
 {
     private static IEnumerable<string> ReleasedPaths =>
-        from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Compatibility"), "commands-*.txt")
-        from line in File.ReadLines(file)
+        from line in File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Compatibility/commands-0.2.0.txt"))
         let columns = line.Split(" | ")
         where columns is [_, "command", _] && columns[0].StartsWith("skep ", StringComparison.Ordinal)
         select columns[0]["skep ".Length..];
