@@ -55,8 +55,10 @@ public sealed class KeepMembership(IReplica replica, Func<CancellationToken, Tas
     private async Task<TimeSpan> KeepAsync(ErrandRun run)
     {
         var managers = run.Store.Read(state => state.Managers.Values.ToList());
-        // The cluster is being made, or this manager is alone and none joins or leaves: there is nothing to do until the state changes.
-        if (managers.Count == 0 || (managers is [{ IsVoter: true }] && replica.Membership is { Voters.Count: 1, Learners.Count: 0 }))
+        // A manager that is alone has nothing to do until the state changes, unless another one joins or leaves. Nor does it
+        // follow a state that lacks it: that is still empty, or from before --force-new-cluster or a restore.
+        if (replica.Membership is { Voters: [var self], Learners.Count: 0 }
+            && (managers is [{ IsVoter: true }] || !managers.Exists(manager => manager.RaftId == self)))
             return Timeout.InfiniteTimeSpan;
         var status = await replica.StatusAsync(run.Ending);
         // Raft has stepped down, and the loop does not know it yet.

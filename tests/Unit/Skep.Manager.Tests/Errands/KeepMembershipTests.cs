@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Skep.Errands.Membership;
 using Skep.Log.Replication;
 using Skep.Leader;
+using Skep.Leader.Errands;
 using Skep.Raft;
 using Skep.State;
 using Skep.UnitTests.Log;
@@ -33,7 +34,7 @@ public sealed class KeepMembershipTests : IProposer, IProposalSequence, IReplica
 
     public bool NeedsReadBarrier => false;
 
-    public Membership Membership { get; } = new([1, 2], []);
+    public Membership Membership { get; private set; } = new([1, 2], []);
 
     /// <summary>Raft steps down before the loop ends: for a moment nobody knows anything about the other members.</summary>
     [Fact]
@@ -59,6 +60,26 @@ public sealed class KeepMembershipTests : IProposer, IProposalSequence, IReplica
         Assert.Empty(_log.Warnings);
         Assert.Empty(_log.Lines(Microsoft.Extensions.Logging.LogLevel.Error));
         Assert.DoesNotContain(_store.Read(state => state.Managers.Values.ToList()), manager => manager.Unreachable);
+    }
+
+    /// <summary>Each attempt would end the term, and with it the input that removes the lost managers.</summary>
+    [Fact]
+    public async Task A_forced_leader_does_not_pass_its_leadership_on_while_the_state_names_the_old_group()
+    {
+        Membership = new([1], []);
+        _asked = 3;
+        _store.Apply(new Batch
+        {
+            Format = ClusterState.Format,
+            Mutations =
+            {
+                new Mutation { PutManager = new() { Manager = new() { Id = "m1", RaftId = 7, Addr = "a:1" } } },
+                new Mutation { PutManager = new() { Manager = new() { Id = "m2", RaftId = 8, Addr = "b:1" } } },
+            },
+        });
+        var errand = new KeepMembership(this, _ => throw new InvalidOperationException("passed on"), _time, _log);
+        var run = new ErrandRun(errand.Name, _store, (_, _) => throw new NotSupportedException(), _ => { }, default);
+        Assert.Equal(Timeout.InfiniteTimeSpan, await errand.RunAsync(run));
     }
 
     public IProposalSequence BeginSequence() => this;
