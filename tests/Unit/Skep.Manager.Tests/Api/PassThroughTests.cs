@@ -150,12 +150,14 @@ public sealed class PassThroughTests
     [InlineData("Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\nContent-Length: 0\r\n\r\n")]
     public async Task No_request_hides_behind_another(string lengths)
     {
+        // As in skepd. The server may take the second request as a pipelined one, and then routes it as usual.
+        var routes = new Skep.Api.Routing.ApiRoutes().Own("swarm");
         var seen = new System.Collections.Concurrent.ConcurrentQueue<string>();
         var api = await ApiFixture.StartAsync(async (head, stream) =>
         {
             await FakeEngine.SendAsync(stream, "HTTP/1.1 404 None\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
             seen.Enqueue(head + await FakeEngine.ReadToEndAsync(stream));
-        });
+        }, routes: routes);
         await using (api)
         {
             using var raw = await api.ConnectAsync();

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Skep.Dispatch;
 using Skep.Dispatch.Assignments;
 using Skep.Dispatch.Sessions;
@@ -15,7 +14,7 @@ public sealed class SessionBalanceTests : IAsyncDisposable
 {
     private const int MaxMoves = 100;
 
-    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 11, 24, 0, 0, 0, TimeSpan.Zero));
+    private readonly ManyTimersClock _time = new(new DateTimeOffset(2026, 11, 24, 0, 0, 0, TimeSpan.Zero));
     private readonly DispatchOptions _options = new() { MaxMovesPerSecond = MaxMoves };
     private readonly InMemoryManager _leader;
     private readonly Dictionary<string, Serving> _managers = [];

@@ -20,6 +20,8 @@ public sealed class ApiFuzzTests
             var ids = (List<string>)["web", "data", "net", "overlay", "alpha", "ingress", "a", .. before.Keys.Take(30)];
             using var request = new ApiRequests(random, ids, id => VersionOf(host, id)).Next();
             var sent = request.Content is null ? "" : await request.Content.ReadAsStringAsync();
+            // Otherwise a refusal can close the connection while a large body is still being sent.
+            request.Headers.ExpectContinue = sent.Length > 50_000;
             var (code, answer) = await host.SendAsync(request).WaitAsync(Limit);
             var after = SpecsOf(host);
             var what = $"input {i}: {request.Method} {request.RequestUri} {(sent.Length > 3_000 ? sent[..3_000] + "…" : sent)}\nanswer {(int)code}: {answer}";
