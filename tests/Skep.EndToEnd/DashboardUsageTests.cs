@@ -11,8 +11,8 @@ public sealed partial class DashboardTests
     {
         var image = await Monitoring.LoadAgentAsync(Cluster.Hosts);
         await using var browser = await StartAsync();
-        // Half a processor, and 40 MB that stay in memory.
-        await Cluster.Docker($"{Create} --name busy --limit-cpu 0.5 --limit-memory 96M --mount type=tmpfs,dst=/data box:1 sh -c 'head -c 40000000 /dev/zero >/data/much; while :; do :; done'");
+        // A fifth of a CPU, and 40 MB that stay in memory.
+        await Cluster.Docker($"{Create} --name busy --limit-cpu 0.2 --limit-memory 96M --mount type=tmpfs,dst=/data box:1 sh -c 'head -c 40000000 /dev/zero >/data/much; while :; do :; done'");
         await Cluster.WaitForReplicas("busy", "1/1");
         using var dashboard = new Dashboard(Cluster);
         var page = await browser.OpenAsync(await dashboard.AddressAsync());
@@ -24,7 +24,7 @@ public sealed partial class DashboardTests
         try
         {
             await SkepTool.Run("-H", Cluster.Peer.Socket(Cluster.Hosts), "monitor", "up", "--image", image, "--docker-root", $"{Cluster.Hosts.Folder}/{{{{.Node.Hostname}}}}/data");
-            await SeesAsync(page, "MB of 96 MB", "of 0.5 CPUs");
+            await SeesAsync(page, "MB of 96 MB", "of 0.2 CPUs");
             var memory = double.Parse((await page.EvaluateAsync("document.querySelectorAll('.usage b')[1].textContent")).Trim('"').Split(' ')[0], CultureInfo.InvariantCulture);
             Assert.InRange(memory, 38, 60);
 

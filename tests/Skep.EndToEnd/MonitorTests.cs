@@ -17,7 +17,7 @@ public sealed class MonitorTests(Cluster cluster) : ClusterTest(cluster)
     {
         var image = await LoadImagesAsync();
         await LeaveImageToRegistryAsync(image);
-        await Cluster.Docker($"{Create} --name busy --replicas 2 --limit-cpu 0.25 --limit-memory 64M --placement-pref spread=node.hostname box:1 sh -c 'while :; do :; done'");
+        await Cluster.Docker($"{Create} --name busy --replicas 2 --limit-cpu 0.15 --limit-memory 64M --placement-pref spread=node.hostname box:1 sh -c 'while :; do :; done'");
         CommandResult down;
         try
         {

@@ -118,9 +118,16 @@ internal static class AgentsCommand
             Sites = [.. (arguments.GetValue(SiteAddresses)?.Split(',') ?? []).Select(ParseSite)],
             StatusesPerCall = arguments.GetValue(BatchStatuses) ? BatchedStatuses : 1,
             Seed = arguments.GetValue(Seed),
-            Simulation = new SimulationOptions { MinStartLatency = min, MaxStartLatency = max, FailRate = NumberOptions.Within("--fail-rate", arguments.GetValue(FailRate), 0, 1) },
+            Simulation = new SimulationOptions
+            {
+                MinStartLatency = min,
+                MaxStartLatency = max,
+                FailRate = NumberOptions.Within("--fail-rate", arguments.GetValue(FailRate), 0, 1),
+            },
             Trouble = ReadTrouble(arguments),
-            Duration = arguments.GetValue(Duration) is { } seconds ? TimeSpan.FromSeconds(NumberOptions.Within("--duration", seconds, 0, 1e9)) : null,
+            Duration = arguments.GetValue(Duration) is { } seconds
+                ? TimeSpan.FromSeconds(NumberOptions.Within("--duration", seconds, 0, 1e9))
+                : null,
             StatusInterval = TimeSpan.FromSeconds(NumberOptions.Within("--status-interval", arguments.GetValue(StatusInterval), 0, 1e6)),
             ReportPath = arguments.GetValue(Report),
         };

@@ -60,7 +60,10 @@ internal sealed class PlanOptions
         var sites = SitesSpec.Parse(spec ?? SiteMap.ExampleSpec);
         var (managers, placement) = ReadManagers(arguments.GetValue(Managers), sites);
         return new PlanQuestion(
-            new Demand(NumberOptions.Within("--nodes", arguments.GetValue(Nodes), 1, MostNodes), NumberOptions.Within("--tasks", arguments.GetValue(Tasks), 0, MostTasks), Capacity.Churn.Parse(arguments.GetValue(Churn)!)),
+            new Demand(
+                NumberOptions.Within("--nodes", arguments.GetValue(Nodes), 1, MostNodes),
+                NumberOptions.Within("--tasks", arguments.GetValue(Tasks), 0, MostTasks),
+                Capacity.Churn.Parse(arguments.GetValue(Churn)!)),
             sites, spec is not null, managers, placement,
             ReadSurvive(arguments.GetValue(Survive), spec is not null && sites.Count >= 3), arguments.GetValue(Survive) is not null,
             ReadDisk(arguments, costs), arguments.GetValue(Seed));

@@ -3,31 +3,23 @@ using System.Globalization;
 namespace Skep.EndToEnd.Lab;
 
 /// <summary>
-/// The hosts of one lab (the repository's lab/netlab): h1, h2, … with stock engines. Each test run takes a lab number of its own,
-/// so that runs beside each other do not meet (the first free one from SKEP_LAB, or 60, on); what a crashed run left under that number is removed first.
+/// The hosts of one lab (the repository's lab/netlab): h1, h2, … with stock engines.
+/// What a crashed run left under its number is removed first.
 /// </summary>
 public sealed class Hosts : IAsyncDisposable
 {
-    private static readonly int FirstNumber = int.TryParse(Environment.GetEnvironmentVariable("SKEP_LAB"), out var number) ? number : 60;
+    private readonly LabNumber _lab;
 
-    private static readonly int LastNumber = FirstNumber < 80 ? 79 : 99;
-
-    private readonly FileStream numberLock;
-
-    private Hosts(int number, FileStream numberLock)
-    {
-        Number = number;
-        this.numberLock = numberLock;
-    }
+    private Hosts(LabNumber lab) => _lab = lab;
 
     /// <summary>The lab's number, which is also the second part of its addresses.</summary>
-    public int Number { get; }
+    public int Number => _lab.Value;
 
     /// <summary>The lab's folder.</summary>
     public string Folder => $"/tmp/skep-lab{Number}";
 
     /// <summary>The top folder of the repository, found from where the tests run.</summary>
-    public static string Repository { get; } = FindRepository();
+    public static string Repository => SourceTree.Root;
 
     /// <summary>The host's address in the lab.</summary>
     public string Address(string host) => $"10.{Number}.0.{host.AsSpan(1)}";
@@ -38,23 +30,10 @@ public sealed class Hosts : IAsyncDisposable
     /// <summary>Takes a free lab number, clears it, and makes the hosts.</summary>
     public static async Task<Hosts> Up(int count)
     {
-        for (var number = FirstNumber; number <= LastNumber; number++)
-        {
-            FileStream held;
-            try
-            {
-                held = new FileStream($"/tmp/.skep-lab{number}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            }
-            catch (IOException)
-            {
-                continue; // another run has it
-            }
-            var hosts = new Hosts(number, held);
-            await hosts.Netlab(60, "down");
-            await hosts.Netlab(60, "up", count.ToString(CultureInfo.InvariantCulture));
-            return hosts;
-        }
-        throw new InvalidOperationException($"all lab numbers from {FirstNumber} to {LastNumber} are in use");
+        var hosts = new Hosts(LabNumber.Take());
+        await hosts.Netlab(60, "down");
+        await hosts.Netlab(60, "up", count.ToString(CultureInfo.InvariantCulture));
+        return hosts;
     }
 
     /// <summary>The engine that tests get unless they name one. See lab/netlab for the names.</summary>
@@ -115,7 +94,7 @@ public sealed class Hosts : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Netlab(60, "down");
-        await numberLock.DisposeAsync();
+        _lab.Dispose();
     }
 
     private async Task<CommandResult> Netlab(double seconds, params string[] arguments) => (await Run(seconds, arguments)).OrFail();
@@ -124,12 +103,5 @@ public sealed class Hosts : IAsyncDisposable
     {
         var environment = new Dictionary<string, string> { ["LAB"] = Number.ToString(CultureInfo.InvariantCulture), ["LAB_DIR"] = Folder };
         return Command.Run(Path.Combine(Repository, "lab/netlab"), arguments, TimeSpan.FromSeconds(seconds), environment: environment);
-    }
-
-    private static string FindRepository()
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-            if (File.Exists(Path.Combine(at.FullName, "Skep.slnx"))) return at.FullName;
-        throw new InvalidOperationException($"no Skep.slnx above {AppContext.BaseDirectory}");
     }
 }

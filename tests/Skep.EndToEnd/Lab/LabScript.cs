@@ -27,8 +27,8 @@ public static class LabScript
     private static async Task<CommandResult> RunInFreeLabAsync(string name, string program, string[] arguments, int minutes)
     {
         Machines.SkipUnlessPossible();
-        var (number, machinesLock, hostsLock) = ReserveLab();
-        var lab = new Dictionary<string, string> { ["LAB"] = $"{number}" };
+        using var number = LabNumber.Take();
+        var lab = new Dictionary<string, string> { ["LAB"] = $"{number.Value}" };
         try
         {
             await ClearAsync(lab);
@@ -42,8 +42,6 @@ public static class LabScript
         {
             // A script that is killed at its time limit cannot clean up.
             await ClearAsync(lab);
-            await machinesLock.DisposeAsync();
-            await hostsLock.DisposeAsync();
         }
     }
 
@@ -56,32 +54,6 @@ public static class LabScript
     {
         foreach (var tool in (string[])["machines", "netlab"])
             await Command.Run(PathOf(tool), ["down"], TimeSpan.FromMinutes(2), environment: lab);
-    }
-
-    /// <summary>Takes the locks of both <see cref="Machines"/> and <see cref="Hosts"/>, since a script may use either.</summary>
-    private static (int Number, FileStream MachinesLock, FileStream HostsLock) ReserveLab()
-    {
-        for (var number = 79; number >= 60; number--)
-        {
-            if (TryLock($"/tmp/.skep-machines{number}.lock") is not { } machinesLock)
-                continue;
-            if (TryLock($"/tmp/.skep-lab{number}.lock") is { } hostsLock)
-                return (number, machinesLock, hostsLock);
-            machinesLock.Dispose();
-        }
-        throw new InvalidOperationException("all lab numbers from 60 to 79 are in use");
-    }
-
-    private static FileStream? TryLock(string file)
-    {
-        try
-        {
-            return new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-        }
-        catch (IOException)
-        {
-            return null;
-        }
     }
 
     private static string PathOf(string script) => $"{Hosts.Repository}/lab/{script}";

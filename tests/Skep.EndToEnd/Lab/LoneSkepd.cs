@@ -58,6 +58,8 @@ public sealed class LoneSkepd : IAsyncDisposable
             "--metrics-addr", $"127.0.0.1:{MetricsPort}", .. more,
         ];
         var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true, RedirectStandardOutput = true };
+        // Reading the system's CAs would double the CPU time of a start, and these managers contact no public server.
+        start.Environment["SSL_CERT_FILE"] = start.Environment["SSL_CERT_DIR"] = "/dev/null";
         lock (_errors) _errors.Clear();
         _process = Process.Start(start)!;
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);

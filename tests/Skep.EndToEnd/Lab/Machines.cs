@@ -8,16 +8,16 @@ namespace Skep.EndToEnd.Lab;
 /// </summary>
 public sealed class Machines : IAsyncDisposable
 {
-    private readonly FileStream _numberLock;
+    private readonly LabNumber _lab;
 
-    private Machines(int number, FileStream numberLock)
+    private Machines(LabNumber lab)
     {
-        (Number, _numberLock) = (number, numberLock);
+        _lab = lab;
         Home = Directory.CreateTempSubdirectory("skep-operator").FullName;
     }
 
     /// <summary>The lab's number.</summary>
-    public int Number { get; }
+    public int Number => _lab.Value;
 
     /// <summary>The operator's home.</summary>
     public string Home { get; }
@@ -43,24 +43,11 @@ public sealed class Machines : IAsyncDisposable
     /// <summary>Starts m1, m2 and so on.</summary>
     public static async Task<Machines> Up(int count, bool hasEngines)
     {
-        for (var number = 60; number < 80; number++)
-        {
-            FileStream held;
-            try
-            {
-                held = new FileStream($"/tmp/.skep-machines{number}.lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            }
-            catch (IOException)
-            {
-                continue; // another run has it
-            }
-            var machines = new Machines(number, held);
-            (await machines.Lab("down")).OrFail();
-            (await machines.Lab(["up", $"{count}", .. hasEngines ? ["--engine"] : Array.Empty<string>()])).OrFail();
-            await machines.MakeHome();
-            return machines;
-        }
-        throw new InvalidOperationException("all numbers of labs are in use");
+        var machines = new Machines(LabNumber.Take());
+        (await machines.Lab("down")).OrFail();
+        (await machines.Lab(["up", $"{count}", .. hasEngines ? ["--engine"] : Array.Empty<string>()])).OrFail();
+        await machines.MakeHome();
+        return machines;
     }
 
     public Task<CommandResult> Lab(params string[] arguments) =>
@@ -80,7 +67,7 @@ public sealed class Machines : IAsyncDisposable
     {
         await Lab("down");
         Directory.Delete(Home, recursive: true);
-        await _numberLock.DisposeAsync();
+        _lab.Dispose();
     }
 
     private string[] AsOperator(string program, string line) =>
