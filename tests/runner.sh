@@ -47,9 +47,12 @@ compile() {
     scripts/compile "$@" || { broken "the tests do not compile"; finish; }
 }
 
+# FOLDER…: compiles these projects together with what ./package needs.
+compile_for_package() { compile "$@" src/Manager/Skep.Daemon src/Operator/Skep.Cli src/Lab/Skep.Lab packaging/ManPages; }
+
 # The end-to-end tests run the native programs, and install their packages.
 package() {
-    ./package quick || { broken "./package failed"; wait; finish; }
+    COMPILED=1 ./package quick || { broken "./package failed"; wait; finish; }
     rm -rf $reports/logs
 }
 
