@@ -128,8 +128,10 @@ public sealed partial class DashboardTests
             var left = troubles.Where(trouble => s_faults.All(fault => fault.Name != trouble.Name || fault.IsMended)).ToList();
             if (missing.Count == 0)
             {
-                foreach (var trouble in left.Where(trouble => !done.ContainsKey(trouble.Remedy)))
-                    done[trouble.Remedy] = DoAsync(trouble.Remedy);
+                // Between the creation of tiny2 and the move to it, the same advice names the next free network.
+                var remedies = left.Select(trouble => trouble.Remedy.Replace("tiny3", "tiny2", StringComparison.Ordinal));
+                foreach (var remedy in remedies.Where(remedy => !done.ContainsKey(remedy)))
+                    done[remedy] = DoAsync(remedy);
             }
             await Task.WhenAll(done.Values.Where(advice => advice.IsFaulted));
             return (Missing: string.Join(' ', missing.Keys), Left: string.Join("\n", left), Done: string.Join("\n", done.Keys));
