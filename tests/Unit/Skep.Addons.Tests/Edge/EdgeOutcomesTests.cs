@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using Skep.Edge;
+using Skep.Edge.Probes;
 using Skep.Routes;
 using Xunit;
 
@@ -29,8 +30,7 @@ public sealed class EdgeOutcomesTests(RunningEdge edge) : IClassFixture<RunningE
             client.Client.LingerState = new(true, 0);
             client.Client.Close();
         }
-        var counted = await Eventually.SeeAsync("the request", 30, () => Task.FromResult(edge.Metrics.Outcomes.Take()), seen => seen.Count > 0);
-        Assert.Equal(new(1, 0, unanswered), counted[0].Counts);
+        Assert.Equal(new(1, 0, unanswered), (await CountedAsync("the request")).Counts);
     }
 
     [Fact]
@@ -38,13 +38,14 @@ public sealed class EdgeOutcomesTests(RunningEdge edge) : IClassFixture<RunningE
     {
         await IssueAsync("first");
         await HandshakeAsync(succeeds: true);
+        // A request is counted after its response has been sent.
+        await CountedAsync("the request");
         await HandshakeAsync(succeeds: false);
-        Assert.Equal(0, edge.Metrics.Outcomes.Take().Sum(service => service.Counts.Failed));
+        Assert.Empty(edge.Metrics.Outcomes.Take());
 
         await IssueAsync("second");
         await HandshakeAsync(succeeds: false);
-        var counted = await Eventually.SeeAsync("the handshake", 30, () => Task.FromResult(edge.Metrics.Outcomes.Take()), seen => seen.Count > 0);
-        Assert.Equal(FailureTraits.FailedHandshake, counted[0].Traits?.Status);
+        Assert.Equal(FailureTraits.FailedHandshake, (await CountedAsync("the handshake")).Traits?.Status);
 
         Task IssueAsync(string issuer)
         {
@@ -53,6 +54,9 @@ public sealed class EdgeOutcomesTests(RunningEdge edge) : IClassFixture<RunningE
                 (await edge.Server.Checks.ReportAsync(edge.ProbeToken, "", "", CancellationToken.None))!, EdgeJson.Default.EdgeReport)!.Routes, seen => seen == issuer);
         }
     }
+
+    private async Task<ServiceRequests> CountedAsync(string what) =>
+        (await Eventually.SeeAsync(what, 30, () => Task.FromResult(edge.Metrics.Outcomes.Take()), seen => seen.Count > 0))[0];
 
     /// <summary>A client without the certificate's kind of key fails after the edge has chosen it, like one that rejects it.</summary>
     private async Task HandshakeAsync(bool succeeds)
