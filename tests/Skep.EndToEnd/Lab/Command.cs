@@ -20,7 +20,10 @@ public sealed record CommandResult(string CommandLine, int ExitCode, string Out,
 public static class Command
 {
     /// <summary>Runs a program to its end. After <paramref name="limit"/> it is killed, with its children, and the call throws <see cref="TimeoutException"/>.</summary>
-    public static async Task<CommandResult> Run(string program, IEnumerable<string> arguments, TimeSpan limit, string? input = null, IReadOnlyDictionary<string, string>? environment = null)
+    /// <param name="onLine">Gets each line of both outputs as it is printed.</param>
+    public static async Task<CommandResult> Run(
+        string program, IEnumerable<string> arguments, TimeSpan limit, string? input = null,
+        IReadOnlyDictionary<string, string>? environment = null, Action<string>? onLine = null)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var (name, value) in environment ?? new Dictionary<string, string>()) start.Environment[name] = value;
@@ -29,7 +32,7 @@ public static class Command
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"could not start {line}");
         StringBuilder output = new(), errors = new();
         // What a program leaves running in the background may hold the pipes open, so their end is not waited for for ever.
-        var reading = Task.WhenAll(Gather(process.StandardOutput, output), Gather(process.StandardError, errors));
+        var reading = Task.WhenAll(Gather(process.StandardOutput, output, onLine), Gather(process.StandardError, errors, onLine));
         using var deadline = new CancellationTokenSource(limit);
         try
         {
@@ -97,11 +100,18 @@ public static class Command
         return words;
     }
 
-    private static async Task Gather(StreamReader from, StringBuilder to)
+    private static async Task Gather(StreamReader from, StringBuilder to, Action<string>? onLine)
     {
         var buffer = new char[4096];
+        var unfinished = "";
         for (int n; (n = await from.ReadAsync(buffer)) > 0;)
+        {
             lock (to) to.Append(buffer, 0, n);
+            if (onLine is null) continue;
+            var lines = (unfinished + new string(buffer, 0, n)).Split('\n');
+            Array.ForEach(lines[..^1], onLine);
+            unfinished = lines[^1];
+        }
     }
 
     private static string Text(StringBuilder from)

@@ -32,10 +32,8 @@ public static class LabScript
         try
         {
             await ClearAsync(lab);
-            var run = await Command.Run(program, arguments, TimeSpan.FromMinutes(minutes), environment: lab);
+            var run = await Command.Run(program, arguments, TimeSpan.FromMinutes(minutes), environment: lab, onLine: Report);
             Assert.SkipWhen(run.ExitCode == MissingProgram, run.Err.Trim());
-            foreach (var line in PassedChecks(name, run))
-                Console.WriteLine($"    {line}");
             return run;
         }
         finally
@@ -43,12 +41,16 @@ public static class LabScript
             // A script that is killed at its time limit cannot clean up.
             await ClearAsync(lab);
         }
+
+        void Report(string line)
+        {
+            if (line.StartsWith($"{name}: ", StringComparison.Ordinal))
+                Console.WriteLine($"    {line}");
+        }
     }
 
-    private static void AssertPassed(string name, CommandResult run) => Assert.NotEmpty(PassedChecks(name, run.OrFail()));
-
-    private static IEnumerable<string> PassedChecks(string name, CommandResult run) =>
-        run.Lines.Where(line => line.StartsWith($"{name}: ok", StringComparison.Ordinal));
+    private static void AssertPassed(string name, CommandResult run) =>
+        Assert.Contains(run.OrFail().Lines, line => line.StartsWith($"{name}: ok", StringComparison.Ordinal));
 
     private static async Task ClearAsync(Dictionary<string, string> lab)
     {
