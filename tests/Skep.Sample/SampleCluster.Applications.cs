@@ -150,6 +150,13 @@ public sealed partial class SampleCluster
         return this;
     }
 
+    public SampleCluster Restarted(string service, DateTimeOffset at)
+    {
+        var id = _services.Single(row => row.Name == service).Id;
+        _tasks[id] = [.. _tasks[id].Select(task => task with { Since = at })];
+        return this;
+    }
+
     protected override Addresses ReadAddresses(string suffix) => new(
         _services.Where(service => Addresses.AreIn(service.Labels))
             .Select(service => new EdgeService(service.Id, service.Name, service.Labels, IsReachable: true, service.Running, service.Wanted) { Version = 1 }),

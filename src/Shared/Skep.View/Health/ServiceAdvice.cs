@@ -99,7 +99,11 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
         .Where(other => !other.IsJob && other.Stack != Docker.VolumeLabels.Stack && !other.Labels.ContainsKey("skep.scale.max"))
         .Take(2).ToList() is [var only] ? only : null;
 
-    /// <summary>Whether the failure was there as soon as its present tasks and settings were.</summary>
+    /// <summary>Whether the failure was there as soon as its present tasks and settings were, and a proxy to see it.</summary>
     private bool HasNeverWorked(ServiceRow updated) =>
-        since - facts.RunningTasks(updated).Select(task => task.Since).Append(updated.UpdatedAt).Max() < s_atOnce;
+        since - facts.RunningTasks(updated).Select(task => task.Since)
+            .Concat([updated.UpdatedAt, RunsSince(EdgeNames.Edge), RunsSince(EdgeNames.Control)]).Max() < s_atOnce;
+
+    private DateTimeOffset RunsSince(string name) => facts.Named(name + _application.Suffix) is { } part
+        ? facts.RunningTasks(part).Select(task => task.Since).DefaultIfEmpty().Min() : default;
 }

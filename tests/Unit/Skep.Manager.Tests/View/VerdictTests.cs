@@ -20,6 +20,9 @@ public sealed class VerdictTests
     {
         ["a wrong port"] = (cluster => Report(Updated(cluster, "shop_web"), new(1, [Refused("shop_web", 8000)]) { Requests = [s_errors] }),
             "shop", "connection refused on port 8000", "0.0.0.0:8000"),
+        ["a wrong port that a new proxy finds"] = (
+            cluster => Report(cluster.Restarted(EdgeNames.Edge, s_since), new(1, [Refused("shop_web", 8000)])),
+            "shop", "connection refused on port 8000", "0.0.0.0:8000"),
         ["a listener that has died"] = (cluster => Report(cluster, new(1, [Refused("shop_web", 8000)])),
             "shop", "connection refused on port 8000", "stopped listening: `docker service update --force shop_web`"),
         ["a closed published port"] = (
