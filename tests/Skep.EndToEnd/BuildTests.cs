@@ -70,7 +70,8 @@ public sealed class BuildTests(SecondCluster second) : SecondClusterTest(second)
         await StartRegistryAsync(ann);
         // This is the tag that release 0.2.0 gives it.
         var pushed = await ann.RunAsync("""
-            docker compose build >&2; id=$(docker image inspect shop-web -f '{{.Id}}' | cut -c8-19)
+            BUILDX_NO_DEFAULT_ATTESTATIONS=1 docker compose build >&2
+            id=$(docker image inspect shop-web -f '{{.Id}}' | cut -c8-19)
             docker tag shop-web shop/web:$id; skep image push shop/web:$id --json
             """);
 

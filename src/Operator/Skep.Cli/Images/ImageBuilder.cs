@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Skep.Cli.Deploy;
 using Skep.Client;
+using Skep.Images.Builds;
 
 namespace Skep.Cli.Images;
 
@@ -11,7 +12,7 @@ namespace Skep.Cli.Images;
 /// <param name="Bases">The images of the project that it is built from.</param>
 internal sealed record ImageBuild(string Key, IReadOnlyList<string> Platforms, string? Hash, IReadOnlyList<ImageBuild> Bases)
 {
-    /// <summary>When its newest base image that is in no registry was made. An older image of it is outdated.</summary>
+    /// <summary>When its newest base image that may be in no registry was made. An older image of it is outdated.</summary>
     public DateTimeOffset NotBefore { get; init; }
 
     public int Depth => Bases.Select(image => image.Depth + 1).DefaultIfEmpty().Max();
@@ -69,7 +70,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
 
         var isKnown = inputs.Services.All(IsBase) && bases.TrueForAll(image => image.Hash is not null)
             && !external.Exists(HasTriggers);
-        var byHand = external.Select(name => _localImages[name]).Where(image => image is { IsFromRegistry: false });
+        var byHand = external.Select(name => _localImages[name]).Where(image => image is { IsFromRegistry: not true });
         return new(key, platforms, isKnown ? inputs.Hash([.. platforms, .. bases.Select(image => image.Hash!)]) : null, bases)
         {
             NotBefore = byHand.Select(image => image!.Created).Concat(bases.Select(image => image.NotBefore)).DefaultIfEmpty().Max(),
@@ -123,10 +124,15 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     {
         foreach (var image in batch.SelectMany(build => builds.Inputs[build.Key].Images).Distinct())
         {
-            if (builds.BuilderOfImage(image) is not null || _localImages.GetValueOrDefault(image) is { IsFromRegistry: false })
+            var local = _localImages.GetValueOrDefault(image);
+            if (builds.BuilderOfImage(image) is not null || local is { IsFromRegistry: false })
                 continue;
             output.WriteLine($"pulling {image}");
-            await docker.PullAsync(image, batch[0].Platforms[0], cancellation);
+            if (await docker.TryPullAsync(image, batch[0].Platforms[0], cancellation) is not { } errors)
+                continue;
+            if (local is not { IsFromRegistry: null })
+                throw new CommandException($"cannot pull the base image {image}: {errors}");
+            output.WriteLine($"warning: building with the engine's own {image}, because it cannot be pulled: {errors}");
         }
     }
 

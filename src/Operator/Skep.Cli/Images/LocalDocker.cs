@@ -1,11 +1,11 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Images;
+using Skep.Images.Builds;
 using Skep.Planning;
 
 namespace Skep.Cli.Images;
@@ -14,10 +14,6 @@ namespace Skep.Cli.Images;
 /// <param name="Name">Its hostname.</param>
 /// <param name="Platform">Such as linux/amd64.</param>
 internal sealed record LocalEngine(string Name, string Platform);
-
-/// <summary>An image of that engine.</summary>
-/// <param name="HasTriggers">Whether it has ONBUILD instructions.</param>
-internal sealed record LocalImage(string Id, string Platform, DateTimeOffset Created, bool IsFromRegistry, bool HasTriggers);
 
 /// <summary>The engine that builds: the one that the user's docker command talks to, unless that is a manager's which the user may not use.</summary>
 /// <param name="address">Another engine than that of the docker command; empty for this machine's.</param>
@@ -47,21 +43,13 @@ internal sealed class LocalDocker(string? address)
     public async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
     {
         var (output, _) = await ReadAsync(["image", "inspect", "--", image], cancellation);
-        if (output is null || JsonNode.Parse(output) is not JsonArray { Count: > 0 } found || found[0] is not { } json)
-            return null;
-        return new(
-            $"{json["Id"]}",
-            $"{json["Os"]}/{json["Architecture"]}",
-            DateTimeOffset.TryParse($"{json["Created"]}", CultureInfo.InvariantCulture, out var created) ? created : default,
-            IsFromRegistry: json["RepoDigests"] is JsonArray { Count: > 0 },
-            HasTriggers: json["Config"]?["OnBuild"] is JsonArray { Count: > 0 });
+        return output is not null && JsonNode.Parse(output) is JsonArray and [{ } json, ..] ? LocalImage.Parse(json) : null;
     }
 
-    public async Task PullAsync(string image, string platform, CancellationToken cancellation)
-    {
-        if (await ReadAsync(["image", "pull", "--quiet", "--platform", platform, "--", image], cancellation) is (null, var errors))
-            throw new CommandException($"cannot pull the base image {image}: {errors}");
-    }
+    /// <returns>Why it has failed; null if it has not.</returns>
+    public async Task<string?> TryPullAsync(string image, string platform, CancellationToken cancellation) =>
+        await ReadAsync(["image", "pull", "--quiet", "--platform", platform, "--", image], cancellation) is (null, var errors)
+            ? errors : null;
 
     /// <summary>Runs a program with all its output on standard error.</summary>
     /// <param name="input">Its standard input; null for that of skep.</param>

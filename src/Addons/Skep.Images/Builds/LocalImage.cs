@@ -1,0 +1,28 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace Skep.Images.Builds;
+
+/// <summary>An image of the engine that builds.</summary>
+/// <param name="IsFromRegistry">Null if the engine does not say.</param>
+/// <param name="HasTriggers">Whether it has ONBUILD instructions.</param>
+public sealed record LocalImage(string Id, string Platform, DateTimeOffset Created, bool? IsFromRegistry, bool HasTriggers)
+{
+    /// <param name="json">One image of <c>docker image inspect</c>.</param>
+    public static LocalImage Parse(JsonNode json) => new(
+        $"{json["Id"]}",
+        $"{json["Os"]}/{json["Architecture"]}",
+        DateTimeOffset.TryParse($"{json["Created"]}", CultureInfo.InvariantCulture, out var created) ? created : default,
+        WasInRegistry(json),
+        HasTriggers: json["Config"]?["OnBuild"] is JsonArray { Count: > 0 });
+
+    private static bool? WasInRegistry(JsonNode json)
+    {
+        if (json["Identity"] is { } identity)
+            return identity["Pull"] is JsonArray { Count: > 0 };
+        // The classic image store gets a digest from a registry. The containerd store lists each image's own ID as one.
+        return json["RepoDigests"] is not JsonArray { Count: > 0 } digests ? false
+            : $"{digests[0]}".EndsWith($"@{json["Id"]}", StringComparison.Ordinal) ? null
+            : true;
+    }
+}

@@ -1,0 +1,17 @@
+using System.Text.Json.Nodes;
+using Skep.Images.Builds;
+using Xunit;
+
+namespace Skep.UnitTests.Images;
+
+public sealed class LocalImageTests
+{
+    [Theory]
+    [InlineData(""" "RepoDigests": [] """, false)]
+    [InlineData(""" "RepoDigests": ["base@sha256:bb"] """, true)]
+    [InlineData(""" "RepoDigests": ["base@sha256:aa"] """, null)]
+    [InlineData(""" "RepoDigests": ["base@sha256:aa"], "Identity": { "Build": [{ "Ref": "x" }] } """, false)]
+    [InlineData(""" "RepoDigests": ["base@sha256:aa"], "Identity": { "Pull": [{ "Repository": "base" }] } """, true)]
+    public void Only_a_digest_that_is_not_the_ID_or_a_recorded_pull_shows_a_registry(string fields, bool? expected) =>
+        Assert.Equal(expected, LocalImage.Parse(JsonNode.Parse($$"""{ "Id": "sha256:aa", {{fields}} }""")!).IsFromRegistry);
+}
