@@ -3,7 +3,7 @@ namespace Skep.Tests;
 /// <summary>The parts of <c>./test long</c>, which reads this list. Split a part that takes 30 minutes.</summary>
 internal enum Part
 {
-    Applications, // WordPress, and an application's whole life
+    Applications, // an application's whole life, on both kinds of managers
     Automation, // GitOps, autoscaling, rebalancing and affinity
     Compose, // Compose's keys, mounted folders and real programs
     Deployments, // builds, guards and the commands of a project
@@ -27,4 +27,5 @@ internal enum Part
     Upkeep, // log rotation, image removal and skep uninstall
     Volumes, // backups, restores and moves
     Wireguard, // the mesh and the firewall
+    Wordpress, // WordPress and a Galera cluster under load
 }

@@ -109,10 +109,15 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
         await RefusesAsync(_folder, Project("other:/data"), "--abandon-volume mounts_data");
         await RefusesAsync(_folder, Project("data:/data", "{ driver_opts: { type: tmpfs, device: tmpfs } }"), "would ignore its new driver options");
         var subpath = Project("{ type: volume, source: data, target: /data, volume: { subpath: pg } }");
-        if (Cluster.Peer is SkepdPeer)
-            await RefusesAsync(_folder, subpath, "ignores subpath");
-        else
+        if (Cluster.Peer is not SkepdPeer && Hosts.DefaultEngine == "system")
+        {
             Assert.Contains("subpath: the manager ignores this setting", (await _folder.DeployAsync(subpath)).Out, StringComparison.Ordinal);
+            return;
+        }
+        await Cluster.Hosts.StartEngine("h3", "20");
+        await Cluster.Join("h3");
+        await RefusesAsync(_folder, subpath, "ignores subpath");
+        await Cluster.MakeAnew();
     }
 
     [Fact]
@@ -218,11 +223,12 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
         Assert.Equal(before, await VersionsAsync());
     }
 
-    /// <summary>The specs of all services, and the versions of all configs, which hold the records.</summary>
+    /// <summary>The specs of all services, and the versions of all configs, which hold the records. The proxy writes its probes at any time.</summary>
     private async Task<string[]> VersionsAsync() =>
     [
         .. (await EngineHttp.ListAsync(Admin, "/services")).Select(service => service!["Spec"]!.ToJsonString()).Order(),
-        .. (await EngineHttp.ListAsync(Admin, "/configs")).Select(config => $"{config!["Spec"]!["Name"]} {config["Version"]!["Index"]}").Order(),
+        .. (await EngineHttp.ListAsync(Admin, "/configs")).Where(config => (string?)config!["Spec"]!["Name"] != "skep-edge_probes")
+            .Select(config => $"{config!["Spec"]!["Name"]} {config["Version"]!["Index"]}").Order(),
     ];
 
     private async Task<string[]> NodesAsync(string service) =>

@@ -15,7 +15,8 @@ public sealed class EdgeProgramsTests : IAsyncDisposable
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
 
-    private readonly Cluster _cluster = new();
+    /// <summary>With the containerd image store, they do not accept any certificate of its token service.</summary>
+    private readonly Cluster _cluster = new() { EngineVersion = Hosts.DefaultEngine == "newest" ? "28" : null };
 
     private string Socket => _cluster.Peer.Socket(_cluster.Hosts);
 

@@ -6,7 +6,7 @@ namespace Skep.EndToEnd;
 
 /// <summary>A real application, examples/wordpress, through what happens to applications: load, updates, a broken version, lost servers.</summary>
 [Trait("Category", "slow")]
-[Long(Part.Applications)]
+[Long(Part.Wordpress)]
 public sealed class WordPressTests
 {
     private static readonly string[] Names = ["h1", "h2", "h3"];
