@@ -104,19 +104,20 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
               sidecar: { {{Box}}, volumes: ["data:/data:ro"], deploy: { {{Quick}} } }
             volumes: { data: {{options}}, other: {} }
             """;
+        // The volume must be on an engine that ignores subpath.
+        await Cluster.Hosts.StartEngine("h3", "20");
+        await Cluster.Join("h3");
+        foreach (var newer in (string[])["h1", "h2"])
+            await Cluster.Docker($"node update --availability drain {newer}");
         (await _folder.DeployAsync(Project("data:/data"))).OrFail();
 
         await RefusesAsync(_folder, Project("other:/data"), "--abandon-volume mounts_data");
         await RefusesAsync(_folder, Project("data:/data", "{ driver_opts: { type: tmpfs, device: tmpfs } }"), "would ignore its new driver options");
         var subpath = Project("{ type: volume, source: data, target: /data, volume: { subpath: pg } }");
         if (Cluster.Peer is not SkepdPeer && Hosts.DefaultEngine == "system")
-        {
             Assert.Contains("subpath: the manager ignores this setting", (await _folder.DeployAsync(subpath)).Out, StringComparison.Ordinal);
-            return;
-        }
-        await Cluster.Hosts.StartEngine("h3", "20");
-        await Cluster.Join("h3");
-        await RefusesAsync(_folder, subpath, "ignores subpath");
+        else
+            await RefusesAsync(_folder, subpath, "ignores subpath");
         await Cluster.MakeAnew();
     }
 
