@@ -224,7 +224,8 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
         Assert.Equal(before, await VersionsAsync());
     }
 
-    /// <summary>The specs of all services, and the versions of all configs, which hold the records. The proxy writes its probes at any time.</summary>
+    /// <summary>The specs of all services, and the versions of all configs, which hold the records.</summary>
+    /// <remarks>The proxy writes its probes at any time.</remarks>
     private async Task<string[]> VersionsAsync() =>
     [
         .. (await EngineHttp.ListAsync(Admin, "/services")).Select(service => service!["Spec"]!.ToJsonString()).Order(),

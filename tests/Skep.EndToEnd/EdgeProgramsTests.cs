@@ -15,8 +15,7 @@ public sealed class EdgeProgramsTests : IAsyncDisposable
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>With the containerd image store, they do not accept any certificate of its token service.</summary>
-    private readonly Cluster _cluster = new() { EngineVersion = Hosts.DefaultEngine == "newest" ? "28" : null };
+    private Cluster _cluster = new();
 
     private string Socket => _cluster.Peer.Socket(_cluster.Hosts);
 
@@ -26,6 +25,8 @@ public sealed class EdgeProgramsTests : IAsyncDisposable
     public async Task Gitea_works_with_git_docker_and_a_browser()
     {
         Assert.SkipWhen(_cluster.Unavailable is not null || Chromium.Path is null, _cluster.Unavailable ?? "there is no Chromium");
+        // With the containerd image store, the engine verifies the certificate of the registry's token service.
+        _cluster = new() { EngineVersion = Hosts.DefaultEngine == "newest" ? "28" : null };
         await _cluster.NeedAsync();
         var (image, address) = (await Monitoring.LoadAgentAsync(_cluster.Hosts, "h1", "h2"), _cluster.Hosts.Address("h2"));
         (await Command.Run(SkepTool.Program,
