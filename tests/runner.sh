@@ -6,6 +6,8 @@ reports=artifacts/tests
 # shellcheck disable=SC2034 # the suites use it
 end_to_end=tests/Skep.EndToEnd
 mkdir -p $reports
+# A test calls most methods too few times to repay their optimization. The number is hexadecimal.
+export DOTNET_TC_CallCountThreshold=1000
 
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; }
 is_strict() { [ "${SKEP_STRICT:-}" = 1 ]; }
@@ -31,8 +33,10 @@ prepare_engines() {
     local client
     prepare "real engines" scripts/install-engine || { export SKEP_NO_ENGINES=$reason; return; }
     prepare "test programs" scripts/fetch-test-programs
+    # Engines, runc and the docker command use less CPU when they collect garbage less often.
+    export GOGC=400
     # The newest engine refuses the docker command of Debian 12, which skep would find in PATH.
-    if client=$(lab/newer-engine client 2>/dev/null); then
+    if client=$(lab/newer-engine 28 >/dev/null 2>&1 && lab/newer-engine client); then
         PATH=$client:$PATH
     else
         echo "test: the newest engine is not available here, so the tests use this machine's"

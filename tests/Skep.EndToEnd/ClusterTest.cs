@@ -35,7 +35,6 @@ public abstract class ClusterTest(Cluster cluster) : IAsyncLifetime
         if (Cluster.Unavailable is not null || Cluster.Failure is not null) return;
         if (TestContext.Current.TestState?.Result == TestResult.Failed)
         {
-            await Cluster.Tell();
             await Cluster.MakeAnew();
             return;
         }

@@ -29,6 +29,7 @@ public sealed class TakeoverTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (_hosts is null) return;
+        await Cluster.PrintTasksIfFailed(Skepd);
         Cluster.KeepLogs(_hosts);
         await _hosts.DisposeAsync();
     }

@@ -40,6 +40,8 @@ public sealed class Cluster : IAsyncLifetime
     /// <summary>Further options of docker swarm init.</summary>
     public string InitOptions { get; set; } = "";
 
+    private static bool HasTestFailed => TestContext.Current.TestState?.Result == TestResult.Failed;
+
     /// <summary>The first test that needs it waits for it, so a run of a few others does not.</summary>
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -65,6 +67,7 @@ public sealed class Cluster : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (hosts is null) return;
+        await PrintTasksIfFailed(Peer.Socket(hosts));
         KeepLogs(hosts);
         await hosts.DisposeAsync();
         hosts = null;
@@ -170,11 +173,12 @@ public sealed class Cluster : IAsyncLifetime
     }
 
     /// <summary>Prints what the cluster is like after a failed test. The services are gone when somebody reads of the failure.</summary>
-    public async Task Tell()
+    public static async Task PrintTasksIfFailed(string manager)
     {
-        Console.WriteLine((await TryDocker("node ls")).Out);
-        if ((await TryDocker("service ls -q")).Lines is { Length: > 0 } services)
-            Console.WriteLine((await TryDocker($"service ps --no-trunc {string.Join(' ', services)}")).Out);
+        if (!HasTestFailed)
+            return;
+        const string Script = """timeout 20 "$@" node ls && timeout 20 "$@" service ls -q | timeout 20 xargs -r "$@" service ps --no-trunc""";
+        Console.WriteLine((await Command.Run("sh", ["-c", Script, "sh", DockerCli, "-H", manager], CommandLimit)).Out);
     }
 
     /// <summary>Writes a figure to artifacts/tests/measurements.jsonl and to the test's output.</summary>
@@ -203,7 +207,8 @@ public sealed class Cluster : IAsyncLifetime
 
     /// <summary>
     /// Keeps the daemons' logs for whoever looks into a failure. Lab numbers are reused, so each lab gets a folder
-    /// named by the time of its end, its number, and its test class if only one used it.
+    /// named by the time of its end, its number, and its test class if only one used it. After a failure, the
+    /// last warnings are also printed, since CI may keep nothing but its output.
     /// </summary>
     public static void KeepLogs(Hosts hosts)
     {
@@ -211,6 +216,14 @@ public sealed class Cluster : IAsyncLifetime
         var name = $"{time}-lab{hosts.Number}-{TestContext.Current.TestClass?.TestClassSimpleName ?? "shared"}";
         var folder = Directory.CreateDirectory(Path.Combine(Hosts.Repository, "artifacts/tests/logs", name));
         foreach (var log in Directory.EnumerateFiles(hosts.Folder, "*d.log", SearchOption.AllDirectories).Where(f => Path.GetFileName(f) is "dockerd.log" or "skepd.log"))
-            File.Copy(log, Path.Combine(folder.FullName, $"{Path.GetFileName(Path.GetDirectoryName(log))}-{Path.GetFileName(log)}"), overwrite: true);
+        {
+            var copy = $"{Path.GetFileName(Path.GetDirectoryName(log))}-{Path.GetFileName(log)}";
+            File.Copy(log, Path.Combine(folder.FullName, copy), overwrite: true);
+            if (HasTestFailed)
+                Console.Write(string.Concat(File.ReadLines(log).Where(IsWarning).TakeLast(6).Select(line => $"    {copy}: {line}\n")));
+        }
+
+        static bool IsWarning(string line) =>
+            line.Contains(" WRN ") || line.Contains(" ERR ") || line.Contains("fatal task error") || line.Contains("session failed");
     }
 }

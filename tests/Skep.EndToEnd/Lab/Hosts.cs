@@ -42,8 +42,8 @@ public sealed class Hosts : IAsyncDisposable
     /// <summary>The docker command of the distribution: 20.10 on Debian 12.</summary>
     public static string SystemDockerCli => File.Exists("/usr/bin/docker") ? "/usr/bin/docker" : "docker";
 
-    /// <summary>The docker command that belongs to engine 28. scripts/fetch-test-programs fetches it.</summary>
-    public static string NewerDockerCli => Path.Combine(Repository, ".skep/engine-28/client/docker");
+    /// <summary>The newest docker command. scripts/fetch-test-programs fetches it.</summary>
+    public static string NewerDockerCli => Path.Combine(Repository, ".skep/client/docker");
 
     /// <summary>Starts a stock engine on a host and loads the image box:1 into it.</summary>
     /// <param name="host">Which host.</param>
