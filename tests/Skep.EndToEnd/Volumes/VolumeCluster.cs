@@ -66,8 +66,12 @@ public sealed class VolumeCluster : IAsyncDisposable
         {
             await Eventually.SeeAsync($"{host} to have no volumes", 120, async () =>
             {
-                await DockerOnAsync(Hosts.EngineSocket(host), "system prune --force --volumes");
-                return await DockerOnAsync(Hosts.EngineSocket(host), "volume ls -q");
+                var engine = Hosts.EngineSocket(host);
+                await DockerOnAsync(engine, "system prune --force");
+                var left = await DockerOnAsync(engine, "volume ls -q");
+                // Newer engines prune no named volumes. This fails for one whose container is still stopping.
+                await Command.Run(Cluster.DockerCli, ["-H", engine, "volume", "rm", .. left.Split('\n')], CommandTimeout);
+                return left;
             }, volumes => volumes.Length == 0);
         }
         await CreateSwarmAsync();
