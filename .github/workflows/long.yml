@@ -23,7 +23,8 @@ jobs:
       - id: list
         shell: bash
         run: |
-          names=$(./test long --list | jq -Rnc '[inputs | split(" ")[0]]')
+          parts=$(./test long --list)
+          names=$(jq -Rnc '[inputs | split(" ")[0]]' <<<"$parts")
           echo "names=$names" >>"$GITHUB_OUTPUT"
 
   long:
