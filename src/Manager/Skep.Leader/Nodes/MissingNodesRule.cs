@@ -16,6 +16,12 @@ public sealed class MissingNodesRule : IRule
 {
     private const string LeadershipMessage = $"{SilentNodes.MessagePrefix} due to leadership change in cluster";
 
+    /// <summary>
+    /// A node that has never registered here may come from stock managers, and try their addresses. How many it knows is
+    /// not recorded. After an adoption it is at least one, that of skepd's temporary Raft member.
+    /// </summary>
+    private const int FormerManagers = 3;
+
     private readonly WorkSet<string> _nodes = new();
     private readonly Dictionary<string, DateTimeOffset> _deadlines = [];
     private readonly PriorityQueue<string, DateTimeOffset> _timers = new();
@@ -128,11 +134,13 @@ public sealed class MissingNodesRule : IRule
     private void Await(Turn turn, string nodeId)
     {
         // A new node that has never registered is not missed. A new leader cannot recognize such nodes, so it waits for them too.
-        if (!_termBegins && !turn.State.Sessions.ContainsKey(nodeId))
+        var hasRegistered = turn.State.Sessions.ContainsKey(nodeId);
+        if (!_termBegins && !hasRegistered)
             return;
         if (_membersGone == 0 && _deadlines.ContainsKey(nodeId))
             return;
-        var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil)).Append(turn.Now + Heartbeats.TimeToReturn(turn.State, _membersGone)).Max();
+        var timeToReturn = Heartbeats.TimeToReturn(turn.State, hasRegistered ? _membersGone : Math.Max(_membersGone, FormerManagers));
+        var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil)).Append(turn.Now + timeToReturn).Max();
         _isForced |= _membersGone > 0 || turn.State.Managers.Values.Any(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil) > turn.Now);
         _someLeft = true;
         _deadlines[nodeId] = deadline;

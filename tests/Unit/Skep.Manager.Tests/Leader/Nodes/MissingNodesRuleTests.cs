@@ -191,6 +191,19 @@ public sealed class MissingNodesRuleTests
     }
 
     [Fact]
+    public void A_node_that_comes_from_stock_managers_has_two_minutes_to_find_this_one()
+    {
+        var adopted = _harness.State.Nodes["here"].Clone();
+        adopted.Id = "adopted";
+        _harness.Emit(new Mutation { PutNode = new PutNode { Node = adopted } });
+        _harness.BeginTerm(_harness.Run);
+        _harness.Advance(TimeSpan.FromSeconds(119));
+        Assert.Equal(NodeState.Unknown, StateOf("adopted"));
+        _harness.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal(NodeState.Down, StateOf("adopted"));
+    }
+
+    [Fact]
     public void Nodes_that_are_down_stay_down_over_a_change_of_leader_and_count_their_day_on()
     {
         _harness.LoseNode("there");
