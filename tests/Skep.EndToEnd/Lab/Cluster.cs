@@ -177,7 +177,10 @@ public sealed class Cluster : IAsyncLifetime
     {
         if (!HasTestFailed)
             return;
-        const string Script = """timeout 20 "$@" node ls && timeout 20 "$@" service ls -q | timeout 20 xargs -r "$@" service ps --no-trunc""";
+        const string Script = """
+            timeout 20 "$@" node ls &&
+                timeout 20 "$@" service ls -q | timeout 20 xargs -r "$@" service ps --no-trunc
+            """;
         Console.WriteLine((await Command.Run("sh", ["-c", Script, "sh", DockerCli, "-H", manager], CommandLimit)).Out);
     }
 

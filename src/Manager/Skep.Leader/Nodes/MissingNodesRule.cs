@@ -140,7 +140,8 @@ public sealed class MissingNodesRule : IRule
         if (_membersGone == 0 && _deadlines.ContainsKey(nodeId))
             return;
         var timeToReturn = Heartbeats.TimeToReturn(turn.State, hasRegistered ? _membersGone : Math.Max(_membersGone, FormerManagers));
-        var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil)).Append(turn.Now + timeToReturn).Max();
+        var deadline = turn.State.Managers.Values.Select(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil))
+            .Append(turn.Now + timeToReturn).Max();
         _isForced |= _membersGone > 0 || turn.State.Managers.Values.Any(manager => SwarmTime.FromLog(manager.AwaitsNodesUntil) > turn.Now);
         _someLeft = true;
         _deadlines[nodeId] = deadline;
