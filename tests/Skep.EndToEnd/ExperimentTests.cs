@@ -74,6 +74,20 @@ public sealed class ExperimentTests
         Assert.Equal((3, 100, 1000), (figures["managers"]!.GetValue<int>(), figures["nodes"]!.GetValue<int>(), figures["tasks_running"]!.GetValue<int>()));
     }
 
+    [Fact]
+    public async Task The_configuration_of_the_hosts_own_manager_is_not_read()
+    {
+        SkipUnlessPossible();
+        const string Script = """
+            etc=$(mktemp -d) && trap 'rm -r "$etc"' EXIT && mkdir "$etc/skep" &&
+                echo '{"hosts": ["unix:///nowhere/skep.sock"]}' >"$etc/skep/skepd.json" &&
+                mount -t overlay -o "lowerdir=$etc:/etc" none /etc && "$@"
+            """;
+        string[] experiment = [SkepTool.Program, "lab", "swarm2k", "--nodes", "2", "--tasks", "2", "--json"];
+        var result = await Command.Run("unshare", ["--mount", "sh", "-c", Script, "sh", .. experiment], Limit);
+        Assert.True(JsonNode.Parse(result.OrFail().Out)!["reached"]!.GetValue<bool>());
+    }
+
     private static async Task<JsonNode> RunAsync(string experiment, params string[] options)
     {
         SkipUnlessPossible();

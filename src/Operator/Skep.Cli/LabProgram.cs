@@ -34,8 +34,8 @@ internal static class LabProgram
         var path = Path.Combine(AppContext.BaseDirectory, FileName);
         if (!File.Exists(path))
         {
-            return new($"{path} is missing. It comes with the package skep, but not with the system image. "
-                + "In a checkout, run: ./build quick");
+            return new($"{path} is missing. The package skep and the release archive have it beside skep; "
+                + "the system image does not. Copy it there, or in a checkout run: ./build quick");
         }
         Libc.Exec(path, [path, .. arguments, null]);
         return new($"cannot start {path}: {Marshal.GetLastPInvokeErrorMessage()}");

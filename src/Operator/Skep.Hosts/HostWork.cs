@@ -232,7 +232,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         var host = upgrade.Host.Target;
         await ChangeRoleAsync(new HostChange.ChangeRole(upgrade.Host with { Role = HostRole.Worker }, upgrade.Node), managers, cancellation);
         await ssh.RunAsync(host, "systemctl stop skepd", cancellation: cancellation);
-        using (var between = Process.Start(new ProcessStartInfo("sh", ["-c", command]) { Environment = { ["SKEP_HOST"] = host.ToString() } })!)
+        using (var between = ChildProcess.Start(new ProcessStartInfo("sh", ["-c", command]) { Environment = { ["SKEP_HOST"] = host.ToString() } }))
         {
             await between.WaitForExitAsync(cancellation);
             if (between.ExitCode != 0)

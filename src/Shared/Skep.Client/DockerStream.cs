@@ -15,7 +15,7 @@ public static class DockerStream
         var start = new ProcessStartInfo("docker", [.. endpoint.Context is null ? new[] { "-H", endpoint.Address } : [], .. arguments]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         try
         {
-            return new ProcessStream(Process.Start(start)!, failure => new CommandException($"docker {arguments[0]} failed: {failure.Errors.Split("Run 'docker ")[0].Trim()}"));
+            return new ProcessStream(ChildProcess.Start(start), failure => new CommandException($"docker {arguments[0]} failed: {failure.Errors.Split("Run 'docker ")[0].Trim()}"));
         }
         catch (Win32Exception)
         {

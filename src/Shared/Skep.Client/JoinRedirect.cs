@@ -54,7 +54,7 @@ public sealed class JoinRedirect : IAsyncDisposable
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         try
         {
-            return StartAsync(new ProcessStream(Process.Start(start)!, failure => new CommandException(failure.Errors.Trim())));
+            return StartAsync(new ProcessStream(ChildProcess.Start(start), failure => new CommandException(failure.Errors.Trim())));
         }
         catch (Win32Exception e)
         {

@@ -72,18 +72,21 @@ public sealed record RegistryCredentials(string Registry, string Username, strin
         }
     }
 
-    private static async Task<RegistryCredentials?> AskAsync(string helper, string registry, string address, CancellationToken cancellation)
+    private static Process StartHelper(string name)
     {
-        using var process = new Process { StartInfo = new($"docker-credential-{helper}", ["get"]) { RedirectStandardInput = true, RedirectStandardOutput = true } };
         try
         {
-            process.Start();
+            return ChildProcess.Start(new(name, ["get"]) { RedirectStandardInput = true, RedirectStandardOutput = true });
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            throw new CredentialHelperException(
-                $"Docker's credential helper docker-credential-{helper} is not installed on this machine");
+            throw new CredentialHelperException($"Docker's credential helper {name} is not installed on this machine");
         }
+    }
+
+    private static async Task<RegistryCredentials?> AskAsync(string helper, string registry, string address, CancellationToken cancellation)
+    {
+        using var process = StartHelper($"docker-credential-{helper}");
         try
         {
             await process.StandardInput.WriteAsync(address.AsMemory(), cancellation);

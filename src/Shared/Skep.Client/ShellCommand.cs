@@ -50,7 +50,7 @@ public static class ShellCommand
     {
         try
         {
-            return Process.Start(start)!;
+            return ChildProcess.Start(start);
         }
         catch (Win32Exception)
         {

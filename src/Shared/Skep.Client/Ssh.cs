@@ -98,7 +98,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         // One by one, since each writes the whole file.
         foreach (var machine in machines)
         {
-            using var forget = Process.Start(new ProcessStartInfo("ssh-keygen", ["-R", machine.KnownHost]) { RedirectStandardError = true, RedirectStandardOutput = true });
+            using var forget = ChildProcess.Start(new ProcessStartInfo("ssh-keygen", ["-R", machine.KnownHost]) { RedirectStandardError = true, RedirectStandardOutput = true });
             if (forget is not null)
                 await forget.WaitForExitAsync(cancellation);
         }
@@ -109,7 +109,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         // Each shared connection is a process that would wait for further commands.
         Parallel.ForEach(_connections.EnumerateFiles(), connection =>
         {
-            using var end = Process.Start(new ProcessStartInfo("ssh", ["-O", "exit", "-o", $"ControlPath={connection.FullName}", "none"]) { RedirectStandardError = true, RedirectStandardOutput = true })!;
+            using var end = ChildProcess.Start(new ProcessStartInfo("ssh", ["-O", "exit", "-o", $"ControlPath={connection.FullName}", "none"]) { RedirectStandardError = true, RedirectStandardOutput = true });
             if (!end.WaitForExit(EndLimit))
                 end.Kill();
         });
@@ -135,7 +135,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
             arguments.AddRange(["-p", $"{port}"]);
         try
         {
-            return Process.Start(new ProcessStartInfo("ssh", [.. arguments, "--", target.Host, .. command is null ? [] : new[] { command }]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!;
+            return ChildProcess.Start(new ProcessStartInfo("ssh", [.. arguments, "--", target.Host, .. command is null ? [] : new[] { command }]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true });
         }
         catch (Win32Exception)
         {

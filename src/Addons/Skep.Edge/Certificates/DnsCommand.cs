@@ -34,7 +34,7 @@ internal sealed class DnsCommand(string command, TimeSpan wait, Action<string> s
     private async Task RunAsync(string what, Proof proof, CancellationToken cancellation)
     {
         var value = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(proof.Text)));
-        using var process = Process.Start(new ProcessStartInfo("sh", ["-c", $"{command} \"$@\"", "skep", what, $"_acme-challenge.{proof.Host}.", value]))!;
+        using var process = ChildProcess.Start(new ProcessStartInfo("sh", ["-c", $"{command} \"$@\"", "skep", what, $"_acme-challenge.{proof.Host}.", value]));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Patience);
         try

@@ -105,7 +105,7 @@ internal sealed class Restic(string settings, WorkerFolders folders)
             start.Environment[name] = value;
         try
         {
-            return Process.Start(start)!;
+            return ChildProcess.Start(start);
         }
         catch (Win32Exception)
         {

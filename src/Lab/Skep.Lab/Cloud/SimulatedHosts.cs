@@ -25,7 +25,7 @@ internal sealed class SimulatedHosts : ICloudHost, IAsyncDisposable
     public SimulatedHosts(string network, string folder, bool areBare, int seed)
     {
         (Network, _folder, _areBare) = (network, folder, areBare);
-        _program = SystemCommand.Find("skepd", AppContext.BaseDirectory) ?? throw new CommandException($"skepd is neither in {AppContext.BaseDirectory} nor in PATH; ./build puts both programs in artifacts/bin");
+        _program = LabSkepd.Find();
         _parts = new EngineParts(seed);
         _skepdVersion = new Lazy<Task<string>>(async () => (await SystemCommand.RunAsync(_program, "--version")).Split(' ', StringSplitOptions.RemoveEmptyEntries)[2].Trim());
     }

@@ -100,7 +100,7 @@ internal sealed class LabManagers : IDisposable
 
     private static string Program(Peer peer) => peer switch
     {
-        Peer.Skep => SystemCommand.Find("skepd", AppContext.BaseDirectory) ?? throw new CommandException($"skepd is neither in {AppContext.BaseDirectory} nor in PATH; ./build puts both programs in artifacts/bin"),
-        _ => SystemCommand.Find("containerd") is null ? throw new CommandException("containerd is not in PATH; install docker.io") : SystemCommand.Find("dockerd") ?? throw new CommandException("dockerd is not in PATH; install docker.io"),
+        Peer.Skep => LabSkepd.Find(),
+        _ => ChildProcess.Find("containerd") is null ? throw new CommandException("containerd is not in PATH; install docker.io") : ChildProcess.Find("dockerd") ?? throw new CommandException("dockerd is not in PATH; install docker.io"),
     };
 }

@@ -51,7 +51,7 @@ internal sealed class LabProcess : IDisposable
         var start = new ProcessStartInfo("sh", ["-c", """log=$1; shift; exec "$@" >>"$log" 2>&1 </dev/null""", "sh", log, .. network?.Inside(command) ?? ["setsid", .. command]]);
         try
         {
-            return new LabProcess(name, Process.Start(start)!, log);
+            return new LabProcess(name, ChildProcess.Start(start), log);
         }
         catch (Win32Exception e)
         {

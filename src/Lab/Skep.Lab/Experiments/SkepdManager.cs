@@ -34,7 +34,7 @@ internal sealed class SkepdManager : LabManager
     {
         (_snapshots, _snapshotBytes) = (0, 0);
         return LabProcess.Start(Name, Network, Path.Combine(Folder, "skepd.log"),
-            [.. Limit, _program, "-H", "unix://" + Socket, "--engine", "none", "--data-dir", Path.Combine(Folder, "data"), "--metrics-addr", $"{Ip}:{MetricsPort}"]);
+            [.. Limit, _program, .. LabSkepd.OptionsIn(Folder, Socket), "--metrics-addr", $"{Ip}:{MetricsPort}"]);
     }
 
     protected override async Task<(double Log, double Snapshots)?> WrittenAsync(LabProcess process, CancellationToken cancellation)

@@ -28,16 +28,11 @@ internal static class SystemCommand
         }
     }
 
-    /// <summary>Finds a program in the folder or in PATH; null when it is in neither.</summary>
-    public static string? Find(string program, string? folder = null) =>
-        new[] { folder }.Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))
-            .OfType<string>().Select(f => Path.Combine(f, program)).FirstOrDefault(File.Exists);
-
     private static Process Start(string program, string[] arguments)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            return ChildProcess.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
         }
         catch (Win32Exception e)
         {

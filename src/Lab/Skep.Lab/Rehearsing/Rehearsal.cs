@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Engines;
+using Skep.Lab.Experiments;
 using Skep.Security;
 using Skep.State;
 using Skep.Stock;
@@ -71,11 +72,11 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
 
     private async Task<DockerApi> StartAsync(SavedCluster saved, Cluster cluster, CancellationToken cancellation)
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "skepd");
         var address = $"{IPAddress.Loopback}:{FreePort()}";
         var (data, socket, log) = (Path.Combine(_folder.FullName, "data"), Path.Combine(_folder.FullName, "skep.sock"), Path.Combine(_folder.FullName, "log"));
         LoneCluster.Restore(saved, data, address, address, TimeProvider.System.GetUtcNow(), NullLogger.Instance);
-        _skepd = Process.Start(new ProcessStartInfo("sh", ["-c", """exec "$@" >"$0" 2>&1""", log, File.Exists(program) ? program : "skepd", "-H", $"unix://{socket}", "--engine", "none", "--data-dir", data]))!;
+        string[] skepd = [LabSkepd.Find(), .. LabSkepd.OptionsIn(_folder.FullName, socket)];
+        _skepd = ChildProcess.Start(new("sh", ["-c", """exec "$@" >"$0" 2>&1""", log, .. skepd]));
         var api = DockerApi.Connect($"unix://{socket}");
         for (var start = Stopwatch.StartNew(); ; await Task.Delay(Poll, cancellation))
         {

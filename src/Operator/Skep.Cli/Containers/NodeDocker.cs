@@ -53,7 +53,7 @@ internal static class NodeDocker
     {
         try
         {
-            using var docker = Process.Start(start)!;
+            using var docker = ChildProcess.Start(start);
             try
             {
                 await docker.WaitForExitAsync(cancellation);

@@ -83,7 +83,7 @@ internal sealed class ComposeProgram
         start.RedirectStandardInput = input is not null;
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = ChildProcess.Start(start);
             var output = process.StandardOutput.ReadToEndAsync(cancellation);
             var errors = process.StandardError.ReadToEndAsync(cancellation);
             await WriteInputAsync(process, input, cancellation);

@@ -84,7 +84,7 @@ internal sealed class AddonRun(string? host, TextWriter output)
             RedirectStandardOutput = true,
             Environment = { [PlannedVariable] = "true", ["SKEP_NAMESPACE"] = step.Namespace },
         };
-        using var process = Process.Start(start)!;
+        using var process = ChildProcess.Start(start);
         try
         {
             while (await process.StandardOutput.ReadLineAsync(cancellation) is { } line)

@@ -53,7 +53,7 @@ internal static class DockerContext
     /// <returns>What it printed, or its errors if it failed.</returns>
     private static async Task<(bool Succeeded, string Said)> DockerAsync(string[] arguments, CancellationToken cancellation)
     {
-        using var docker = Process.Start(new ProcessStartInfo("docker", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var docker = ChildProcess.Start(new ProcessStartInfo("docker", arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
         var output = docker.StandardOutput.ReadToEndAsync(cancellation);
         var errors = await docker.StandardError.ReadToEndAsync(cancellation);
         await docker.WaitForExitAsync(cancellation);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Skep.Client;
 
 namespace Skep.Cli.Images;
 
@@ -11,7 +12,7 @@ internal static class Commit
     {
         try
         {
-            using var git = Process.Start(new ProcessStartInfo("git", ["-C", folder, "rev-parse", "--short", "HEAD"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            using var git = ChildProcess.Start(new ProcessStartInfo("git", ["-C", folder, "rev-parse", "--short", "HEAD"]) { RedirectStandardOutput = true, RedirectStandardError = true });
             var errors = git.StandardError.ReadToEndAsync(cancellation);
             var name = (await git.StandardOutput.ReadToEndAsync(cancellation)).Trim();
             await errors;

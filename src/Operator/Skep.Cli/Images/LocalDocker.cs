@@ -123,7 +123,7 @@ internal sealed class LocalDocker(string? address)
         start.RedirectStandardOutput = true;
         try
         {
-            return Process.Start(start)!;
+            return ChildProcess.Start(start);
         }
         catch (Win32Exception)
         {

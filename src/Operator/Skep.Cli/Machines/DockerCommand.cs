@@ -48,7 +48,7 @@ internal static class DockerCommand
                 Console.Error.WriteLine($"== {machine.Name}");
             try
             {
-                using var docker = Process.Start(new ProcessStartInfo(Name, ["-H", $"ssh://{Reach(fleet, machine)}", .. arguments[(isGiven ? 3 : 1)..]]))!;
+                using var docker = ChildProcess.Start(new ProcessStartInfo(Name, ["-H", $"ssh://{Reach(fleet, machine)}", .. arguments[(isGiven ? 3 : 1)..]]));
                 await docker.WaitForExitAsync(cancellation);
                 code = code == 0 ? docker.ExitCode : code;
             }

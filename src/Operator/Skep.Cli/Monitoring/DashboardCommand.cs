@@ -79,7 +79,7 @@ internal static class DashboardCommand
         try
         {
             // What the browser has to say would only disturb here.
-            using var opener = Process.Start(new ProcessStartInfo(OperatingSystem.IsMacOS() ? "open" : "xdg-open", [address.ToString()])
+            using var opener = ChildProcess.Start(new ProcessStartInfo(OperatingSystem.IsMacOS() ? "open" : "xdg-open", [address.ToString()])
             {
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,

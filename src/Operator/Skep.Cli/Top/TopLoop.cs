@@ -229,7 +229,7 @@ internal sealed class TopLoop(Terminal terminal, IClusterView view, IClusterApi 
         var start = new ProcessStartInfo(Environment.ProcessPath!);
         foreach (var argument in (string[])[.. host is null ? Array.Empty<string>() : ["-H", host], "exec", "-it", task, "sh"])
             start.ArgumentList.Add(argument);
-        using var shell = Process.Start(start)!;
+        using var shell = ChildProcess.Start(start);
         await shell.WaitForExitAsync();
         if (shell.ExitCode != 0)
             _model.Note = ($"The shell ended with exit code {shell.ExitCode}.", Tone.Warning);

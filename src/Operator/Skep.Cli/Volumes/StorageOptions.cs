@@ -81,7 +81,7 @@ internal sealed class StorageOptions(string option = "--to")
         var start = new ProcessStartInfo("ssh-keygen", ["-F", server, "-f", file]) { RedirectStandardOutput = true, RedirectStandardError = true };
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = ChildProcess.Start(start);
             return process.StandardOutput.ReadToEnd();
         }
         catch (Win32Exception)
