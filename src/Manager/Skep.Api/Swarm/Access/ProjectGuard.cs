@@ -87,7 +87,7 @@ internal sealed class ProjectGuard(ClusterState state, Permit permit)
         var granted = given.SelectMany(other => ScalePolicy.FetchesOf(other.Annotations));
         var added = ScalePolicy.FetchesOf(spec.Annotations).Except(granted);
         return permit.Namespace.Length == 0 && added.FirstOrDefault().Label is { } label
-            ? $"the label {label} makes the managers fetch a URL that is new for this project"
+            ? $"the label {label} makes the managers fetch a URL that no service of this project has now"
             : null;
     }
 
