@@ -10,6 +10,7 @@ mkdir -p $reports
 export DOTNET_TC_CallCountThreshold=1000
 
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; }
+case ${1:-} in -h | --help) usage; exit ;; esac
 is_strict() { [ "${SKEP_STRICT:-}" = 1 ]; }
 # Counts a failure that is not a test's.
 broken() { problems+="test: $*"$'\n'; failed=$((failed + 1)); }
@@ -24,6 +25,9 @@ prepare() {
     return 1
 }
 
+stop_jobs() { local job; for job in $(jobs -p); do pgrep -P "$job" | xargs kill "$job"; done; }
+interrupted() { stop_jobs 2>/dev/null; lab/remove-abandoned; exit 130; }
+
 prepare_browser() {
     prepare "a browser" scripts/install-chromium
     prepare "axe-core" scripts/fetch-axe
@@ -31,6 +35,7 @@ prepare_browser() {
 
 prepare_engines() {
     local client
+    trap interrupted INT TERM
     prepare "real engines" scripts/install-engine || { export SKEP_NO_ENGINES=$reason; return; }
     prepare "test programs" scripts/fetch-test-programs
     # Engines, runc and the docker command use less CPU when they collect garbage less often.
@@ -87,7 +92,8 @@ collect() {
     [ "$code" = 0 ] || [ $bad != 0 ] || broken "$name ended with exit code $code though no test failed"
     # These lines are printed at the end: what the tests said themselves may stand thousands of lines above.
     [ $bad = 0 ] || problems+=$(sed 's/<test /\n&/g' "$report" |
-        sed -nE 's/^<test .* name="([^"]*)" result="Fail".*<message>([^<]*).*/test: failed: \1: \2/p' | cut -c 1-300)$'\n'
+        sed -nE 's/^<test .* name="([^"]*)" result="Fail".*<message>([^<]*).*/test: failed: \1: \2/p' |
+        sed -E 's/\\?&quot;/"/g; s/&lt;/</g; s/&gt;/>/g; s/&amp;/\&/g' | cut -c 1-300)$'\n'
     ! is_strict || unlisted=$(scripts/check-skips tests/allowed-skips.txt "$report" 2>&1) ||
         while read -r line; do broken "${line:-scripts/check-skips failed}"; done <<<"$unlisted"
 }
@@ -98,11 +104,13 @@ has_test() {
         /^namespace / { space = substr($2, 1, length($2) - 1) }
         /^public .*class / { match($0, /class [A-Za-z0-9_]+/); class = substr($0, RSTART + 6, RLENGTH - 6) }
         /^ *\[(Fact|Theory)/ { is_test = 1 }
-        is_test && /^ *public / { match($0, /[A-Za-z0-9_]+\(/); print space "." class "." substr($0, RSTART, RLENGTH - 1); is_test = 0 }
+        is_test && /^ *public / { is_test = 0; is_signature = 1 }
+        is_signature && match($0, /[^ (]+\(/) { print space "." class "." substr($0, RSTART, RLENGTH - 1); is_signature = 0 }
     ' | grep -iF -- "$2" >/dev/null
 }
 
+# KIND FILTER OTHER_SUITE
 no_such_test() {
-    echo "test: no $1 test has '$2' in its name, which is Namespace.Class.Method" >&2
+    echo "test: no $1 test has '$2' in its name, which is Namespace.Class.Method. The others run with: ./test $3" >&2
     exit 2
 }

@@ -31,8 +31,8 @@ internal sealed class StubCheckout : IDisposable
     /// <summary>PATH has only these and the stubs, so no script can reach the machine's own apt-get or dotnet.</summary>
     private static readonly string[] Tools =
     [
-        "awk", "bash", "cat", "cp", "cut", "dirname", "find", "grep", "mkdir", "rm", "sed", "sort", "timeout", "tr", "wc",
-        "xargs",
+        "awk", "bash", "cat", "cp", "cut", "dirname", "find", "grep", "mkdir", "mktemp", "paste", "rm", "sed", "sleep",
+        "sort", "timeout", "touch", "tr", "wc", "xargs",
     ];
 
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("skep-checkout-");

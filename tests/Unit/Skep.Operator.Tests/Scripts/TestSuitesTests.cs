@@ -23,6 +23,10 @@ public sealed class TestSuitesTests : IDisposable
                 {
                     [Fact]
                     public async Task It_works() { }
+
+                    [Fact]
+                    public async Task
+                        Its_name_wraps_über_lines() { }
                 }
                 """);
         }
@@ -34,6 +38,7 @@ public sealed class TestSuitesTests : IDisposable
     [InlineData("planning", "compiled tests/Unit/Planning")]
     [InlineData("Raft.SomeTests.It_w", "compiled tests/Unit/Raft")]
     [InlineData("It_works", "compiled tests/Unit/Planning tests/Unit/Raft")]
+    [InlineData("Raft.SomeTests.Its_name_wraps_über", "compiled tests/Unit/Raft")]
     [InlineData("", "compiled tests/Unit/Planning tests/Unit/Raft")]
     public async Task A_filter_compiles_only_the_projects_with_such_a_test(string filter, string compiled)
     {
@@ -62,6 +67,34 @@ public sealed class TestSuitesTests : IDisposable
         Assert.Equal(1, exitCode);
         Assert.Equal(
             ["test: to repeat the parts that failed: ./test long second", "2 passed, 1 failed, 0 skipped"], lines[^2..]);
+    }
+
+    [Fact]
+    public async Task An_interruption_removes_the_labs_and_starts_no_other_part()
+    {
+        _checkout.Stub("lab/remove-abandoned", "echo removed");
+        // Its parent is timeout, whose parent is the suite.
+        _checkout.StubProject("tests/Skep.EndToEnd", "kill -TERM $(cut -d' ' -f4 /proc/$PPID/stat)");
+        var (exitCode, lines) = await _checkout.RunAsync("./test long");
+        Assert.Equal(130, exitCode);
+        Assert.Equal(["test: long-first", "removed"], lines[^2..]);
+    }
+
+    [Fact]
+    public async Task A_source_that_is_replaced_by_an_older_file_is_compiled_again()
+    {
+        _checkout.Write("scripts/compile", File.ReadAllText(Path.Combine(SourceTree.Root, "scripts/compile")));
+        foreach (var file in (string[])["src/Changed.cs", "src/Same.cs", "packaging/file", "deploy/file", "Directory.Build.props"])
+            _checkout.Write(file, "");
+        _checkout.Stub("replace", """
+            set -e
+            touch -d 2001-01-01 old; sleep 0.1
+            scripts/compile src; sleep 0.1; touch output; sleep 0.1
+            cp -p old src/Changed.cs
+            scripts/compile src
+            find src -type f -newer output
+            """);
+        Assert.Equal(["src/Changed.cs"], (await _checkout.RunAsync("./replace")).Lines);
     }
 
     [Theory]
