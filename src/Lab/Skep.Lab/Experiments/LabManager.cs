@@ -28,6 +28,9 @@ internal abstract class LabManager(LabAddress address, string folder, int number
     /// <summary>The costs of all runs, up to the last <see cref="SampleAsync"/>.</summary>
     public ManagerCosts Costs => _before + _present;
 
+    /// <summary>The last lines of its log, each with its name.</summary>
+    public IEnumerable<string> LogTail => _process?.LastLines(15).Select(line => $"{Name}: {line}") ?? [];
+
     /// <summary>The words before its command, see <see cref="CpuLimits"/>.</summary>
     public string[] Limit { get; init; } = [];
 

@@ -41,9 +41,18 @@ internal sealed class LabManagers : IDisposable
     {
         await Task.WhenAll(_all.Select(m => m.StartAsync(cancellation)));
         var first = _all[0];
-        await first.Api.InitAsync(first.Address, cancellation);
-        foreach (var other in _all.Skip(1))
-            await other.Api.JoinAsync(other.Address, first.Address, (await first.Api.TokensAsync(cancellation)).Manager, cancellation);
+        try
+        {
+            await first.Api.InitAsync(first.Address, cancellation);
+            var token = (await first.Api.TokensAsync(cancellation)).Manager;
+            foreach (var other in _all.Skip(1))
+                await other.Api.JoinAsync(other.Address, first.Address, token, cancellation);
+        }
+        catch (CommandException e)
+        {
+            // The logs are removed with the experiment's folder.
+            throw new CommandException(e.Message) { Details = [.. _all.SelectMany(manager => manager.LogTail)] };
+        }
         await WholeAsync(cancellation);
         await first.Api.DrainManagersAsync(cancellation);
     }

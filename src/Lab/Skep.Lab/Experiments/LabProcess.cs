@@ -63,8 +63,14 @@ internal sealed class LabProcess : IDisposable
     public void MustRun()
     {
         if (_process.HasExited)
-            throw new CommandException($"{Name} ended with exit code {_process.ExitCode}; its last line: {LastLine()}");
+        {
+            var last = LastLines(1).FirstOrDefault("nothing");
+            throw new CommandException($"{Name} ended with exit code {_process.ExitCode}; its last line: {last}");
+        }
     }
+
+    public IEnumerable<string> LastLines(int count) =>
+        File.Exists(_log) ? File.ReadLines(_log).Where(line => line.Length > 0).TakeLast(count) : [];
 
     /// <summary>Sends SIGKILL and does not wait for the end: with much memory that takes a while, and the moment of the signal counts.</summary>
     public void Kill() => _process.Kill();
@@ -99,8 +105,6 @@ internal sealed class LabProcess : IDisposable
         }
         _process.Dispose();
     }
-
-    private string LastLine() => File.Exists(_log) ? File.ReadLines(_log).LastOrDefault(line => line.Length > 0) ?? "nothing" : "nothing";
 
     private double Field(string file, string name)
     {
