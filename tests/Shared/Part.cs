@@ -5,9 +5,10 @@ internal enum Part
 {
     Applications, // an application's whole life, on both kinds of managers
     Automation, // GitOps, autoscaling, rebalancing and affinity
-    Compose, // Compose's keys, mounted folders and real programs
+    Compose, // Compose's keys and versions, and the takeover of its projects
     Deployments, // builds, guards and the commands of a project
     Disaster, // skep cluster recover
+    Folders, // mounted folders and files, and real programs that use them
     Health1, // the health status under single faults, and pairs of them
     Health2, // the same, with other faults
     Health3, // the same, with other faults

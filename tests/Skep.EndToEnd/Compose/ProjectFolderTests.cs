@@ -64,7 +64,7 @@ public sealed class ProjectFolderTests : IAsyncLifetime
     }
 
     [Fact]
-    [Long(Part.Compose)]
+    [Long(Part.Folders)]
     public async Task A_large_folder_is_complete_before_a_task_starts_also_on_a_new_node_and_after_a_rollback()
     {
         await Monitoring.LoadImageAsync(_cluster.Hosts, "volume image");
@@ -109,7 +109,7 @@ public sealed class ProjectFolderTests : IAsyncLifetime
     }
 
     [Fact]
-    [Long(Part.Compose)]
+    [Long(Part.Folders)]
     public async Task Old_copies_are_removed_a_team_still_deploys_and_a_registry_tells_the_volumes_of_an_image()
     {
         var hosts = _cluster.Hosts;

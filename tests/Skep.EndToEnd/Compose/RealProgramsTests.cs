@@ -4,7 +4,7 @@ using Xunit;
 namespace Skep.EndToEnd.Compose;
 
 /// <summary>Well-known programs in a Compose file as people write it, each used by its client before and after an update.</summary>
-[Long(Part.Compose)]
+[Long(Part.Folders)]
 public sealed class RealProgramsTests
 {
     /// <summary>Kernels without IPVS have no virtual IPs, so clients use the names of the tasks.</summary>

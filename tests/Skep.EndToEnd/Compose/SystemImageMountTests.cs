@@ -26,7 +26,7 @@ public sealed class SystemImageMountTests : IAsyncLifetime
     }
 
     [Fact]
-    [Long(Part.Compose)]
+    [Long(Part.Folders)]
     public async Task A_large_file_is_mounted_alone_edited_and_rolled_back_on_Docker_26()
     {
         await StartAsync("26");
@@ -95,7 +95,7 @@ public sealed class SystemImageMountTests : IAsyncLifetime
     }
 
     [Fact]
-    [Long(Part.Compose)]
+    [Long(Part.Folders)]
     public async Task GitOps_ships_a_folder_exactly_as_a_local_deployment_would()
     {
         Assert.SkipUnless(Peer.FromEnvironment() is SkepdPeer, "stock managers follow nothing");
