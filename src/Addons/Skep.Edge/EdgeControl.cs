@@ -69,7 +69,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                 if (!hasBox)
                     await _store.NeedBoxAsync(cancellation);
                 hasBox = true;
-                var all = await api.ListAsync<Types.Service>("/services", cancellation);
+                var all = await api.Services.ListAsync(cancellation);
                 var services = all.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>()
                     .OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
                 var routed = services.Select(service => service.Name).ToHashSet();

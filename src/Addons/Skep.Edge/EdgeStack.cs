@@ -47,7 +47,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         var (edges, control) = StacksOf(space, _ => { });
         var controller = await control.LastSpecAsync(Control, cancellation);
         var roots = controller?.TaskTemplate.ContainerSpec?.Configs?.Find(config => config.File?.Name == RootsPath) is { } file
-            ? await (space.Length == 0 ? api : cluster!).FindAsync<Types.Config>($"/configs/{file.ConfigName}", cancellation)
+            ? await (space.Length == 0 ? api : cluster!).Configs.FindAsync(file.ConfigName, cancellation)
             : null;
         return EdgeOptions.Of(await edges.LastSpecAsync(Edge, cancellation), controller) with
         {
@@ -92,7 +92,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         async Task<DeployPlan> DeployControlAsync()
         {
             while (!deploying.IsCompleted
-                && (isDryRun || await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is null))
+                && (isDryRun || await api.Services.FindAsync(EdgeNames.Edge, cancellation) is null))
                 await Task.Delay(TimeSpan.FromMilliseconds(200), cancellation);
             if (deploying.IsCompleted)
                 await deploying;

@@ -20,7 +20,7 @@ public static partial class RequestRates
         {
             try
             {
-                var services = await api.ListAsync<Types.Service>("/services", cancellation, ("label", "skep.scale.requests"));
+                var services = await api.Services.ListAsync(cancellation, Filter.Label("skep.scale.requests"));
                 var now = new List<Counts>();
                 foreach (var edges in (services.Count == 0 ? [] : await Dns.GetHostAddressesAsync($"tasks.{EdgeStack.Name}_edge", AddressFamily.InterNetwork, cancellation)).Chunk(AtOnce))
                     now.AddRange((await Task.WhenAll(edges.Select(edge => ReadAsync(http, edge, cancellation)))).OfType<Counts>());

@@ -21,7 +21,7 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
     /// <param name="isNewProxy">Whether the deployment has started the reverse proxy, which has probed nothing yet.</param>
     public async Task ReportAsync(IReadOnlySet<string> deployed, bool isNewProxy, CancellationToken cancellation)
     {
-        var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
+        var services = await api.Services.ListWithStatusAsync(cancellation);
         if (!StockAddresses.HasEdges(services))
             return;
         var read = await StockAddresses.ReaderAsync(api, services, cancellation);

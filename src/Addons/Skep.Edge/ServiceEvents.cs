@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Skep.Docker;
 
 namespace Skep.Edge;
 
@@ -20,7 +19,8 @@ internal sealed class ServiceEvents(DockerApi api)
         {
             try
             {
-                using var lines = new StreamReader(await api.FollowAsync($"/events?{ListFilters.Of([("type", "service"), ("type", "config")])}", cancellation));
+                var filters = Filter.Query(Filter.Type("service"), Filter.Type("config"));
+                using var lines = new StreamReader(await api.FollowAsync($"/events?{filters}", cancellation));
                 while (await lines.ReadLineAsync(cancellation) is not null)
                     _changes.Writer.TryWrite(true);
             }

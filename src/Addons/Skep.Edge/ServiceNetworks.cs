@@ -43,7 +43,7 @@ public sealed class ServiceNetworks(DockerApi api)
     /// <exception cref="CommandException">The restart failed.</exception>
     public async Task AwaitRestartAsync(Action<string> report, CancellationToken cancellation)
     {
-        if (await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is { UpdateStatus.State: "updating" } edge)
+        if (await api.Services.FindAsync(EdgeNames.Edge, cancellation) is { UpdateStatus.State: "updating" } edge)
             await AwaitRestartAsync(edge.ID, former: null, report, cancellation);
     }
 
@@ -55,9 +55,9 @@ public sealed class ServiceNetworks(DockerApi api)
     /// <param name="image">That of the edges. They leave the other networks only when a new image restarts them anyway.</param>
     internal async Task<List<string>> IsolatedAsync(string image, CancellationToken cancellation)
     {
-        var networks = (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Network)))
+        var networks = (await api.Networks.ListAsync(cancellation, Filter.Name(EdgeNames.Network)))
             .Where(IsIsolated).ToList();
-        var services = networks.Count == 0 ? [] : await api.ListAsync<Types.Service>("/services", cancellation);
+        var services = networks.Count == 0 ? [] : await api.Services.ListAsync(cancellation);
         bool IsFor(Types.NetworkResource network, Types.ServiceSpec spec) =>
             (spec.Name != EdgeNames.Edge || spec.TaskTemplate.ContainerSpec?.Image.Split('@')[0] == image.Split('@')[0])
             && (spec.TaskTemplate.Networks?.Exists(use => use.Target == network.Id) == true
@@ -69,19 +69,20 @@ public sealed class ServiceNetworks(DockerApi api)
     /// <returns>The network's ID; null if it gets no subnet. A task on such a network never starts.</returns>
     private async Task<string?> EnsureAsync(string name, CancellationToken cancellation)
     {
-        if ((await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", name))).All(network => network.Name != name))
+        if ((await api.Networks.ListAsync(cancellation, Filter.Name(name))).All(network => network.Name != name))
         {
             var subnet = (await SubnetsAsync([name], IsolatedBits, cancellation))[0];
-            await api.SendAsync("/networks/create", new Types.NetworkCreateRequest { Name = name, Driver = "overlay", CheckDuplicate = true, IPAM = subnet }, cancellation);
+            await api.Networks.CreateAsync(
+                new() { Name = name, Driver = "overlay", CheckDuplicate = true, IPAM = subnet }, cancellation);
         }
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(s_poll / 5, cancellation))
         {
-            var network = await api.ReadAsync<Types.NetworkResource>($"/networks/{name}", cancellation);
+            var network = await api.Networks.GetAsync(name, cancellation);
             if (network.Options?.ContainsKey(AllocatedOption) == true)
                 return network.Id;
             if (TimeProvider.System.GetElapsedTime(began) < s_allocationTimeout)
                 continue;
-            await api.EnsureDeletedAsync($"/networks/{network.Id}", cancellation);
+            await api.Networks.EnsureDeletedAsync(network.Id, cancellation);
             return null;
         }
     }
@@ -89,14 +90,14 @@ public sealed class ServiceNetworks(DockerApi api)
     private async Task<List<Types.NetworkResource>> UnusedAsync(CancellationToken cancellation)
     {
         var needed = await IsolatedAsync(image: "", cancellation);
-        return [.. (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("name", EdgeNames.Network)))
+        return [.. (await api.Networks.ListAsync(cancellation, Filter.Name(EdgeNames.Network)))
             .Where(network => IsIsolated(network) && !needed.Contains(network.Name))];
     }
 
     /// <summary>Restarts the edges if they must join or leave a network, and removes those that they have left.</summary>
     private async Task ChangeAsync(string? joined, List<string> left, Action<string> report, CancellationToken cancellation)
     {
-        var edge = await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation);
+        var edge = await api.Services.FindAsync(EdgeNames.Edge, cancellation);
         List<Types.NetworkAttachmentConfig> Changed(Types.ServiceSpec spec) =>
         [
             .. (spec.TaskTemplate.Networks ?? []).Concat(joined is null ? [] : [new() { Target = joined }])
@@ -104,16 +105,16 @@ public sealed class ServiceNetworks(DockerApi api)
         ];
         if (edge is not null && !Changed(edge.Spec).SequenceEqual(edge.Spec.TaskTemplate.Networks ?? []))
         {
-            await api.UpdateAsync<Types.ServiceSpec>($"/services/{edge.ID}", spec => spec.TaskTemplate.Networks = Changed(spec), cancellation);
+            await api.Services.UpdateAsync(edge.ID, spec => spec.TaskTemplate.Networks = Changed(spec), cancellation);
             await AwaitRestartAsync(edge.ID, edge.UpdateStatus, report, cancellation);
         }
         foreach (var network in left)
         {
             try
             {
-                await api.EnsureDeletedAsync($"/networks/{network}", cancellation);
+                await api.Networks.EnsureDeletedAsync(network, cancellation);
             }
-            catch (CommandException e) when (e.HttpStatus != 0)
+            catch (DockerException e)
             {
                 report($"note: the network of a removed project stays for now: {CommandException.WithoutRpcPrefix(e.Message)}");
             }
@@ -130,9 +131,9 @@ public sealed class ServiceNetworks(DockerApi api)
         if ((await api.NamespaceAsync(cancellation)).Length > 0)
             return new Types.IPAM?[names.Length];
         static IEnumerable<string> SubnetsOf(Types.NetworkResource network) => (network.IPAM.Config ?? []).Select(range => range.Subnet);
-        var networks = await api.ListAsync<Types.NetworkResource>("/networks", cancellation);
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        var pools = (await api.ReadAsync<Types.ClusterInfo>("/swarm", cancellation)).DefaultAddrPool ?? [];
+        var networks = await api.Networks.ListAsync(cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
+        var pools = (await api.Swarm.GetAsync(cancellation)).DefaultAddrPool ?? [];
         var free = new Queue<IPNetwork>(AddressPools.LastSubnets(
             [.. AddressPools.Parse(pools)], bits,
             hosts: [.. AddressPools.Parse(nodes.Select(node => node.Status.Addr))],
@@ -151,7 +152,7 @@ public sealed class ServiceNetworks(DockerApi api)
         var began = TimeProvider.System.GetTimestamp();
         for (var nextReport = TimeSpan.Zero; ; await Task.Delay(s_poll, cancellation))
         {
-            var status = (await api.ReadAsync<Types.Service>($"/services/{id}", cancellation)).UpdateStatus;
+            var status = (await api.Services.GetAsync(id, cancellation)).UpdateStatus;
             var state = Equals(status?.StartedAt, former?.StartedAt) ? null : status?.State;
             var elapsed = TimeProvider.System.GetElapsedTime(began);
             if (state == "completed")

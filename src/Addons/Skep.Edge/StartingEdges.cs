@@ -28,7 +28,8 @@ internal sealed class StartingEdges(DockerApi api)
     {
         if (!AreAwaited)
             return;
-        var edges = (await api.ListAsync<Types.Service>("/services?status=true", cancellation, ("name", EdgeNames.Edge))).FirstOrDefault(service => service.Spec.Name == EdgeNames.Edge);
+        var edges = (await api.Services.ListWithStatusAsync(cancellation, Filter.Name(EdgeNames.Edge)))
+            .FirstOrDefault(service => service.Spec.Name == EdgeNames.Edge);
         AreAwaited = (ulong)_told.Values.Count(at => TimeProvider.System.GetElapsedTime(at) > TimeToListen) < edges?.ServiceStatus?.DesiredTasks;
     }
 }

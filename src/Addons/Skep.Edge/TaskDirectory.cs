@@ -58,14 +58,14 @@ internal sealed class TaskDirectory(DockerApi api, TimeProvider time)
     }
 
     private async Task<Dictionary<string, string>> ReadSitesAsync() =>
-        (await api.ListAsync<Types.Node>("/nodes", CancellationToken.None, ("node.label", AffinityRule.SiteLabel)))
+        (await api.Nodes.ListAsync(CancellationToken.None, Filter.NodeLabel(AffinityRule.SiteLabel)))
             .ToDictionary(node => node.ID, node => node.Spec.Labels?.GetValueOrDefault(AffinityRule.SiteLabel) ?? "");
 
     private async Task<List<RunningTask>> ReadTasksAsync(string serviceId) =>
     [
-        .. from task in await api.ListAsync<Types.Task>("/tasks", CancellationToken.None, ("service", serviceId), ("desired-state", "running"))
+        .. from task in await api.Tasks.ListAsync(CancellationToken.None, Filter.Service(serviceId), Filter.DesiredRunning)
            let addresses = (task.NetworksAttachments ?? []).SelectMany(network => network.Addresses ?? []).Select(address => address.Split('/')[0])
-           select new RunningTask(task.ID, task.NodeID, [.. addresses], task.Status.State == "running"),
+           select new RunningTask(task.ID, task.NodeID, [.. addresses], task.Status.State == TaskState.Running),
     ];
 
     private sealed class Cached<T>

@@ -18,7 +18,7 @@ public static class RegistryInventory
         var registry = new StoreService(api, host: null, _ => { });
         if (await registry.ServiceAsync(cancellation) is not { } service)
             return RegistryCopies.None;
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
         var tasks = await registry.TasksAsync(cancellation);
         try
         {

@@ -18,10 +18,10 @@ internal sealed class StoreRelays(DockerApi api, Action<string> log)
             return;
         var spaces = (await api.ListAsync<Types.ClusterNamespace>("/skep/namespaces", cancellation)).Where(space => space.Spec.OwnNodes).Select(space => space.ID).ToList();
         var stack = new AddonStack(api, Stack, log);
-        var gone = (await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{DockerLabels.Stack}={Stack}")))
+        var gone = (await api.Services.ListAsync(cancellation, Filter.Stack(Stack)))
             .ExceptBy(spaces.Select(stack.FullName), service => service.Spec.Name);
         foreach (var service in gone)
-            await api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+            await api.Services.EnsureDeletedAsync(service.ID, cancellation);
         spaces.ForEach(space => stack.AddService(space, SpecOf(image, space)));
         if (spaces.Count > 0)
             await stack.DeployAsync(new(StoreService.Registry, StoreKey.User, key.ReadPassword), isDryRun: false, cancellation);

@@ -11,8 +11,8 @@ internal sealed class StoreScale(DockerApi api, StoreService registry)
     /// <summary>How many replicas can run now. An update must have no more, because it would wait for the pending ones.</summary>
     public async Task<ulong> RunnableAsync(Types.ServiceSpec spec, CancellationToken cancellation)
     {
-        var members = RegistryReplicas.Members(spec, await api.ListAsync<Types.Node>("/nodes", cancellation));
-        return RegistryReplicas.OnNodes(Math.Max(members.Count(RegistryReplicas.IsAvailable), await registry.RunningAsync(cancellation)));
+        var members = RegistryReplicas.Members(spec, await api.Nodes.ListAsync(cancellation));
+        return RegistryReplicas.OnNodes(Math.Max(members.Count(node => node.TakesTasks()), await registry.RunningAsync(cancellation)));
     }
 
     /// <summary>How many replicas it has between updates. See <see cref="RegistryReplicas"/>.</summary>
@@ -21,9 +21,9 @@ internal sealed class StoreScale(DockerApi api, StoreService registry)
     {
         if (!await api.IsSkepAsync(cancellation))
             return RegistryReplicas.Max;
-        var members = RegistryReplicas.Members(spec, await api.ListAsync<Types.Node>("/nodes", cancellation)).ToList();
+        var members = RegistryReplicas.Members(spec, await api.Nodes.ListAsync(cancellation)).ToList();
         var running = await registry.RunningAsync(cancellation);
-        return RegistryReplicas.Fit(former, members.Count(RegistryReplicas.IsAvailable), members.Count, running);
+        return RegistryReplicas.Fit(former, members.Count(node => node.TakesTasks()), members.Count, running);
     }
 
     /// <inheritdoc cref="WantedAsync"/>
@@ -48,5 +48,5 @@ internal sealed class StoreScale(DockerApi api, StoreService registry)
     public Task SetAsync(Types.Service service, ulong replicas, CancellationToken cancellation) =>
         StoreSpec.ReplicasOf(service) == replicas
             ? Task.CompletedTask
-            : api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", spec => spec.Mode.Replicated?.Replicas = replicas, cancellation);
+            : api.Services.UpdateAsync(service.ID, spec => spec.Mode.Replicated?.Replicas = replicas, cancellation);
 }

@@ -79,7 +79,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     /// <summary>Who needs which image.</summary>
     public async Task<ImageUsers> UsersAsync(CancellationToken cancellation) =>
-        new(await api.ListAsync<Types.Service>("/services", cancellation),
+        new(await api.Services.ListAsync(cancellation),
             await new ReleaseStore(api).ReadAllAsync(cancellation));
 
     /// <summary>Removes the images of deployments that no service needs any more. Somebody may be about to use those that have just come.</summary>
@@ -96,21 +96,23 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     internal static string ImageOf(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec!.Image;
 
-    internal async Task<Types.Service?> ServiceAsync(CancellationToken cancellation) => (await api.ListAsync<Types.Service>("/services", cancellation, ("name", FullName))).FirstOrDefault(service => service.Spec.Name == FullName);
+    internal async Task<Types.Service?> ServiceAsync(CancellationToken cancellation) =>
+        await api.Services.FindByNameAsync(FullName, cancellation);
 
-    internal async Task<Types.Config?> KeyConfigAsync(CancellationToken cancellation) => (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", KeyName))).FirstOrDefault(config => config.Spec.Name == KeyName);
+    internal async Task<Types.Config?> KeyConfigAsync(CancellationToken cancellation) =>
+        await api.Configs.FindByNameAsync(KeyName, cancellation);
 
     internal async Task<StoreKey?> KeyAsync(CancellationToken cancellation) => await KeyConfigAsync(cancellation) is { Spec.Data: [_, ..] key } ? new StoreKey(key) : null;
 
     /// <summary>With those that have ended.</summary>
     internal Task<IReadOnlyList<Types.Task>> TasksAsync(CancellationToken cancellation) =>
-        api.ListAsync<Types.Task>("/tasks", cancellation, ("service", FullName));
+        api.Tasks.ListAsync(cancellation, Filter.Service(FullName));
 
     /// <summary>How many stores run.</summary>
     /// <param name="node">The only node that counts; null for all.</param>
     internal async Task<int> RunningAsync(CancellationToken cancellation, string? node = null) =>
-        (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", FullName), ("desired-state", "running")))
-            .Count(task => task.Status.State == "running" && (node is null || task.NodeID == node));
+        (await api.Tasks.ListAsync(cancellation, Filter.Service(FullName), Filter.DesiredRunning))
+            .Count(task => task.Status.State == TaskState.Running && (node is null || task.NodeID == node));
 
     /// <summary>The way leads through a container on the manager's node, so it is there wherever the Docker API is reached, and needs no open port.</summary>
     internal async Task<StoreClient> OpenAsync(StoreKey key, string image, CancellationToken cancellation)

@@ -29,7 +29,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
     public async Task<StoreClient> UpAsync(StoreOptions options, CancellationToken cancellation, SystemImageDistribution? system = null)
     {
         await RefuseInNamespaceAsync(api, cancellation);
-        var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+        var info = await api.InfoAsync(cancellation);
         if (info.Swarm.NodeID is not { Length: > 0 } manager)
             throw new CommandException("this manager has no engine, which the built-in registry needs. Use another manager");
         var present = await registry.ServiceAsync(cancellation);
@@ -52,7 +52,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         // The manager is the one node that is sure to have the image. The others pull it from there.
         var pin = working is not null || system is null || options.IsEverywhere ? null : manager;
         var holders = working is not null || present is null || options.IsEverywhere ? [] : StoreTasks.NodesToRecover(
-            await api.ListAsync<Types.Node>("/nodes", cancellation), await registry.TasksAsync(cancellation), pin);
+            await api.Nodes.ListAsync(cancellation), await registry.TasksAsync(cancellation), pin);
         try
         {
             if (working is null)
@@ -123,7 +123,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
     private async Task<Types.ServiceSpec> OnNodesAsync(
         StoreSpec spec, IReadOnlyList<string> nodeIds, bool mayStartEmpty, CancellationToken cancellation)
     {
-        var others = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Select(node => node.ID).Except(nodeIds);
+        var others = (await api.Nodes.ListAsync(cancellation)).Select(node => node.ID).Except(nodeIds);
         return spec.ToSpec((ulong)nodeIds.Count, [.. others.Select(id => $"node.id!={id}")], mayStartEmpty);
     }
 
@@ -147,8 +147,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         catch (DeployFailedException e)
         {
             var lacksImage = SystemImage.TagOf(spec.TaskTemplate.ContainerSpec!.Image) is not null
-                && (await api.ListAsync<Types.Task>(
-                    "/tasks", cancellation, ("label", $"{DockerLabels.Stack}={StoreService.Stack}")))
+                && (await api.Tasks.ListAsync(cancellation, Filter.Stack(StoreService.Stack)))
                     .Any(task => task.Status.Err.Contains("No such image", StringComparison.Ordinal));
             var message = lacksImage
                 ? $"{e.Message}. If a node lacks the system image, add it to cluster.yaml and run 'skep apply', or run: skep monitor image | ssh NODE docker load"
@@ -194,7 +193,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
     {
         if (await registry.KeyAsync(cancellation) is { } present)
             return present;
-        await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = StoreService.KeyName, Data = StoreKey.Make() }, cancellation);
+        await api.Configs.CreateAsync(new Types.ConfigSpec { Name = StoreService.KeyName, Data = StoreKey.Make() }, cancellation);
         return (await registry.KeyAsync(cancellation))!;
     }
 }

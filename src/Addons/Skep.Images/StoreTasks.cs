@@ -5,11 +5,11 @@ namespace Skep.Images;
 /// <summary>What the registry's tasks tell about its copies.</summary>
 internal static class StoreTasks
 {
-    public static bool IsRunning(Types.Task task) => task is { DesiredState: "running", Status.State: "running" };
+    public static bool IsRunning(Types.Task task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
 
     /// <summary>Whether it has had a container, and so has left a volume on its node.</summary>
     public static bool HasStarted(Types.Task task) =>
-        task.Status.State is "starting" or "running" || task.Status.ContainerStatus?.ContainerID.Length > 0;
+        task.Status.State is TaskState.Starting or TaskState.Running || task.Status.ContainerStatus?.ContainerID.Length > 0;
 
     /// <summary>Its addresses on the network that the replicas share.</summary>
     public static IEnumerable<string> AddressesOf(Types.Task task) => (task.NetworksAttachments ?? [])
@@ -24,15 +24,15 @@ internal static class StoreTasks
     {
         var byId = nodes.ToDictionary(node => node.ID);
         var holders = tasks
-            .Where(task => HasStarted(task) && task.Status.State != "starting" && byId.ContainsKey(task.NodeID))
+            .Where(task => HasStarted(task) && task.Status.State != TaskState.Starting && byId.ContainsKey(task.NodeID))
             .OrderByDescending(task => task.Status.Timestamp?.ToDateTimeOffset())
             .Select(task => byId[task.NodeID])
             .Distinct()
             .ToList();
-        var usable = holders.FindAll(node => node.ID == manager || RegistryReplicas.IsAvailable(node));
+        var usable = holders.FindAll(node => node.ID == manager || node.TakesTasks());
         if (holders is [{ Description.Hostname: var name } latest, ..] && usable.Count == 0)
         {
-            var (state, remedy) = latest.Status.State == "ready"
+            var (state, remedy) = latest.Status.State == NodeState.Ready
                 ? ($"whose availability is {latest.Spec.Availability}", $"Run 'docker node update --availability active {name}'")
                 : ("which is down", "Start that node");
             throw new CommandException(

@@ -25,7 +25,7 @@ internal sealed class SystemImageDistribution
     {
         var distribution = new SystemImageDistribution(api, SystemImage.Find(), log);
         distribution._tag = await distribution._loader.LoadOnManagerAsync(cancellation);
-        distribution._nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        distribution._nodes = await api.Nodes.ListAsync(cancellation);
         await distribution.CopyAsync(node => DockerLabels.NamespaceOf(node) is not null, cancellation);
         return distribution;
     }
@@ -44,7 +44,7 @@ internal sealed class SystemImageDistribution
             using var archive = await ImageArchive.OpenAsync(file.Path, cancellation, isTemporary: false);
             await PushAsync(store, archive, file.Architecture, cancellation);
         }
-        var manager = SystemImage.ArchitectureOf((await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Architecture);
+        var manager = SystemImage.ArchitectureOf((await _api.InfoAsync(cancellation)).Architecture);
         if (present.Add(manager))
         {
             using var archive = await SaveFromManagerAsync(cancellation);

@@ -65,7 +65,7 @@ public sealed partial class MonitorStack(DockerApi api, Action<string> say)
         var text = config is null
             ? ""
             : Encoding.UTF8.GetString(
-                (await api.ReadAsync<Types.Config>($"/configs/{config.ConfigID}", cancellation)).Spec.Data ?? []);
+                (await api.Configs.GetAsync(config.ConfigID, cancellation)).Spec.Data ?? []);
         return new()
         {
             DockerRoot = agent is null ? null : AddonStack.ArgumentOf(agent, "--docker-root") ?? UsualDockerRoot,
@@ -85,9 +85,9 @@ public sealed partial class MonitorStack(DockerApi api, Action<string> say)
     public async Task<DeployPlan> UpAsync(
         MonitorOptions options, Func<Task<ServiceImage>> ensureImage, bool isDryRun, CancellationToken cancellation)
     {
-        var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        var networks = (await api.ListAsync<Types.NetworkResource>("/networks", cancellation)).ToLookup(network => network.Name);
+        var info = await api.InfoAsync(cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
+        var networks = (await api.Networks.ListAsync(cancellation)).ToLookup(network => network.Name);
         var hasSubnet = networks[_stack.FullName("agents")]
             .Any(network => network.IPAM.Config?.Exists(
                 range => !range.Subnet.EndsWith("/24", StringComparison.Ordinal)) == true);
@@ -123,7 +123,7 @@ public sealed partial class MonitorStack(DockerApi api, Action<string> say)
     {
         var found = new List<(string, IReadOnlyList<Types.Task>)>();
         foreach (var service in await _objects.ServicesAsync(cancellation))
-            found.Add((service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID), ("desired-state", "running"))));
+            found.Add((service.Spec.Name, await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID), Filter.DesiredRunning)));
         return found;
     }
 

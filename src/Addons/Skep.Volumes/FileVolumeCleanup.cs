@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Skep.Planning.Specs;
 
 namespace Skep.Volumes;
 
@@ -24,14 +23,14 @@ public static class FileVolumeCleanup
             for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Timeout;)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(300), cancellation);
-                var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", spec.Name));
+                var tasks = await api.Tasks.ListAsync(cancellation, Filter.Service(spec.Name));
                 if (tasks.Count > 0 && tasks.All(task => task.HasEnded()))
                     return;
             }
         }
         finally
         {
-            await api.EnsureDeletedAsync($"/services/{objects.FullName(name)}", CancellationToken.None);
+            await api.Services.EnsureDeletedAsync(objects.FullName(name), CancellationToken.None);
         }
     }
 
@@ -47,7 +46,7 @@ public static class FileVolumeCleanup
             {
                 await engine.EnsureDeletedAsync($"/volumes/{name}", cancellation);
             }
-            catch (CommandException e) when (e.HttpStatus == 409)
+            catch (DockerException e) when (e.Status == 409)
             {
                 // It is in use.
             }

@@ -94,17 +94,22 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
         // Tells the new task from earlier ones.
         spec.TaskTemplate.ForceUpdate = (ulong)Random.Shared.Next();
         await objects.PutServiceAsync(name, spec, cancellation, Credentials);
-        var id = (await api.ReadAsync<Types.Service>($"/services/{spec.Name}", cancellation)).ID;
+        var id = (await api.Services.GetAsync(spec.Name, cancellation)).ID;
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
         {
-            var tasks = (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id))).Where(task => task.Spec.ForceUpdate == spec.TaskTemplate.ForceUpdate);
+            var tasks = (await api.Tasks.ListAsync(cancellation, Filter.Service(id)))
+                .Where(task => task.Spec.ForceUpdate == spec.TaskTemplate.ForceUpdate);
             var (first, waited) = (tasks.MinBy(task => task.CreatedAt), TimeProvider.System.GetElapsedTime(began));
-            if (first?.Status.State == "running")
+            if (first?.Status.State == TaskState.Running)
                 return;
-            if (first?.Status.State is not ("failed" or "rejected" or "complete") && waited < (first?.Status.State == "pending" ? PatienceForNode : Patience))
+            if (first?.Status.State is not (TaskState.Failed or TaskState.Rejected or TaskState.Complete)
+                && waited < (first?.Status.State == TaskState.Pending ? PatienceForNode : Patience))
                 continue;
-            var place = first is { NodeID.Length: > 0 } ? $" on {(await api.ReadAsync<Types.Node>($"/nodes/{first.NodeID}", cancellation)).Description.Hostname}" : "";
-            throw new CommandException($"{spec.Name} does not start{place}: {(first?.Status.Err is { Length: > 0 } error ? error : $"its task is {first?.Status.State ?? "missing"}")}");
+            var place = first is { NodeID.Length: > 0 }
+                ? $" on {(await api.Nodes.GetAsync(first.NodeID, cancellation)).Description.Hostname}"
+                : "";
+            throw new CommandException($"{spec.Name} does not start{place}: "
+                + (first?.Status.Err is { Length: > 0 } error ? error : $"its task is {first?.Status.State.Name() ?? "missing"}"));
         }
     }
 

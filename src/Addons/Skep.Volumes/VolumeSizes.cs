@@ -22,17 +22,18 @@ public static class VolumeSizes
         // The engine lets nobody mount its own folders without this propagation.
         var folder = new Types.Mount { Type = "bind", Source = $"{dockerRoot}/volumes", Target = VolumeProgram.Folder, ReadOnly = true, BindOptions = new() { Propagation = "rslave" } };
         foreach (var left in (await objects.ServicesAsync(cancellation)).Where(service => service.Spec.Name.StartsWith(objects.FullName(Name), StringComparison.Ordinal) && DateTimeOffset.UtcNow - service.CreatedAt?.ToDateTimeOffset() > Old))
-            await api.DeleteAsync($"/services/{left.ID}", cancellation);
+            await api.Services.DeleteAsync(left.ID, cancellation);
         // Several people may ask at once.
         var name = Name + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4));
         await objects.PutServiceAsync(name, program.Once(["volume", "look"], [folder], new() { GlobalJob = new() }), cancellation, program.Credentials);
         try
         {
             var service = (await objects.ServicesAsync(cancellation)).First(one => one.Spec.Name == objects.FullName(name)).ID;
-            var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Count(node => node.Status.State == "ready" && node.Spec.Availability == "active");
+            var nodes = (await api.Nodes.ListAsync(cancellation)).Count(node => node.TakesTasks());
             for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < patience; await Task.Delay(Pause, cancellation))
             {
-                var ended = (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service))).Where(task => task.Status.State is "complete" or "failed" or "rejected").ToList();
+                var ended = (await api.Tasks.ListAsync(cancellation, Filter.Service(service)))
+                    .Where(task => task.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected).ToList();
                 if (ended.Select(task => task.NodeID).Distinct().Count() >= nodes)
                     break;
             }

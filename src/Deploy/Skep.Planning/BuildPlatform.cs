@@ -33,7 +33,7 @@ public static class BuildPlatform
         var groups = nodes.Where(node => ArchitectureOf(node).Length > 0).GroupBy(ArchitectureOf).ToList();
         int Served(IEnumerable<Node> group) => wanted.Count(spec => group.Any(spec.Fits));
         int Usable(IEnumerable<Node> group) =>
-            group.Count(node => node is { Spec.Availability: "active", Status.State: "ready" } && wanted.Any(spec => spec.Fits(node)));
+            group.Count(node => node.TakesTasks() && wanted.Any(spec => spec.Fits(node)));
         return
         [
             .. groups.Where(group => Served(group) == groups.Max(Served))

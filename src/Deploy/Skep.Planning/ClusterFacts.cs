@@ -82,7 +82,7 @@ public sealed record ClusterFacts
     public static string? WhyUnavailable(Node? node) => node switch
     {
         null => "no longer in the cluster",
-        { Status.State: not "ready" } => node.Status.State,
+        { Status.State: not NodeState.Ready } => node.Status.State.Name(),
         { Spec.Availability: "pause" } => "paused",
         { Spec.Availability: "drain" } when !SpareManagers.IsSpare(node) => "drained",
         _ => null,

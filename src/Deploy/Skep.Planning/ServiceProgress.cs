@@ -38,9 +38,9 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
             ? wanted.DistinctBy(SlotOf).Count()
             : (int)Math.Min(spec.Mode.ReplicatedJob?.TotalCompletions ?? spec.Replicas() ?? 1, int.MaxValue);
         var running = wanted.Where(task => task.IsRunning()).Select(task => task.ID).Order(StringComparer.Ordinal).ToList();
-        var completed = spec.IsJob() ? byVersion[true].Count(task => task.Status.State == "complete")
+        var completed = spec.IsJob() ? byVersion[true].Count(task => task.Status.State == TaskState.Complete)
             : spec.HasHealthCheck() ? 0
-            : slots.Count(slot => !slot.Any(task => task.IsRunning()) && LastEnded(slot)?.Status.State == "complete");
+            : slots.Count(slot => !slot.Any(task => task.IsRunning()) && LastEnded(slot)?.Status.State == TaskState.Complete);
         // Managers do not update the task of a global service on a paused node.
         bool IsOutdated(SwarmTask task) => task.IsWanted() && !task.HasEnded()
             && !(spec.IsGlobal() && cluster.FindNode(task.NodeID)?.Spec.Availability == "pause");
@@ -48,15 +48,16 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
             || (!spec.IsJob() && byVersion[false].Any(IsOutdated));
         var isReady = spec.IsJob() ? completed >= desired : !isUpdating && running.Count + completed >= desired;
         // A server that is stopped for its health check usually exits with 0.
-        bool HasFailed(SwarmTask task) => task.HasFailed() || (task.Status.State == "complete" && !spec.IsJob() && spec.HasHealthCheck());
+        bool HasFailed(SwarmTask task) =>
+            task.HasFailed() || (task.Status.State == TaskState.Complete && !spec.IsJob() && spec.HasHealthCheck());
         return new(desired, running, completed, [.. byVersion[true].Where(HasFailed)])
         {
             IsUpdating = isUpdating,
             IsPaused = service.UpdateStatus?.State is "paused" or "rollback_paused",
             HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec)),
             IsStuck = isUpdating
-                && byVersion[true].Any(task => !task.IsWanted() && !task.HasEnded() && task.Status.State != "running"
-                && cluster.FindNode(task.NodeID)?.Status.State == "down"),
+                && byVersion[true].Any(task => !task.IsWanted() && !task.HasEnded() && task.Status.State != TaskState.Running
+                && cluster.FindNode(task.NodeID)?.Status.State == NodeState.Down),
             IsStarting = !spec.IsJob() && running.Count == 0 && !byVersion[true].Any(task => task.HasEnded())
                 && (wanted.Count == 0 ? desired > 0 : wanted.Exists(task => task.Status.Err.Length == 0)),
             IsReady = isReady,
@@ -67,7 +68,7 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
         task is { Slot: > 0 } ? (task.Slot, "") : (0, task?.NodeID ?? "");
 
     private static SwarmTask? LastEnded(IEnumerable<SwarmTask> slot) =>
-        slot.Where(task => task.Status.State == "complete" || task.HasFailed()).MaxBy(task => task.CreatedAt?.ToDateTimeOffset());
+        slot.Where(task => task.Status.State == TaskState.Complete || task.HasFailed()).MaxBy(task => task.CreatedAt?.ToDateTimeOffset());
 
     private static bool IsExhausted(IEnumerable<SwarmTask> slot, ServiceSpec spec)
     {
@@ -75,7 +76,8 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
         var attempts =
             policy?.Condition == "none" ? 1 : policy?.MaxAttempts is > 0 and var retries ? retries + 1 : ulong.MaxValue;
         // A job also uses up an attempt when its node is lost or drained.
-        var failures = slot.Count(task => task.HasFailed() || (spec.IsJob() && task.Status.State is "shutdown" or "orphaned"));
-        return slot.All(task => task.HasEnded()) && LastEnded(slot)?.Status.State != "complete" && (ulong)failures >= attempts;
+        var failures = slot.Count(task =>
+            task.HasFailed() || (spec.IsJob() && task.Status.State is TaskState.Shutdown or TaskState.Orphaned));
+        return slot.All(task => task.HasEnded()) && LastEnded(slot)?.Status.State != TaskState.Complete && (ulong)failures >= attempts;
     }
 }

@@ -50,7 +50,7 @@ internal static class ServiceSteps
         {
             IsServer = former.RunsOnce && wasReleased && before.IsRunningJob(before.FindService(former.Name)),
             Node = node is null ? null : NodeTraits.Of(node),
-            IsStranded = node is { Status.State: "down" },
+            IsStranded = node is { Status.State: NodeState.Down },
         };
         if (former.RunsOnce && !step.IsServer)
             return LeaveJob(step);

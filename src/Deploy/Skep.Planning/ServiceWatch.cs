@@ -70,7 +70,7 @@ public sealed class ServiceWatch(ServiceStep step, bool isAwaited, bool isAddon 
     }
 
     private static bool FailsTooOften(IEnumerable<SwarmTask> slot) =>
-        slot.Count() >= MaxCrashes || slot.Count(task => task.Status.State == "rejected") >= MaxRejections;
+        slot.Count() >= MaxCrashes || slot.Count(task => task.Status.State == TaskState.Rejected) >= MaxRejections;
 
     private bool IsReady(Service service, Readiness? readiness, TimeSpan now)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Skep.Client.Objects;
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
@@ -27,8 +28,7 @@ public sealed class AddonStack(DockerApi api, string stack, Action<string> repor
     /// </summary>
     /// <returns>Null if it was never deployed.</returns>
     public async Task<Types.ServiceSpec?> LastSpecAsync(string name, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Service>("/services", cancellation, ("name", FullName(name))))
-            .FirstOrDefault(service => service.Spec.Name == FullName(name))?.Spec
+        (await api.Services.FindByNameAsync(FullName(name), cancellation))?.Spec
         ?? (await new ReleaseStore(api).ReadAsync(stack, cancellation)).Current?.FindService(FullName(name))?.Spec;
 
     /// <returns>The word after an option in a service's arguments; null if there is none.</returns>
@@ -95,23 +95,24 @@ public sealed class AddonStack(DockerApi api, string stack, Action<string> repor
     /// <param name="isKey">Chooses among the stack's configs and secrets by name.</param>
     public async Task ProtectAsync(Func<string, bool> isKey, CancellationToken cancellation)
     {
-        var ofStack = ("label", $"{DockerLabels.Stack}={stack}");
-        foreach (var config in (await api.ListAsync<Types.Config>("/configs", cancellation, ofStack))
+        var ofStack = Filter.Stack(stack);
+        foreach (var config in (await api.Configs.ListAsync(cancellation, ofStack))
             .Where(config => isKey(config.Spec.Name)))
-            await UnlabelAsync<Types.ConfigSpec>($"/configs/{config.ID}", cancellation);
-        foreach (var secret in (await api.ListAsync<Types.Secret>("/secrets", cancellation, ofStack))
+            await UnlabelAsync(api.Configs, config, cancellation);
+        foreach (var secret in (await api.Secrets.ListAsync(cancellation, ofStack))
             .Where(secret => isKey(secret.Spec.Name)))
-            await UnlabelAsync<Types.SecretSpec>($"/secrets/{secret.ID}", cancellation);
+            await UnlabelAsync(api.Secrets, secret, cancellation);
     }
 
-    private async Task UnlabelAsync<TSpec>(string path, CancellationToken cancellation)
+    private static async Task UnlabelAsync<T, TSpec>(ObjectClient<T, TSpec> objects, T key, CancellationToken cancellation)
+        where T : Types.StoredObject
         where TSpec : Types.AnnotatedSpec
     {
         try
         {
-            await api.UpdateAsync<TSpec>(path, spec => spec.Labels?.Remove(DockerLabels.Stack), cancellation);
+            await objects.UpdateAsync(key.ID, spec => spec.Labels?.Remove(DockerLabels.Stack), cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
             // A certificate has just been renewed.
         }

@@ -13,18 +13,21 @@ public sealed class StackObjects(DockerApi api, string stack)
 
     private Dictionary<string, string> Labels => new() { [DockerLabels.Stack] = stack };
 
+    private Filter OfStack => Filter.Stack(stack);
+
     public string FullName(string name) => $"{stack}_{name}";
 
-    public Task<IReadOnlyList<Types.Service>> ServicesAsync(CancellationToken cancellation) => ListAsync<Types.Service>("/services", cancellation);
+    public Task<IReadOnlyList<Types.Service>> ServicesAsync(CancellationToken cancellation) =>
+        api.Services.ListAsync(cancellation, OfStack);
 
     /// <summary>Returns the id of a network, which is made if it is not there.</summary>
     public async Task<string> NeedNetworkAsync(string name, Types.NetworkCreateRequest options, CancellationToken cancellation)
     {
         (options.Name, options.Driver, options.Labels) = (FullName(name), "overlay", Labels);
         return await FindOrCreateAsync(
-            async () => (await ListAsync<Types.NetworkResource>("/networks", cancellation))
+            async () => (await api.Networks.ListAsync(cancellation, OfStack))
                 .FirstOrDefault(network => network.Name == FullName(name))?.Id,
-            () => api.CreateAsync("/networks/create", options, cancellation));
+            () => api.Networks.CreateAsync(options, cancellation));
     }
 
     /// <summary>Two commands, or two helpers of one, may create an object at the same time.</summary>
@@ -34,7 +37,7 @@ public sealed class StackObjects(DockerApi api, string stack)
         {
             return await find() ?? await create();
         }
-        catch (CommandException e) when (e.IsNameTaken)
+        catch (DockerException e) when (e.Error == DockerError.NameTaken)
         {
             if (await find() is { } id)
                 return id;
@@ -56,8 +59,9 @@ public sealed class StackObjects(DockerApi api, string stack)
         var file = Config(stack, path, bytes);
         var name = file.ConfigName;
         file.ConfigID = await FindOrCreateAsync(
-            async () => (await ListAsync<Types.Config>("/configs", cancellation)).FirstOrDefault(config => config.Spec.Name == name)?.ID,
-            () => api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = Labels, Data = bytes }, cancellation));
+            async () => (await api.Configs.ListAsync(cancellation, OfStack))
+                .FirstOrDefault(config => config.Spec.Name == name)?.ID,
+            () => api.Configs.CreateAsync(new Types.ConfigSpec { Name = name, Labels = Labels, Data = bytes }, cancellation));
         return file;
     }
 
@@ -69,17 +73,16 @@ public sealed class StackObjects(DockerApi api, string stack)
         (spec.Labels ??= [])[DockerLabels.Stack] = stack;
         // A stock manager crashes (seen with 20.10.24) when a service loses its placement and nothing else changes.
         spec.TaskTemplate.Placement ??= new();
-        (string, string)? header = credentials is null ? null : ("X-Registry-Auth", credentials.Header);
         if (await FindServiceAsync(name, cancellation) is { } there)
-            await api.SendAsync($"/services/{there.ID}/update?version={there.Version.Index}", spec, cancellation, header);
+            await api.Services.ReplaceAsync(there.ID, there.Version.Index, spec, cancellation, credentials);
         else
-            await api.SendAsync("/services/create", spec, cancellation, header);
+            await api.Services.CreateAsync(spec, cancellation, credentials);
     }
 
     public async Task RemoveServiceAsync(string name, CancellationToken cancellation)
     {
         if (await FindServiceAsync(name, cancellation) is { } there)
-            await api.DeleteAsync($"/services/{there.ID}", cancellation);
+            await api.Services.DeleteAsync(there.ID, cancellation);
     }
 
     /// <summary>Removes everything, and returns the names of the services.</summary>
@@ -87,18 +90,16 @@ public sealed class StackObjects(DockerApi api, string stack)
     {
         var services = await ServicesAsync(cancellation);
         foreach (var service in services)
-            await api.DeleteAsync($"/services/{service.ID}", cancellation);
-        foreach (var config in await ListAsync<Types.Config>("/configs", cancellation))
-            await api.DeleteAsync($"/configs/{config.ID}", cancellation);
-        foreach (var network in await ListAsync<Types.NetworkResource>("/networks", cancellation))
+            await api.Services.DeleteAsync(service.ID, cancellation);
+        foreach (var config in await api.Configs.ListAsync(cancellation, OfStack))
+            await api.Configs.DeleteAsync(config.ID, cancellation);
+        foreach (var network in await api.Networks.ListAsync(cancellation, OfStack))
             await RemoveUnusedNetworkAsync(network.Id, cancellation);
         return [.. services.Select(service => service.Spec.Name)];
     }
 
     /// <summary>What gives a container a secret as a file that only root reads.</summary>
     public static Types.SecretReference Secret(string id, string name, string path) => new() { SecretID = id, SecretName = name, File = new() { Name = Path.GetFileName(path), UID = "0", GID = "0", Mode = 0b100_000_000 } };
-
-    private Task<IReadOnlyList<T>> ListAsync<T>(string path, CancellationToken cancellation) => api.ListAsync<T>(path, cancellation, ("label", $"{DockerLabels.Stack}={stack}"));
 
     private async Task<Types.Service?> FindServiceAsync(string name, CancellationToken cancellation) => (await ServicesAsync(cancellation)).FirstOrDefault(service => service.Spec.Name == FullName(name));
 
@@ -109,7 +110,7 @@ public sealed class StackObjects(DockerApi api, string stack)
         {
             try
             {
-                await api.DeleteAsync($"/networks/{id}", cancellation);
+                await api.Networks.DeleteAsync(id, cancellation);
                 return;
             }
             catch (CommandException) when (tries < Tries)

@@ -10,14 +10,14 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
     private const int MaxParallelCopies = 4;
 
     public static async Task<bool> HasAsync(DockerApi engine, string name, CancellationToken cancellation) =>
-        (await engine.ListAsync<Types.IdResponse>("/images/json", cancellation, ("reference", name))).Count > 0;
+        (await engine.ListAsync<Types.IdResponse>("/images/json", cancellation, Filter.Reference(name))).Count > 0;
 
     /// <summary>Makes sure that the manager's engine has the image of this skep's version.</summary>
     /// <returns>Its tag.</returns>
     /// <exception cref="CommandException">Neither this machine nor the manager has it for the manager's architecture.</exception>
     public async Task<string> LoadOnManagerAsync(CancellationToken cancellation)
     {
-        var info = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+        var info = await api.InfoAsync(cancellation);
         if (info.Architecture.Length == 0)
             throw new CommandException("this manager has no running engine, which the system image needs. Use another manager");
         if (image.For(info.Architecture) is not { } archive)
@@ -36,7 +36,7 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
     /// <summary>The name of the image that <see cref="LoadOnManagerAsync"/> would provide.</summary>
     public async Task<string> NameAsync(CancellationToken cancellation)
     {
-        var architecture = (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Architecture;
+        var architecture = (await api.InfoAsync(cancellation)).Architecture;
         // Without an archive, nothing is loaded.
         return image.For(architecture)?.Name ?? SystemImage.NameOf(await LoadOnManagerAsync(cancellation));
     }
@@ -47,7 +47,7 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
         var copies = (
             from node in nodes
             from archive in image.WithTag(tag)
-            where node.Status.State == "ready"
+            where node.Status.State == NodeState.Ready
             where archive.Architecture == SystemImage.ArchitectureOf(node.Description.Platform.Architecture)
             select (Node: node, Archive: archive)).ToList();
         if (copies.Count == 0)
@@ -78,7 +78,7 @@ public sealed class SystemImageLoader(DockerApi api, SystemImage image, Action<s
     private async Task<string?> FindOnManagerAsync(CancellationToken cancellation)
     {
         var pattern = SystemImage.NameOf($"{SystemImage.Version}-*");
-        var found = await api.ListAsync<Types.ImageSummary>("/images/json", cancellation, ("reference", pattern));
+        var found = await api.ListAsync<Types.ImageSummary>("/images/json", cancellation, Filter.Reference(pattern));
         return found.SelectMany(summary => summary.RepoTags ?? []).Select(SystemImage.TagOf).OfType<string>()
             .Where(tag => tag.StartsWith($"{SystemImage.Version}-", StringComparison.Ordinal))
             .OrderByDescending(tag => image.WithTag(tag).Count > 0)

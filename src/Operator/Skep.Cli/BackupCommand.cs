@@ -73,7 +73,7 @@ internal static class BackupCommand
             files.SyncDirectory(Path.GetDirectoryName(path)!);
             BackupReport.Print("backup written to", path, backup, isWhole: false, asJson);
         }
-        catch (CommandException e) when (e.HttpStatus is 404 or 503)
+        catch (DockerException e) when (e.Status is 404 or 503)
         {
             if (await api.IsSkepAsync(cancellation))
                 throw;

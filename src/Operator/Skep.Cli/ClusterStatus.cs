@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Skep.Docker;
 using Skep.Leader.Errands;
 using Skep.View;
 
@@ -37,19 +38,19 @@ internal sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<T
 
     public IEnumerable<string> AddressesOf(string service) => addresses.Rows.Where(address => address.Service == service).Select(address => address.Address);
 
-    public int Ready => Nodes.Count(node => node.Status.State == "ready");
+    public int Ready => Nodes.Count(node => node.Status.State == NodeState.Ready);
 
     /// <summary>The nodes that fell silent together; empty unless Skep's managers pause evictions for them.</summary>
     public IReadOnlyList<Types.Node> Silent =>
-        !HasStockManagers && Nodes.Where(node => Docker.SilentNodes.Includes(node.Status.State, node.Status.Message)).ToList() is var silent
+        !HasStockManagers && Nodes.Where(node => Docker.SilentNodes.Includes(node)).ToList() is var silent
             && Docker.SilentNodes.AreMany(silent.Count, NotDown) ? silent : [];
 
-    public int NotDown => Nodes.Count(node => node.Status.State != "down");
+    public int NotDown => Nodes.Count(node => node.Status.State != NodeState.Down);
 
     public string? Leader => Nodes.FirstOrDefault(node => node.ManagerStatus?.Leader == true)?.Description.Hostname;
 
     /// <summary>Whether some node takes tasks. Otherwise global services want none, and seem to be whole.</summary>
-    public bool HasRoom => Nodes.Any(node => node is { Status.State: "ready", Spec.Availability: "active" });
+    public bool HasRoom => Nodes.Any(node => node.TakesTasks());
 
     /// <summary>Whether every service has as many running tasks as it should.</summary>
     public bool IsWhole => (HasRoom || Services.Count == 0) && Services.All(service => service.Running >= service.Desired);

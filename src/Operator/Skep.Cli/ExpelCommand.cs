@@ -43,13 +43,14 @@ internal static class ExpelCommand
         var changes = new List<string>();
         if (name is not null)
         {
-            var node = await api.ReadAsync<Types.Node>($"/nodes/{Uri.EscapeDataString(name)}", cancellation);
-            if (node.ManagerStatus is not null && (await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"))).All(manager => manager.ID == node.ID))
+            var node = await api.Nodes.GetAsync(name, cancellation);
+            if (node.ManagerStatus is not null
+                && (await api.Nodes.ListAsync(cancellation, Filter.Managers)).All(manager => manager.ID == node.ID))
                 throw new CommandException($"cannot expel {node.Description.Hostname}, the only manager. Promote another node first: docker node promote NODE");
             changes.Add($"{(node.ManagerStatus is null ? "remove" : "demote and remove")} node {node.Description.Hostname}");
         }
         changes.Add("rotate the root CA and both join tokens");
-        if ((await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.EncryptionConfig.AutoLockManagers)
+        if ((await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers)
             changes.Add("rotate the unlock key");
         Console.WriteLine(asJson ? ChangeList.ToJson(changes) : string.Join('\n', changes));
         Confirmation.ReportDryRun();
@@ -73,7 +74,7 @@ internal static class ExpelCommand
         Say(isLocked ? "rotated the join tokens and the unlock key. See: docker swarm join-token, docker swarm unlock-key"
             : "rotated the join tokens. See: docker swarm join-token");
         var isRotated = await FollowRotationAsync(api, Say, cancellation);
-        var secrets = (await api.ListAsync<Types.Secret>("/secrets", cancellation)).Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal).ToList();
+        var secrets = (await api.Secrets.ListAsync(cancellation)).Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal).ToList();
         if (asJson)
         {
             Console.WriteLine(new JsonObject
@@ -95,21 +96,20 @@ internal static class ExpelCommand
 
     private static async Task RemoveAsync(DockerApi api, string name, Action<string> say, CancellationToken cancellation)
     {
-        var path = $"/nodes/{Uri.EscapeDataString(name)}";
-        if ((await api.ReadAsync<Types.Node>(path, cancellation)).ManagerStatus is not null)
+        if ((await api.Nodes.GetAsync(name, cancellation)).ManagerStatus is not null)
         {
             say($"demoting {name} …");
-            await api.UpdateAsync<Types.NodeSpec>(path, spec => spec.Role = "worker", cancellation);
+            await api.Nodes.UpdateAsync(name, spec => spec.Role = "worker", cancellation);
         }
         // The node can be removed only when the demotion is complete.
         for (var began = DateTime.UtcNow; ; await Task.Delay(Poll, cancellation))
         {
             try
             {
-                await api.DeleteAsync($"{path}?force=1", cancellation);
+                await api.Nodes.ForceRemoveAsync(name, cancellation);
                 return;
             }
-            catch (CommandException e) when (e.Message.Contains("must be demoted", StringComparison.Ordinal) && DateTime.UtcNow - began < DemotionPatience)
+            catch (DockerException e) when (e.Error == DockerError.StillManager && DateTime.UtcNow - began < DemotionPatience)
             {
                 // The demotion is not complete yet.
             }
@@ -119,8 +119,8 @@ internal static class ExpelCommand
     /// <returns>Whether there is an unlock key.</returns>
     private static async Task<bool> RotateAsync(DockerApi api, CancellationToken cancellation)
     {
-        var isLocked = (await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.EncryptionConfig.AutoLockManagers;
-        await api.UpdateAsync<Types.ClusterSpec>("/swarm", spec => spec.CAConfig.ForceRotate++, cancellation, $"&rotateWorkerToken=true&rotateManagerToken=true&rotateManagerUnlockKey={(isLocked ? "true" : "false")}");
+        var isLocked = (await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers;
+        await api.Swarm.RotateAsync(unlockKey: isLocked, cancellation);
         return isLocked;
     }
 
@@ -129,7 +129,7 @@ internal static class ExpelCommand
         var told = "";
         for (var began = DateTime.UtcNow; ; await Task.Delay(Poll, cancellation))
         {
-            var cluster = await api.ReadAsync<Types.Swarm>("/swarm", cancellation);
+            var cluster = await api.Swarm.GetAsync(cancellation);
             if (!cluster.RootRotationInProgress)
             {
                 say("rotated the root CA and all node certificates");
@@ -143,7 +143,7 @@ internal static class ExpelCommand
                 return false;
             }
             var next = cluster.TLSInfo.CertIssuerPublicKey ?? [];
-            var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+            var nodes = await api.Nodes.ListAsync(cancellation);
             var news =
                 "rotating the root CA: "
                 + $"{nodes.Count(node => next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? []))} of "

@@ -43,7 +43,8 @@ internal static class LoginCommand
     {
         await api.SendAsync("/auth", credentials.Message, cancellation);
         var isStock = !await api.IsSkepAsync(cancellation);
-        var services = (await api.ListAsync<Types.Service>("/services", cancellation)).Where(service => ImageName.RegistryOf(service.Spec.TaskTemplate.ContainerSpec?.Image ?? "") == credentials.Registry);
+        var services = (await api.Services.ListAsync(cancellation))
+            .Where(service => ImageName.RegistryOf(service.Spec.TaskTemplate.ContainerSpec?.Image ?? "") == credentials.Registry);
         var (renewed, left) = (new List<string>(), new List<(string Name, string Reason)>());
         foreach (var service in services)
         {
@@ -52,7 +53,7 @@ internal static class LoginCommand
                 left.Add((service.Spec.Name, reason));
                 continue;
             }
-            await api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", _ => { }, cancellation, header: ("X-Registry-Auth", credentials.Header));
+            await api.Services.UpdateAsync(service.ID, _ => { }, cancellation, credentials);
             renewed.Add(service.Spec.Name);
         }
         if (asJson)

@@ -33,10 +33,14 @@ internal static class NameCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             if (arguments.GetValue(name) is { } text)
-                await api.UpdateAsync<Types.ClusterSpec>("/swarm", spec => ((spec.Labels ??= [])[ClusterName.TextLabel], spec.Labels[ClusterName.ColourLabel]) = (text, arguments.GetValue(colour) ?? ""), cancellation);
+                await api.Swarm.UpdateAsync(spec =>
+                {
+                    (spec.Labels ??= [])[ClusterName.TextLabel] = text;
+                    spec.Labels[ClusterName.ColourLabel] = arguments.GetValue(colour) ?? "";
+                }, cancellation);
             else if (arguments.GetValue(colour) is not null)
                 throw new CommandException("a color needs a name too, such as: skep cluster name production --color red");
-            var present = ClusterName.Of((await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.Labels);
+            var present = ClusterName.Of((await api.Swarm.GetAsync(cancellation)).Spec.Labels);
             if (arguments.GetValue(json))
             {
                 Console.WriteLine(new JsonObject { ["name"] = present.Text, ["colour"] = present.Colour }.ToJsonString());

@@ -146,7 +146,7 @@ internal static class RestoreCommand
         {
             try
             {
-                var swarm = (await skepd.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm;
+                var swarm = (await skepd.InfoAsync(cancellation)).Swarm;
                 if (swarm.Cluster?.ID == clusterId || swarm.LocalNodeState == "locked")
                     return true;
                 if (swarm.LocalNodeState is "active" or "error")

@@ -3,6 +3,7 @@ using Skep.Cli.Automation;
 using Skep.Cli.Machines;
 using Skep.Client;
 using Skep.Client.View;
+using Skep.Docker;
 using Skep.Leader.Errands;
 using Skep.View;
 using Skep.View.Health;
@@ -69,7 +70,7 @@ internal static class StatusCommand
         {
             Show(await ReadAsync(api, cancellation), isJson);
         }
-        catch (CommandException e) when (e.HttpStatus is 503 or 500)
+        catch (DockerException e) when (e.Status is 503 or 500)
         {
             if (await (await ClusterViews.OpenAsync(api, cancellation, isFresh: true)).OverviewAsync(null, cancellation) is { IsOutdated: true } verdict)
                 ShowOutdated(verdict, isJson);
@@ -90,15 +91,21 @@ internal static class StatusCommand
             + $"and {verdict.Tasks.Running} of {verdict.Tasks.Wanted} tasks ran."));
     }
 
+    private static string AvailabilityOf(Types.Node node) =>
+        node.ManagerStatus?.Reachability == "unreachable" ? "unreachable manager" : node.Spec.Availability;
+
     /// <summary>Managers are drained in every larger cluster, so that alone is not worth a line.</summary>
-    private static bool IsRemarkable(Types.Node node) => node.Status.State != "ready" || node.ManagerStatus?.Reachability == "unreachable" || (node.Spec.Availability != "active" && node.ManagerStatus is null);
+    private static bool IsRemarkable(Types.Node node) =>
+        node.Status.State != NodeState.Ready || node.ManagerStatus?.Reachability == "unreachable"
+        || (node.Spec.Availability != "active" && node.ManagerStatus is null);
 
     private static async Task<ClusterStatus> ReadAsync(DockerApi api, CancellationToken cancellation)
     {
-        var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
-        var (view, swarm) = (await ClusterViews.OpenAsync(api, cancellation, isFresh: true), await api.ReadAsync<Types.Swarm>("/swarm", cancellation));
+        var services = await api.Services.ListWithStatusAsync(cancellation);
+        var (view, swarm) = (await ClusterViews.OpenAsync(api, cancellation, isFresh: true), await api.Swarm.GetAsync(cancellation));
         var verdict = await view.OverviewAsync(null, cancellation);
-        return new(await api.ListAsync<Types.Node>("/nodes", cancellation), services, await ErrandsAsync(api, cancellation), StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
+        return new(await api.Nodes.ListAsync(cancellation), services, await ErrandsAsync(api, cancellation),
+            StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
         {
             Verdict = verdict,
             Short = verdict.Services.Whole == verdict.Services.Total ? []
@@ -136,7 +143,8 @@ internal static class StatusCommand
         var leader = status.Leader is null && status.Nodes.All(node => node.ManagerStatus?.Reachability != "unreachable") ? "" : $", leader [bold]{Markup.Escape(status.Leader ?? "none")}[/]";
         AnsiConsole.MarkupLine($"[bold]{status.Ready}[/] of {status.Nodes.Count} nodes ready{leader}");
         foreach (var node in status.Nodes.Where(IsRemarkable).Take(MostNodes))
-            AnsiConsole.MarkupLineInterpolated($"  [yellow]{node.Description.Hostname}[/]: {(node.ManagerStatus?.Reachability == "unreachable" ? $"{node.Status.State}, unreachable manager" : $"{node.Status.State}, {node.Spec.Availability}")}");
+            AnsiConsole.MarkupLineInterpolated(
+                $"  [yellow]{node.Description.Hostname}[/]: {node.Status.State.Name()}, {AvailabilityOf(node)}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         if (status.Silent is [_, ..] silent)

@@ -40,7 +40,7 @@ internal static class WhyCommand
             choice = await TaskChoice.FindAsync(api, name, cancellation);
         }
         // A service of that name comes first. Without a quorum, only the verdict can be read.
-        catch (CommandException e) when (e.HttpStatus == 503 || e.Message.StartsWith(TaskChoice.NoSuchName, StringComparison.Ordinal))
+        catch (CommandException e) when (e is NoSuchTaskException or DockerException { IsUnavailable: true })
         {
             if (await ProjectStatus.FindAsync(api, name, cancellation) is { } project)
                 return ProjectStatus.Why(project);

@@ -126,7 +126,7 @@ public sealed class ClusterExchange(
             if (isTrial)
                 return;
             using var api = DockerApi.Connect(ssh, manager, HostFacts.EngineSocket);
-            var node = await api.ReadAsync<Types.Node>($"/nodes/{_facts[manager].Engine.NodeId}", cancellation);
+            var node = await api.Nodes.GetAsync(_facts[manager].Engine.NodeId, cancellation);
             await redirects.StartAsync(manager, node.ManagerStatus?.Addr ?? $"{node.Status.Addr}:{ClusterPort}");
         }
         using var stock = LinkTo(manager, HostFacts.EngineSocket);
@@ -220,7 +220,7 @@ public sealed class ClusterExchange(
         using var api = DockerApi.Connect(ssh, host, HostFacts.SkepSocket);
         if (await api.HasPartAsync(cancellation))
             return; // An earlier run got this far.
-        await api.SendAsync("/swarm/join", new Types.JoinRequest
+        await api.Swarm.JoinAsync(new Types.JoinRequest
         {
             ListenAddr = $"0.0.0.0:{ClusterPort}",
             AdvertiseAddr = node.Address,

@@ -426,9 +426,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     /// <summary>The users are read each time, so that a long run does not bring back one who is revoked meanwhile.</summary>
     private async Task<Observation> ReadClusterAsync(DockerApi api, bool isDryRun, CancellationToken cancellation)
     {
-        var nodes = NodeFacts.From(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation));
+        var nodes = NodeFacts.From(await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation));
         var seen = new Observation(_facts, nodes, ClusterId);
-        if (spec.HasFirewall && (await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).DataPathPort is > 0 and var port)
+        if (spec.HasFirewall && (await api.Swarm.GetAsync(cancellation)).DataPathPort is > 0 and var port)
             seen = seen with { DataPort = port };
         spec = spec with { Access = await new AccessSetup(api, ssh, isDryRun, text => tell(null, text)).ReadAsync(spec, seen, cancellation) };
         return seen;

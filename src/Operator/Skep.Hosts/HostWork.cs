@@ -170,7 +170,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         var networks = AllHosts.SelectMany(other => other.Addresses.Concat(other.Routes)).Append(request.AdvertiseAddr);
         if (AddressPools.Choose(AddressPools.Parse(networks)) is { Count: > 0 } pools)
             (request.DefaultAddrPool, request.SubnetSize) = ([.. pools.Select(pool => pool.ToString())], 24);
-        await api.SendAsync("/swarm/init", request, cancellation);
+        await api.Swarm.InitAsync(request, cancellation);
     }
 
     /// <returns>What the joined engine or skepd says of its swarm.</returns>
@@ -180,14 +180,14 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         using var api = DockerApi.Connect(ssh, host.Target, socket);
         if (spec.Mesh is not null && managerAddresses.Count > 0)
             await ssh.RunAsync(host.Target, MeshScripts.Reach, [$"{Mesh.Port}", .. managerAddresses], cancellation: cancellation);
-        await api.SendAsync("/swarm/join", new Types.JoinRequest
+        await api.Swarm.JoinAsync(new Types.JoinRequest
         {
             ListenAddr = $"0.0.0.0:{ClusterPort}",
             AdvertiseAddr = AdvertisedBy(spec, host, facts),
             RemoteAddrs = [.. managerAddresses.Select(address => $"{address}:{ClusterPort}")],
             JoinToken = await managers.TokenAsync(role, cancellation),
         }, cancellation);
-        return SwarmPart.From((await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm);
+        return SwarmPart.From((await api.InfoAsync(cancellation)).Swarm);
     }
 
     private async Task PromoteAsync(HostChange.ChangeRole promotion, HostFacts facts, ManagerLink managers, IReadOnlyList<string> managerAddresses, CancellationToken cancellation)

@@ -46,14 +46,14 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
             var link = new ManagerLink(DockerApi.Connect(ssh, manager.Target, spec.ManagerSocket), manager.Target);
             try
             {
-                if ((await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation)).ID == spec.ClusterId)
+                if ((await link.Api.Swarm.GetAsync(cancellation)).ID == spec.ClusterId)
                     return link;
             }
             catch (CommandException e)
             {
                 // A manager's own answer, such as a lost quorum, says more than another one's silence.
-                if (e.HttpStatus != 0 || !hasAnswer)
-                    (reason, hasAnswer) = ($": {e.Message}", e.HttpStatus != 0);
+                if (e is DockerException || !hasAnswer)
+                    (reason, hasAnswer) = ($": {e.Message}", e is DockerException);
             }
             link.Dispose();
         }
@@ -61,13 +61,13 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
     }
 
     public async Task<IReadOnlyList<NodeFacts>> NodesAsync(CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Node>("/nodes", cancellation)).Select(NodeFacts.From)];
+        [.. (await api.Nodes.ListAsync(cancellation)).Select(NodeFacts.From)];
 
     /// <inheritdoc cref="ClusterVolumes.RefusalOf"/>
     public async Task<string?> ClusterVolumeRefusalAsync(CancellationToken cancellation)
     {
         var volumes = (await api.GetAsync("/volumes", cancellation))["Volumes"] as JsonArray ?? [];
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
         return ClusterVolumes.RefusalOf(
             from volume in volumes
             where volume?["ClusterVolume"] is not null
@@ -80,17 +80,18 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
 
     public async Task<string> TokenAsync(HostRole role, CancellationToken cancellation)
     {
-        var tokens = (await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).JoinTokens;
+        var tokens = (await api.Swarm.GetAsync(cancellation)).JoinTokens;
         return role == HostRole.Manager ? tokens.Manager : tokens.Worker;
     }
 
     /// <summary>Changes a node's spec. If somebody else changes it at the same moment, both changes are made.</summary>
-    public Task UpdateAsync(string nodeId, Action<Types.NodeSpec> change, CancellationToken cancellation) => api.UpdateAsync($"/nodes/{nodeId}", change, cancellation);
+    public Task UpdateAsync(string nodeId, Action<Types.NodeSpec> change, CancellationToken cancellation) =>
+        api.Nodes.UpdateAsync(nodeId, change, cancellation);
 
     /// <summary>Gives a node that skep drained its former availability.</summary>
     public Task UseAgainAsync(string nodeId, CancellationToken cancellation) => DrainedNodes.UseAgainAsync(api, nodeId, cancellation);
 
-    public Task RemoveAsync(string nodeId, CancellationToken cancellation) => api.DeleteAsync($"/nodes/{nodeId}?force=1", cancellation);
+    public Task RemoveAsync(string nodeId, CancellationToken cancellation) => api.Nodes.ForceRemoveAsync(nodeId, cancellation);
 
     public void Dispose() => api.Dispose();
 }

@@ -58,7 +58,7 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
             node.Description.Hostname,
             node.Spec.Role == "manager" ? HostRole.Manager : HostRole.Worker,
             node.Spec.Availability is { Length: > 0 } availability ? availability : "active",
-            node.Status.State == "ready",
+            node.Status.State == NodeState.Ready,
             node.ManagerStatus?.Reachability,
             node.ManagerStatus?.Leader == true,
             node.Spec.Labels ?? [])
@@ -66,7 +66,7 @@ public sealed record NodeFacts(string Id, string Hostname, HostRole Role, string
             Address = node.Status.Addr,
             EngineVersion = node.Description.Engine.EngineVersion,
             Message = node.Status.Message,
-            IsSilent = SilentNodes.Includes(node.Status.State, node.Status.Message),
+            IsSilent = SilentNodes.Includes(node),
         };
     }
 }

@@ -62,7 +62,7 @@ public static class SocketHolders
             catch (CommandException e)
             {
                 // Unless it has ended already, it is left to the operator. The migration itself has worked.
-                holder.Automatic = e.HttpStatus is 304 or 404;
+                holder.Automatic = e is DockerException { Status: 304 or 404 };
             }
         }
     }

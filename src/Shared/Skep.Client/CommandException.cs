@@ -8,24 +8,6 @@ public partial class CommandException(string message) : Exception(message)
     /// <summary>The message without the name of the host, for texts that name it already.</summary>
     public virtual string Reason => Message;
 
-    /// <summary>The HTTP status with which a manager refused the request; 0 for other failures.</summary>
-    public int HttpStatus { get; init; }
-
-    /// <summary>Whether nothing listens at the address, as opposed to a request that timed out or was cut off.</summary>
-    public bool IsConnectionRefused { get; init; }
-
-    /// <summary>Whether the address leads to no manager at all. One that is busy or has no leader is still one.</summary>
-    public bool IsNoManager =>
-        IsConnectionRefused || (HttpStatus == 503 && Message.Contains("not a swarm manager", StringComparison.Ordinal));
-
-    /// <summary>Whether the object had changed since it was read.</summary>
-    public bool IsOutOfSequence => Message.Contains("out of sequence", StringComparison.Ordinal);
-
-    /// <summary>Whether an object of that name exists already.</summary>
-    public bool IsNameTaken => HttpStatus == 409 || Message.Contains("already exists", StringComparison.Ordinal)
-        // A stock manager answers so, with status 500, if two requests create a network at the same moment.
-        || Message.Contains("name conflicts with an existing object", StringComparison.Ordinal);
-
     /// <summary>Lines that stand below the message, such as what a container said.</summary>
     public IReadOnlyList<string> Details { get; init; } = [];
 

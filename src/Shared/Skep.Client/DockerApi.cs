@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Skep.Docker;
+using Skep.Client.Objects;
 using Skep.Docker.Access;
 using Skep.Docker.Json;
 
@@ -12,7 +12,12 @@ namespace Skep.Client;
 /// <summary>Receives a part of a body. The bytes are valid only during the call.</summary>
 public delegate void PartWriter(ReadOnlySpan<byte> part);
 
-/// <summary>Calls a manager's Docker API: over a unix socket, TCP with or without TLS, or ssh. Paths have no version, which is agreed on with the manager.</summary>
+/// <summary>Calls a manager's Docker API: over a unix socket, TCP with or without TLS, or ssh.</summary>
+/// <remarks>
+/// The swarm's objects have typed clients, such as <see cref="Services"/>. The methods that take a path are for the
+/// other endpoints; paths have no version, which is negotiated. A request fails with a <see cref="DockerException"/> if
+/// the API refuses it, and with a <see cref="DockerConnectionException"/> or <see cref="SshException"/> without an answer.
+/// </remarks>
 public sealed class DockerApi : IDisposable
 {
     /// <summary>Who manages the swarm, in what skepd says of itself.</summary>
@@ -41,6 +46,20 @@ public sealed class DockerApi : IDisposable
         _host = host;
         _ssh = ssh;
     }
+
+    public ServiceClient Services => new(this);
+
+    public ObjectReader<Types.Task> Tasks => new(this, "/tasks");
+
+    public NodeClient Nodes => new(this);
+
+    public NetworkClient Networks => new(this);
+
+    public ObjectClient<Types.Config, Types.ConfigSpec> Configs => new(this, "/configs", config => config.Spec);
+
+    public ObjectClient<Types.Secret, Types.SecretSpec> Secrets => new(this, "/secrets", secret => secret.Spec);
+
+    public SwarmClient Swarm => new(this);
 
     /// <param name="host">The address, like docker's -H; null for what the docker command would use (see <see cref="DockerEndpoint.Find(string?)"/>).</param>
     /// <param name="connections">The connections for an ssh:// address, which the caller disposes; null to open new ones.</param>
@@ -98,16 +117,19 @@ public sealed class DockerApi : IDisposable
     /// <param name="name">Stands for it in messages.</param>
     public static DockerApi Connect(HttpMessageHandler handler, string name) => new(handler, name);
 
+    public Task<Types.SystemInfo> InfoAsync(CancellationToken cancellation) =>
+        ReadAsync<Types.SystemInfo>("/info", cancellation);
+
+    public Task<Types.SystemVersion> VersionAsync(CancellationToken cancellation) =>
+        ReadAsync<Types.SystemVersion>("/version", cancellation);
+
     /// <summary>Reads an answer that is sent back later, and so must keep what skep does not know.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task<JsonNode> GetAsync(string path, CancellationToken cancellation) => ReadAsync<JsonNode>(path, cancellation);
 
     /// <summary>Reads an answer of Docker's API.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task<T> ReadAsync<T>(string path, CancellationToken cancellation) => ReadAsync(path, GoJson.TypeOf<T>(), cancellation);
 
     /// <summary>Reads an object of Docker's API; null if there is none.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<T?> FindAsync<T>(string path, CancellationToken cancellation)
         where T : class
     {
@@ -115,21 +137,20 @@ public sealed class DockerApi : IDisposable
         {
             return await ReadAsync<T>(path, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
             return null;
         }
     }
 
     /// <summary>Deletes an object, unless it is gone already.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task EnsureDeletedAsync(string path, CancellationToken cancellation)
     {
         try
         {
             await DeleteAsync(path, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
             // Somebody else was faster.
         }
@@ -137,29 +158,25 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>Reads a list of Docker's API.</summary>
     /// <param name="filters">Choose among its objects.</param>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
-    public async Task<IReadOnlyList<T>> ListAsync<T>(string path, CancellationToken cancellation, params (string Name, string Value)[] filters)
+    public async Task<IReadOnlyList<T>> ListAsync<T>(string path, CancellationToken cancellation, params Filter[] filters)
     {
-        ArgumentNullException.ThrowIfNull(path);
-        return [.. await ReadAsync<IEnumerable<T>>(filters.Length == 0 ? path : $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{ListFilters.Of(filters)}", cancellation)];
+        if (filters.Length > 0)
+            path += (path.Contains('?', StringComparison.Ordinal) ? "&" : "?") + Filter.Query(filters);
+        return [.. await ReadAsync<IEnumerable<T>>(path, cancellation)];
     }
 
     /// <summary>Reads an answer of another form.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<T> ReadAsync<T>(string path, JsonTypeInfo<T> form, CancellationToken cancellation) =>
         await ReadAsync(path, (answer, limit) => answer.ReadFromJsonAsync(form, limit), cancellation) ?? throw new CommandException(
             $"{_host} returned an empty response for {path}");
 
     /// <summary>Reads an answer as it is.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task<byte[]> ReadBytesAsync(string path, CancellationToken cancellation) => ReadAsync(path, (answer, limit) => answer.ReadAsByteArrayAsync(limit), cancellation);
 
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task PostAsync(string path, CancellationToken cancellation) => CallAsync(HttpMethod.Post, path, body: null, cancellation);
 
     /// <summary>Sends JSON as it is, and returns the answer; null when it is empty.</summary>
     /// <param name="header">One more header, such as the registry's credentials.</param>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<JsonNode?> PostAsync(string path, JsonNode body, CancellationToken cancellation, (string Name, string Value)? header = null)
     {
         ArgumentNullException.ThrowIfNull(body);
@@ -168,12 +185,10 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>Sends an object of Docker's API.</summary>
     /// <param name="header">One more header, such as the registry's credentials.</param>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task SendAsync<T>(string path, T body, CancellationToken cancellation, (string Name, string Value)? header = null) =>
         CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>()), cancellation, header);
 
     /// <summary>Sends an object of Docker's API, and reads the answer.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<TAnswer?> AskAsync<T, TAnswer>(string path, T body, CancellationToken cancellation)
         where TAnswer : class =>
         Parse<TAnswer>(await CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>()), cancellation));
@@ -182,18 +197,18 @@ public sealed class DockerApi : IDisposable
     /// <exception cref="CommandException">The registry cannot be reached, or does not have the tag.</exception>
     public async Task<string> ResolveImageAsync(string image, RegistryCredentials? credentials, CancellationToken cancellation)
     {
-        var header = credentials is null ? default((string, string)?) : ("X-Registry-Auth", credentials.Header);
         var answer = Parse<JsonNode>(
-            await CallAsync(HttpMethod.Get, $"/distribution/{image}/json", body: null, cancellation, header));
+            await CallAsync(HttpMethod.Get, $"/distribution/{image}/json", body: null, cancellation, HeaderOf(credentials)));
         return (string?)(answer as JsonObject)?["Descriptor"]?["digest"]
             ?? throw new CommandException($"{_host} returned no digest");
     }
 
     /// <summary>Creates an object, and returns its id.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
-    public async Task<string> CreateAsync<T>(string path, T body, CancellationToken cancellation)
+    public async Task<string> CreateAsync<T>(
+        string path, T body, CancellationToken cancellation, (string Name, string Value)? header = null)
     {
-        var answer = await CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body, GoJson.TypeOf<T>()), cancellation);
+        var json = JsonSerializer.Serialize(body, GoJson.TypeOf<T>());
+        var answer = await CallAsync(HttpMethod.Post, path, json, cancellation, header);
         return Parse<Types.IdResponse>(answer)?.ID is { Length: > 0 } id ? id : throw new CommandException(
             $"{_host} returned no ID for {path}");
     }
@@ -202,7 +217,6 @@ public sealed class DockerApi : IDisposable
     /// <param name="path">The object, such as /nodes/ID or /swarm.</param>
     /// <param name="query">Further parameters of the update, each with "&amp;" in front.</param>
     /// <param name="header">One more header, such as the registry's credentials.</param>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task UpdateAsync<TSpec>(string path, Action<TSpec> change, CancellationToken cancellation, string query = "", (string Name, string Value)? header = null)
     {
         for (var tries = 1; ; tries++)
@@ -216,7 +230,7 @@ public sealed class DockerApi : IDisposable
                 await PostAsync($"{path}/update?version={found["Version"]!["Index"]}{query}", spec, cancellation, header);
                 return;
             }
-            catch (CommandException e) when (tries < MostTries && e.IsOutOfSequence)
+            catch (DockerException e) when (tries < MostTries && e.Error == DockerError.OutOfSequence)
             {
                 // The next try starts from the new settings.
             }
@@ -224,7 +238,6 @@ public sealed class DockerApi : IDisposable
     }
 
     /// <summary>Sends a body of any size, such as an image, without a time limit. Returns the answer's text.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<string> UploadAsync(string path, HttpContent body, CancellationToken cancellation)
     {
         try
@@ -240,23 +253,19 @@ public sealed class DockerApi : IDisposable
         }
     }
 
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public Task DeleteAsync(string path, CancellationToken cancellation) => CallAsync(HttpMethod.Delete, path, body: null, cancellation);
 
     /// <summary>Whether skepd manages the swarm here, and not the engine.</summary>
-    /// <exception cref="CommandException">There is no answer.</exception>
     public async Task<bool> IsSkepAsync(CancellationToken cancellation) =>
         await FindSkepdAsync(cancellation) is { } skepd && skepd.Details?.GetValueOrDefault(SwarmManager) != "engine";
 
     /// <summary>Whether skepd has a part in a cluster here, as a manager or as one that stands by.</summary>
-    /// <exception cref="CommandException">There is no answer.</exception>
     public async Task<bool> HasPartAsync(CancellationToken cancellation) =>
         (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault(SwarmManager) == "skepd";
 
     /// <summary>What skepd says of itself, also while the engine beside it manages a swarm; null if only an engine answers.</summary>
-    /// <exception cref="CommandException">There is no answer.</exception>
     public async Task<Types.ComponentVersion?> FindSkepdAsync(CancellationToken cancellation) =>
-        (await ReadAsync<Types.SystemVersion>("/version", cancellation)).Components?.Find(component => component.Name == "Skep");
+        (await VersionAsync(cancellation)).Components?.Find(component => component.Name == "Skep");
 
     /// <summary>Passes on the parts of an answer's body as they arrive.</summary>
     /// <exception cref="CommandException">There is no answer, the manager refuses the request, or the answer ends early.</exception>
@@ -287,15 +296,12 @@ public sealed class DockerApi : IDisposable
     }
 
     /// <summary>Opens an answer that may go on for ever. Only its beginning has a time limit.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<Stream> FollowAsync(string path, CancellationToken cancellation) => await (await OpenAsync(path, cancellation)).ReadAsStreamAsync(cancellation);
 
     /// <summary>The same for the answer to what is posted.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<Stream> FollowAsync(string path, JsonNode body, CancellationToken cancellation) => await (await OpenAsync(path, cancellation, body)).ReadAsStreamAsync(cancellation);
 
     /// <summary>Opens a connection in both directions, such as that to a container's standard streams.</summary>
-    /// <exception cref="CommandException">There is no answer, or the manager refuses the request.</exception>
     public async Task<Stream> AttachAsync(string path, CancellationToken cancellation, JsonNode? body = null)
     {
         try
@@ -318,7 +324,6 @@ public sealed class DockerApi : IDisposable
     }
 
     /// <summary>Sends any request without a time limit, and returns the answer whatever its status.</summary>
-    /// <exception cref="CommandException">There is no answer.</exception>
     public async Task<HttpResponseMessage> ForwardAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation)
     {
         try
@@ -344,7 +349,7 @@ public sealed class DockerApi : IDisposable
             await FindAsync<Types.IdResponse>("/exec/none/json", cancellation);
             return true;
         }
-        catch (CommandException e) when (e.HttpStatus != 0)
+        catch (DockerException)
         {
             return false;
         }
@@ -359,6 +364,9 @@ public sealed class DockerApi : IDisposable
         _client.Dispose();
         _ssh?.Dispose();
     }
+
+    internal static (string Name, string Value)? HeaderOf(RegistryCredentials? credentials) =>
+        credentials is null ? null : ("X-Registry-Auth", credentials.Header);
 
     private async Task<T> ReadAsync<T>(string path, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
@@ -430,22 +438,19 @@ public sealed class DockerApi : IDisposable
             SocketException socket => new SocketException((int)socket.SocketErrorCode).Message,
             _ => failure.Message,
         };
-        return new CommandException(
+        return new DockerConnectionException(
             $"cannot connect to a manager at {_host} ({reason}). Check that it is running, and that -H, DOCKER_HOST or "
-            + "the Docker context points to it")
-        {
-            IsConnectionRefused = failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
-        };
+            + "the Docker context points to it",
+            isRefused: failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused });
     }
 
     private static bool WasCutOff(Exception? failure) =>
         failure is System.Security.Authentication.AuthenticationException or IOException || (failure is not null && WasCutOff(failure.InnerException));
 
-    public CommandException Refusal(HttpResponseMessage answer, string text) =>
-        new(Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message
+    public DockerException Refusal(HttpResponseMessage answer, string text) =>
+        new((int)answer.StatusCode, Parse<Types.ErrorResponse>(text)?.Message is { Length: > 0 } message
             ? CommandException.WithoutRpcPrefix(message)
-            : $"{_host} returned HTTP {(int)answer.StatusCode}")
-        { HttpStatus = (int)answer.StatusCode };
+            : $"{_host} returned HTTP {(int)answer.StatusCode}");
 
     /// <returns>Null if the text has another form.</returns>
     private static T? Parse<T>(string text)

@@ -9,7 +9,7 @@ public static class DrainedNodes
     public static bool IsSpare(Types.Node node) => SpareManagers.IsSpare(node);
 
     /// <summary>Gives a node its former availability, unless its maintenance has begun since the caller looked.</summary>
-    public static Task UseAgainAsync(DockerApi api, string nodeId, CancellationToken cancellation) => api.UpdateAsync<Types.NodeSpec>($"/nodes/{nodeId}", spec =>
+    public static Task UseAgainAsync(DockerApi api, string nodeId, CancellationToken cancellation) => api.Nodes.UpdateAsync(nodeId, spec =>
     {
         if (spec.Labels is { } labels && !labels.ContainsKey(SpareManagers.MaintenanceLabel)
             && labels.Remove(DockerLabels.Drained, out var former))
@@ -21,7 +21,9 @@ public static class DrainedNodes
     /// <exception cref="CommandException">Somebody has drained or paused them all.</exception>
     public static async Task NeedAsync(DockerApi api, string constraint, string who, Action<string> say, CancellationToken cancellation)
     {
-        var managers = (await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"))).Where(node => Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(node))).OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
+        var managers = (await api.Nodes.ListAsync(cancellation, Filter.Managers))
+            .Where(node => Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(node)))
+            .OrderBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
         if (managers is [{ Description.Hostname: var first }, ..] && !managers.Exists(node => IsSpare(node) || node.Spec.Availability == "active"))
         {
             if (managers.Find(node => node.Spec.Labels?.ContainsKey(SpareManagers.MaintenanceLabel) == true) is { } busy)

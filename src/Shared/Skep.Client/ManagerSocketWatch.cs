@@ -17,7 +17,9 @@ public sealed class ManagerSocketWatch(TimeProvider time)
     public void NoteFailure(CommandException failure)
     {
         ArgumentNullException.ThrowIfNull(failure);
-        _lostAt = failure.IsNoManager ? _lostAt ?? time.GetTimestamp() : null;
+        var isNoManager =
+            failure is DockerConnectionException { IsRefused: true } or DockerException { Error: DockerError.NotManager };
+        _lostAt = isNoManager ? _lostAt ?? time.GetTimestamp() : null;
         if (_lostAt is { } since && time.GetElapsedTime(since) >= GracePeriod)
             throw new CommandException($"exiting, so that a new task mounts the manager's current socket: {failure.Message}");
     }

@@ -17,7 +17,7 @@ public sealed class DockerClusterApi(DockerApi api, Func<HistoryQuery, Cancellat
 
     public async IAsyncEnumerable<LogRow> LogsAsync(string service, string task, int tail, bool follow, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var spec = (await api.ReadAsync<Types.Service>($"/services/{service}", cancellation)).Spec;
+        var spec = (await api.Services.GetAsync(service, cancellation)).Spec;
         // The output of a terminal has no lines that say whose they are.
         var hasTerminal = spec.TaskTemplate.ContainerSpec?.TTY == true;
         var path = task.Length > 0 ? $"tasks/{task}" : $"services/{service}";
@@ -44,13 +44,17 @@ public sealed class DockerClusterApi(DockerApi api, Func<HistoryQuery, Cancellat
 
     public async Task<ServiceVersion> VersionAsync(string service, CancellationToken cancellation)
     {
-        var found = await api.ReadAsync<Types.Service>($"/services/{service}", cancellation);
-        var networks = (await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("scope", "swarm"))).ToDictionary(network => network.Id, network => network.Name);
+        var found = await api.Services.GetAsync(service, cancellation);
+        var networks = (await api.Networks.ListAsync(cancellation, Filter.SwarmScope))
+            .ToDictionary(network => network.Id, network => network.Name);
         return ServiceVersion.Of(found, id => networks.GetValueOrDefault(id, id));
     }
 
     public async Task<RowPage<DataRow>> DataAsync(RowQuery query, CancellationToken cancellation) => StoredData.Of(
-        await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Secret>("/secrets", cancellation), await api.ListAsync<Types.Config>("/configs", cancellation), query);
+        await api.Services.ListAsync(cancellation),
+        await api.Secrets.ListAsync(cancellation),
+        await api.Configs.ListAsync(cancellation),
+        query);
 
     public async Task<ChangePlan> PlanAsync(ChangeRequest request, CancellationToken cancellation)
     {
@@ -70,7 +74,9 @@ public sealed class DockerClusterApi(DockerApi api, Func<HistoryQuery, Cancellat
     {
         var isNode = request.Action is "active" or "pause" or "drain";
         var found = await api.GetAsync($"/{(isNode ? "nodes" : "services")}/{request.Id}", cancellation);
-        var change = isNode ? Change.OfNode(request, found, (await api.ListAsync<Types.Task>("/tasks", cancellation, ("node", request.Id), ("desired-state", "running"))).Count) : Change.OfService(request, found);
+        var change = isNode
+            ? Change.OfNode(request, found, (await api.Tasks.ListAsync(cancellation, Filter.Node(request.Id), Filter.DesiredRunning)).Count)
+            : Change.OfService(request, found);
         return (change, found["Version"]!["Index"]!.GetValue<long>());
     }
 
@@ -78,7 +84,7 @@ public sealed class DockerClusterApi(DockerApi api, Func<HistoryQuery, Cancellat
     {
         try
         {
-            return (await api.ReadAsync<Types.Task>($"/tasks/{task}", cancellation)).NameIn(service);
+            return (await api.Tasks.GetAsync(task, cancellation)).NameIn(service);
         }
         catch (CommandException)
         {

@@ -27,8 +27,6 @@ public static class RegistryReplicas
         && (spec.TaskTemplate.Placement?.Platforms is not { Count: > 0 } platforms || platforms.Exists(platform =>
             platform.OS == node.Description.Platform.OS && platform.Architecture == node.Description.Platform.Architecture)));
 
-    public static bool IsAvailable(Types.Node node) => node is { Status.State: "ready", Spec.Availability: "active" };
-
     /// <summary>How many replicas of a service wait for a node to join. Only the registry has such replicas.</summary>
     public static ulong Spare(Types.Service service, IEnumerable<Types.Node> nodes)
     {
@@ -45,7 +43,7 @@ public static class RegistryReplicas
         if (services.FirstOrDefault(service => service.Spec.Name == BuiltInRegistry.Service) is not { } registry)
             return tasks;
         var spare = tasks
-            .Where(task => task.ServiceID == registry.ID && task is { NodeID: "", DesiredState: "running" or "ready" })
+            .Where(task => task.ServiceID == registry.ID && task is { NodeID: "", DesiredState: TaskState.Running or TaskState.Ready })
             .Take((int)Spare(registry, nodes))
             .Select(task => task.ID)
             .ToHashSet();

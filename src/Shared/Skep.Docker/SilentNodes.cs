@@ -8,6 +8,8 @@ public static class SilentNodes
 
     public static bool Includes(string state, string message) => state == "unknown" && message.StartsWith(MessagePrefix, StringComparison.Ordinal);
 
+    public static bool Includes(Types.Node node) => Includes(node.Status.State.Name(), node.Status.Message);
+
     /// <summary>At least two, and at least a quarter.</summary>
     public static bool AreMany(int silent, int total) => silent >= 2 && 4 * silent >= total;
 

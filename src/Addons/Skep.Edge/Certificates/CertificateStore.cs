@@ -47,9 +47,12 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         var former = (await ConfigsAsync(cancellation)).Where(config => KeptCertificate.Read(config.Spec.Labels) is { } old && (old.Until < forgotten || old.Names.All(name => about.Names.Contains(name, StringComparer.OrdinalIgnoreCase)))).ToList();
         var labels = Labels();
         about.Write(labels);
-        await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = string.Create(CultureInfo.InvariantCulture, $"{NameOf("", about.Host)}_{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}"), Labels = labels, Data = SealedCertificate.Seal(key, pem) }, cancellation);
+        var name = string.Create(
+            CultureInfo.InvariantCulture, $"{NameOf("", about.Host)}_{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}");
+        await api.Configs.CreateAsync(
+            new() { Name = name, Labels = labels, Data = SealedCertificate.Seal(key, pem) }, cancellation);
         foreach (var old in former)
-            await api.DeleteAsync($"/configs/{old.ID}", cancellation);
+            await api.Configs.DeleteAsync(old.ID, cancellation);
     }
 
     /// <summary>The certificates that have exactly this name among theirs, with the IDs of their configs.</summary>
@@ -73,20 +76,21 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         try
         {
             if (present is null)
-                await api.CreateAsync("/configs/create", SpecOf(order, [0]), cancellation);
+                await api.Configs.CreateAsync(SpecOf(order, [0]), cancellation);
             else
                 await PutAsync(present, order, cancellation);
         }
-        catch (CommandException e) when (e.Message.Contains("already exists", StringComparison.Ordinal) || e.Message.Contains("out of sequence", StringComparison.Ordinal) || e.Message.Contains("not found", StringComparison.Ordinal))
+        catch (DockerException e) when (e.Error is DockerError.NameTaken or DockerError.OutOfSequence || e.IsNotFound)
         {
             return null;
         }
         return (await ReadAsync(cancellation)).Orders.FirstOrDefault(stored => stored.Order == order);
     }
 
-    public Task PutAsync(StoredOrder present, CertificateOrder order, CancellationToken cancellation) => api.SendAsync($"/configs/{present.Id}/update?version={present.Version}", SpecOf(order, null), cancellation);
+    public Task PutAsync(StoredOrder present, CertificateOrder order, CancellationToken cancellation) =>
+        api.Configs.ReplaceAsync(present.Id, present.Version, SpecOf(order, null), cancellation);
 
-    public Task RemoveAsync(string id, CancellationToken cancellation) => api.DeleteAsync($"/configs/{id}", cancellation);
+    public Task RemoveAsync(string id, CancellationToken cancellation) => api.Configs.DeleteAsync(id, cancellation);
 
     /// <summary>The key of the account at the authority, which is made once.</summary>
     public async Task<string> NeedAccountAsync(Func<string> make, CancellationToken cancellation) => SealedCertificate.Open(key, await NeedAsync(Account, () => SealedCertificate.Seal(key, make()), cancellation));
@@ -119,7 +123,9 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         certificate.About.WriteOrigin(labels);
         // A controller of 0.2.0 finds letters by this label.
         labels[Docker.DockerLabels.Stack] = EdgeStack.Name;
-        return await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = $"{EdgeStack.Name}_letter_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}", Labels = labels, Data = Letterbox.Seal(box, certificate.Pem) }, cancellation);
+        var name = $"{EdgeStack.Name}_letter_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}";
+        return await api.Configs.CreateAsync(
+            new() { Name = name, Labels = labels, Data = Letterbox.Seal(box, certificate.Pem) }, cancellation);
     }
 
     private static SealedCertificate? Read(Types.Config config) =>
@@ -169,9 +175,9 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         var labels = name == Authority && _hadRoot ? RootChange.LabelsOf(DateTimeOffset.UtcNow) : Labels();
         try
         {
-            await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = labels, Data = make() }, cancellation);
+            await api.Configs.CreateAsync(new Types.ConfigSpec { Name = name, Labels = labels, Data = make() }, cancellation);
         }
-        catch (CommandException e) when (e.Message.Contains("already exists", StringComparison.Ordinal))
+        catch (DockerException e) when (e.Error == DockerError.NameTaken)
         {
             // Another control was faster.
         }

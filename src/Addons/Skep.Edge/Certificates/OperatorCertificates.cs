@@ -45,7 +45,7 @@ public sealed class OperatorCertificates(DockerApi api)
     /// <summary>Lets the controller replace a certificate that is not due.</summary>
     public async Task ForceAsync(string host, CancellationToken cancellation)
     {
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
         var routes = new RouteTable(services.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>());
         if (!routes.SecureHosts.Contains(host))
             throw new CommandException($"no HTTPS route has the hostname {host}. See: skep edge routes");

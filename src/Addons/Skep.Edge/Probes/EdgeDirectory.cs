@@ -1,4 +1,5 @@
 using System.Net;
+using Skep.Docker;
 using Skep.Routes;
 
 namespace Skep.Edge.Probes;
@@ -26,14 +27,14 @@ internal sealed class EdgeDirectory(DockerApi api, TimeProvider time)
         if (_edges.Count > 0 && time.GetElapsedTime(_readAt) < s_agePerEdge * _edges.Count)
             return _edges;
         if (OwnNode.Length == 0)
-            OwnNode = (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID;
-        if (await api.FindAsync<Types.Service>($"/services/{EdgeNames.Edge}", cancellation) is not { } service)
+            OwnNode = (await api.InfoAsync(cancellation)).Swarm.NodeID;
+        if (await api.Services.FindAsync(EdgeNames.Edge, cancellation) is not { } service)
             return _edges = [];
-        NodeAddresses = (await api.ListAsync<Types.Node>("/nodes", cancellation)).ToDictionary(node => node.ID, AddressOf);
-        var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID), ("desired-state", "running"));
+        NodeAddresses = (await api.Nodes.ListAsync(cancellation)).ToDictionary(node => node.ID, AddressOf);
+        var tasks = await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID), Filter.DesiredRunning);
         var edges =
             from task in tasks
-            where task.Status.State == "running"
+            where task.Status.State == TaskState.Running
             from attached in task.NetworksAttachments ?? []
             where attached.Network.Spec.Name.StartsWith(EdgeNames.Control, StringComparison.Ordinal)
             from address in attached.Addresses ?? []

@@ -36,11 +36,11 @@ internal sealed class ProbeStore(DockerApi api)
 
     private async Task PutAsync(string name, Dictionary<string, string> labels, CancellationToken cancellation)
     {
-        var configs = await api.ListAsync<Types.Config>("/configs", cancellation, ("name", name));
+        var configs = await api.Configs.ListAsync(cancellation, Filter.Name(name));
         if (configs.FirstOrDefault(config => config.Spec.Name == name) is { } present)
-            await api.UpdateAsync<Types.ConfigSpec>($"/configs/{present.ID}", spec => spec.Labels = labels, cancellation);
+            await api.Configs.UpdateAsync(present.ID, spec => spec.Labels = labels, cancellation);
         else
-            await api.CreateAsync("/configs/create", new Types.ConfigSpec { Name = name, Labels = labels, Data = [0] }, cancellation);
+            await api.Configs.CreateAsync(new Types.ConfigSpec { Name = name, Labels = labels, Data = [0] }, cancellation);
     }
 
     private sealed record Stored(Dictionary<string, string> Labels, DateTimeOffset At)

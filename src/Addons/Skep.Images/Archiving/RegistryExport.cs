@@ -21,8 +21,8 @@ public static class RegistryExport
     /// <summary>A manager without a replica may lack the registry's image, but it has that of the helper which runs this.</summary>
     private static async Task<string> RelayImageAsync(DockerApi api, Types.Service registry, CancellationToken cancellation)
     {
-        var ofHelpers = ("label", $"{Docker.DockerLabels.Stack}={Docker.VolumeLabels.Stack}");
-        var containers = await api.GetAsync($"/containers/json?{Docker.ListFilters.Of([ofHelpers, ("status", "running")])}", cancellation);
+        var runningHelpers = Filter.Query(Filter.Stack(Docker.VolumeLabels.Stack), new("status", "running"));
+        var containers = await api.GetAsync($"/containers/json?{runningHelpers}", cancellation);
         return (string?)containers.AsArray().FirstOrDefault()?["ImageID"] ?? StoreService.ImageOf(registry);
     }
 }

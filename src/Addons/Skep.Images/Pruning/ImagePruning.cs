@@ -1,6 +1,5 @@
 using System.Text;
 using Skep.Docker;
-using Skep.Planning.Specs;
 using Skep.Stacks;
 using Skep.Stacks.Records;
 
@@ -24,12 +23,12 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
     /// <returns>Empty if no node has the label.</returns>
     public async Task<IReadOnlyList<PrunedNode>> RunAsync(bool isDryRun, CancellationToken cancellation)
     {
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation))
-            .Where(node => RegistryReplicas.IsAvailable(node) && node.Spec.Labels?.GetValueOrDefault(DockerLabels.PruneImages) == "true").ToList();
+        var nodes = (await api.Nodes.ListAsync(cancellation))
+            .Where(node => node.TakesTasks() && node.Spec.Labels?.GetValueOrDefault(DockerLabels.PruneImages) == "true").ToList();
         if (nodes.Count == 0)
             return [];
         var retention = ImageRetention.Of(
-            await api.ListAsync<Types.Service>("/services", cancellation), await new ReleaseStore(api).ReadAllAsync(cancellation));
+            await api.Services.ListAsync(cancellation), await new ReleaseStore(api).ReadAllAsync(cancellation));
         var spec = SpecOf(await new SystemImageLoader(api, SystemImage.Find(), report).NameAsync(cancellation), retention, isDryRun);
         report($"checking the images of {Amounts.Say((nodes.Count, "node"))}");
         // That of a killed run would not start again.
@@ -48,7 +47,9 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
     }
 
     private static string? ErrorOf(IEnumerable<Types.Task> ended) =>
-        ended.Any(task => task.Status.State == "complete") ? null : ended.FirstOrDefault()?.Status.Err ?? "it is down, or did not finish in time";
+        ended.Any(task => task.Status.State == TaskState.Complete)
+            ? null
+            : ended.FirstOrDefault()?.Status.Err ?? "it is down, or did not finish in time";
 
     private static Types.ServiceSpec SpecOf(string image, ImageRetention retention, bool isDryRun) => new()
     {
@@ -81,10 +82,10 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
     {
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(2), cancellation))
         {
-            var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service));
+            var tasks = await api.Tasks.ListAsync(cancellation, Filter.Service(service));
             var ended = tasks.Where(task => task.HasEnded()).ToLookup(task => task.NodeID);
             // A node may have gone down meanwhile.
-            var open = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Where(RegistryReplicas.IsAvailable).Select(node => node.ID).ToHashSet();
+            var open = (await api.Nodes.ListAsync(cancellation)).Where(node => node.TakesTasks()).Select(node => node.ID).ToHashSet();
             if (nodes.TrueForAll(node => ended.Contains(node.ID) || !open.Contains(node.ID)) || TimeProvider.System.GetElapsedTime(began) > Timeout)
                 return ended;
         }

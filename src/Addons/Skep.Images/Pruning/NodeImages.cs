@@ -23,7 +23,7 @@ public static class NodeImages
                     await engine.EnsureDeletedAsync($"/images/{name}", cancellation);
                 removed(names[0]);
             }
-            catch (CommandException e) when (e.HttpStatus == 409)
+            catch (DockerException e) when (e.Status == 409)
             {
                 // A container or another image has begun to use it.
             }

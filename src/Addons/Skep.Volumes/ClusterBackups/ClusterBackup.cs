@@ -101,7 +101,7 @@ public sealed class ClusterBackup(VolumeContext context, ClusterStorage storage)
     /// <summary>Append-only storage refuses, which is no failure of the backup.</summary>
     private async Task PruneAsync(Helper helper, ClusterSnapshots snapshots, CancellationToken cancellation)
     {
-        var key = await _api.ReadAsync<Types.Secret>($"/secrets/{VolumeLabels.KeySecret}", cancellation);
+        var key = await _api.Secrets.GetAsync(VolumeLabels.KeySecret, cancellation);
         if (context.Now - BackupState.OfCluster(key.Spec.Labels).Pruned < PruneInterval || snapshots.Expired() is not [_, ..] expired)
             return;
         await NoteAsync(cancellation, (VolumeLabels.Pruned, context.Now));
@@ -116,12 +116,12 @@ public sealed class ClusterBackup(VolumeContext context, ClusterStorage storage)
     }
 
     private async Task<Types.Node> ManagerAsync(CancellationToken cancellation) =>
-        (await _api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager")))
+        (await _api.Nodes.ListAsync(cancellation, Filter.Managers))
             .Where(node => node.TakesTasks() && node.ManagerStatus?.Reachability == "reachable")
             // The same one each time, which has restic's cache.
             .MinBy(node => node.ID, StringComparer.Ordinal)
         ?? throw new CommandException("no manager is active, and the backup needs a helper there: docker node update --availability active MANAGER");
 
     private Task NoteAsync(CancellationToken cancellation, params (string Label, object? Value)[] notes) =>
-        _api.UpdateAsync<Types.SecretSpec>($"/secrets/{VolumeLabels.KeySecret}", spec => BackupRecord.Set(spec.Labels ??= [], notes), cancellation);
+        _api.Secrets.UpdateAsync(VolumeLabels.KeySecret, spec => BackupRecord.Set(spec.Labels ??= [], notes), cancellation);
 }

@@ -44,7 +44,7 @@ public sealed class ClusterBackupSchedule(VolumeContext context, ClusterStorage 
         // Stock managers do not hand out their state.
         if (!await context.Api.IsSkepAsync(cancellation))
             return false;
-        var labels = (await context.Api.ReadAsync<Types.Secret>($"/secrets/{VolumeLabels.KeySecret}", cancellation)).Spec.Labels ?? [];
+        var labels = (await context.Api.Secrets.GetAsync(VolumeLabels.KeySecret, cancellation)).Spec.Labels ?? [];
         return IsDue(BackupState.OfCluster(labels), labels.GetValueOrDefault(VolumeLabels.Origin) == storage.Origin, context.Now)
             ?? (await ClusterContent.ReadAsync(context.Api, cancellation)).State != labels.GetValueOrDefault(ClusterBackup.ContentLabel);
     }

@@ -8,10 +8,10 @@ namespace Skep.Volumes.ClusterBackups;
 internal sealed record ClusterContent(string State, string Images)
 {
     public static async Task<ClusterContent> ReadAsync(DockerApi api, CancellationToken cancellation) => Of(
-        await api.ListAsync<Types.Service>("/services", cancellation),
-        await api.ListAsync<Types.Config>("/configs", cancellation),
-        await api.ListAsync<Types.Secret>("/secrets", cancellation),
-        await api.ListAsync<Types.Node>("/nodes", cancellation));
+        await api.Services.ListAsync(cancellation),
+        await api.Configs.ListAsync(cancellation),
+        await api.Secrets.ListAsync(cancellation),
+        await api.Nodes.ListAsync(cancellation));
 
     public static ClusterContent Of(
         IEnumerable<Types.Service> services, IEnumerable<Types.Config> configs, IEnumerable<Types.Secret> secrets, IEnumerable<Types.Node> nodes)

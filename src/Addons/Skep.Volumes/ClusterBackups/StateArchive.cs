@@ -17,12 +17,12 @@ public static class StateArchive
     {
         if (!await api.IsSkepAsync(cancellation))
             throw new CommandException("the Docker socket of this manager is not skepd's. Name that with: skep volume enable-backups --docker-socket /run/skep.sock");
-        var before = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var before = await api.Nodes.ListAsync(cancellation);
         await using var state = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0, FileOptions.DeleteOnClose);
         await api.DownloadAsync("/skep/backup", state.Write, cancellation);
         state.Position = 0;
         // All that the state may have.
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).UnionBy(before, node => node.ID);
+        var nodes = (await api.Nodes.ListAsync(cancellation)).UnionBy(before, node => node.ID);
         var summary = await SummarizeAsync(api, nodes, pausedLabel, cancellation);
 
         await using var tar = new TarWriter(output, leaveOpen: true);
@@ -49,8 +49,8 @@ public static class StateArchive
     private static async Task<ClusterSummary> SummarizeAsync(
         DockerApi api, IEnumerable<Types.Node> nodes, string pausedLabel, CancellationToken cancellation)
     {
-        var swarm = await api.ReadAsync<Types.Swarm>("/swarm", cancellation);
-        var services = (await api.ListAsync<Types.Service>("/services", cancellation)).Select(service => service.Spec)
+        var swarm = await api.Swarm.GetAsync(cancellation);
+        var services = (await api.Services.ListAsync(cancellation)).Select(service => service.Spec)
             .Where(spec => !VolumeLabels.IsSkeps(spec.Labels) && !spec.IsFileService()).ToList();
         var backups = await Saving.BackupRecord.ListAsync(api, cancellation);
         return new(
@@ -62,7 +62,7 @@ public static class StateArchive
         {
             Unsaved = [.. services.SelectMany(spec => spec.TaskTemplate.WrittenSources()).Except(backups.Keys).Order(StringComparer.Ordinal)],
             HasMesh = swarm.Spec.Labels?.ContainsKey(DockerLabels.NetworkMtu) == true,
-            HasUsers = await api.FindAsync<Types.Config>($"/configs/{Docker.Access.UserList.ConfigName}", cancellation) is not null,
+            HasUsers = await api.Configs.FindAsync(Docker.Access.UserList.ConfigName, cancellation) is not null,
             IsLocked = swarm.Spec.EncryptionConfig.AutoLockManagers,
             IsPaused = swarm.Spec.Labels?.GetValueOrDefault(pausedLabel) == "true",
         };

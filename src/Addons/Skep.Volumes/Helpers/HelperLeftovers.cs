@@ -19,7 +19,7 @@ internal sealed class HelperLeftovers(DeployContext context)
     /// <summary>Removes all that work on these volumes, and any whose helper has ended.</summary>
     public async Task RemoveAsync(IReadOnlyCollection<string> volumes, CancellationToken cancellation)
     {
-        var services = await _api.ListAsync<Types.Service>("/services", cancellation, ("label", Label));
+        var services = await _api.Services.ListAsync(cancellation, Filter.Label(Label));
         var names = new HashSet<string>();
         foreach (var group in services.Where(IsOwn).GroupBy(service => service.Spec.Labels![Label]))
         {
@@ -29,9 +29,9 @@ internal sealed class HelperLeftovers(DeployContext context)
                 continue;
             }
             foreach (var service in group)
-                await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+                await _api.Services.EnsureDeletedAsync(service.ID, cancellation);
         }
-        foreach (var key in await _api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", NamePrefix)))
+        foreach (var key in await _api.Secrets.ListAsync(cancellation, Filter.Name(NamePrefix)))
         {
             if (!names.Contains(key.Spec.Name) && !key.Spec.Name.Contains('@', StringComparison.Ordinal) && IsOld(key.CreatedAt?.ToDateTimeOffset()))
                 await RemoveUnusedSecretAsync(key.ID);
@@ -42,9 +42,9 @@ internal sealed class HelperLeftovers(DeployContext context)
     {
         try
         {
-            await _api.EnsureDeletedAsync($"/secrets/{id}", CancellationToken.None);
+            await _api.Secrets.EnsureDeletedAsync(id, CancellationToken.None);
         }
-        catch (CommandException e) when (e.Message.Contains("in use", StringComparison.Ordinal))
+        catch (DockerException e) when (e.IsInUse)
         {
             // Its last helper removes it.
         }
@@ -60,7 +60,7 @@ internal sealed class HelperLeftovers(DeployContext context)
             // A restore has a node pull the images before its helper starts.
             var isHelper = service.Spec.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
             bool IsActive(Types.Task task) =>
-                task.IsWanted() && (isHelper ? !task.HasEnded() && task.NodeID.Length > 0 : task.Status.State == "preparing");
+                task.IsWanted() && (isHelper ? !task.HasEnded() && task.NodeID.Length > 0 : task.Status.State == TaskState.Preparing);
             if (!IsOld(service.CreatedAt?.ToDateTimeOffset()) || (await TasksAsync(service, cancellation)).Any(IsActive))
                 return true;
         }
@@ -72,9 +72,9 @@ internal sealed class HelperLeftovers(DeployContext context)
     {
         try
         {
-            return await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
+            return await _api.Tasks.ListAsync(cancellation, Filter.Service(service.ID));
         }
-        catch (CommandException e) when (e.Message.Contains("not found", StringComparison.Ordinal))
+        catch (DockerException e) when (e.IsNotFound)
         {
             return [];
         }

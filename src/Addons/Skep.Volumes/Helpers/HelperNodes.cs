@@ -3,12 +3,10 @@ namespace Skep.Volumes.Helpers;
 /// <summary>Chooses the node for a helper that needs no volume.</summary>
 internal static class HelperNodes
 {
-    public static bool TakesTasks(this Types.Node node) => node is { Status.State: "ready", Spec.Availability: "active" };
-
     /// <summary>Prefers a manager, which has all secrets anyway.</summary>
     /// <exception cref="CommandException">No node takes tasks.</exception>
     public static async Task<Types.Node> AnyAsync(DockerApi api, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Node>("/nodes", cancellation))
+        (await api.Nodes.ListAsync(cancellation))
             .Where(node => node.TakesTasks() && DockerLabels.NamespaceOf(node) is null)
             .OrderBy(node => node.Spec.Role != "manager")
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)

@@ -91,7 +91,7 @@ internal sealed class HelperServices(
         {
             var network = await _objects.NeedNetworkAsync(Network, new() { Attachable = true }, cancellation);
             var keySpec = new Types.SecretSpec { Name = fullName, Data = Encoding.ASCII.GetBytes(key.Text) };
-            secrets.Add(StackObjects.Secret(await _api.CreateAsync("/secrets/create", keySpec, cancellation), fullName, HelperKey.Path));
+            secrets.Add(StackObjects.Secret(await _api.Secrets.CreateAsync(keySpec, cancellation), fullName, HelperKey.Path));
             secrets.Add(await new LegacyLock(context).JoinAsync(cancellation));
             spec.TaskTemplate.ContainerSpec.Secrets!.AddRange(secrets);
             spec.TaskTemplate.Networks = [new() { Target = network }];
@@ -111,7 +111,7 @@ internal sealed class HelperServices(
 
     /// <summary>Tells the snapshots and locks of this cluster from those of another one with the same storage.</summary>
     private async Task<string> HostnameAsync(CancellationToken cancellation) =>
-        $"skep-{(await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.Cluster?.ID}".TrimEnd('-');
+        $"skep-{(await _api.InfoAsync(cancellation)).Swarm.Cluster?.ID}".TrimEnd('-');
 
     private static Types.ServiceSpec SpecOf(VolumeProgram program, HelperSpec helper)
     {

@@ -1,4 +1,3 @@
-using Skep.Planning.Specs;
 using Skep.Stacks;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
@@ -49,8 +48,8 @@ internal sealed class LegacyLock(DeployContext context)
             if (clock.GetElapsedTime(activeAt) <= StartupGracePeriod)
                 continue;
             foreach (var helper in helpers)
-                await _api.EnsureDeletedAsync($"/services/{helper.ID}", cancellation);
-            await _api.EnsureDeletedAsync($"/secrets/{secret.ID}", cancellation);
+                await _api.Services.EnsureDeletedAsync(helper.ID, cancellation);
+            await _api.Secrets.EnsureDeletedAsync(secret.ID, cancellation);
         }
         return null;
     }
@@ -68,10 +67,10 @@ internal sealed class LegacyLock(DeployContext context)
         {
             try
             {
-                var id = (await WaitAsync(cancellation))?.ID ?? await _api.CreateAsync("/secrets/create", spec, cancellation);
+                var id = (await WaitAsync(cancellation))?.ID ?? await _api.Secrets.CreateAsync(spec, cancellation);
                 return StackObjects.Secret(id, SecretName, "lock");
             }
-            catch (CommandException e) when (e.IsNameTaken)
+            catch (DockerException e) when (e.Error == DockerError.NameTaken)
             {
                 // Another command has just created it.
             }
@@ -83,7 +82,7 @@ internal sealed class LegacyLock(DeployContext context)
         // The sending side of a move only waits for the other one.
         foreach (var helper in helpers.Where(service => service.Spec.TaskTemplate.ContainerSpec!.Args?.Contains("--to") != true))
         {
-            var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", helper.ID));
+            var tasks = await _api.Tasks.ListAsync(cancellation, Filter.Service(helper.ID));
             if (tasks.Any(task => task.IsWanted() && !task.HasEnded() && task.NodeID.Length > 0))
                 return true;
         }
@@ -91,6 +90,5 @@ internal sealed class LegacyLock(DeployContext context)
     }
 
     private async Task<Types.Secret?> FindAsync(CancellationToken cancellation) =>
-        (await _api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", SecretName)))
-            .FirstOrDefault(secret => secret.Spec.Name == SecretName);
+        await _api.Secrets.FindByNameAsync(SecretName, cancellation);
 }

@@ -42,7 +42,7 @@ internal static class NodeWatch
                 foreach (var node in nodes)
                 {
                     // A node is unknown for a moment after the leader has changed.
-                    if (await context.Api.FindAsync<Types.Node>($"/nodes/{node.ID}", done) is null or { Status.State: "down" })
+                    if (await context.Api.Nodes.FindAsync(node.ID, done) is null or { Status.State: NodeState.Down })
                         return node.Description.Hostname;
                 }
             }

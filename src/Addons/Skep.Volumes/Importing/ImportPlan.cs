@@ -50,7 +50,7 @@ public sealed partial record ImportPlan(
         var target = node is not null
             ? MovePlan.Find(node, cluster.Nodes)
             : Choose(volume, home is null ? copies : [home], users, cluster);
-        if (target is not { Status.State: "ready", Spec.Availability: "active" })
+        if (!target.TakesTasks())
             throw new CommandException(
                 $"{target.Description.Hostname} takes no tasks, and the import needs one there. See: docker node ls");
         if (users.Find(user => !user.Spec.Fits(target)) is { } misfit)
@@ -97,7 +97,7 @@ public sealed partial record ImportPlan(
             return cluster.FindNode(home) ?? throw new CommandException(
                 $"the node of {volume} is no longer in the cluster. Choose one with --node");
         return cluster.Nodes
-            .Where(node => node is { Status.State: "ready", Spec.Availability: "active" }
+            .Where(node => node.TakesTasks()
                 && DockerLabels.NamespaceOf(node) is null)
             .Where(node => users.TrueForAll(user => user.Spec.Fits(node)))
             .OrderBy(node => cluster.VolumeRecords.Values.Count(record => record.NodeId == node.ID))

@@ -119,9 +119,9 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
 
     private async Task<ClusterFacts> ReadAsync(CancellationToken cancellation) => new()
     {
-        Others = await _api.ListAsync<Types.Service>("/services", cancellation),
-        Tasks = (await _api.ListAsync<Types.Task>("/tasks", cancellation)).ToLookup(task => task.ServiceID),
-        Nodes = await _api.ListAsync<Types.Node>("/nodes", cancellation),
+        Others = await _api.Services.ListAsync(cancellation),
+        Tasks = (await _api.Tasks.ListAsync(cancellation)).ToLookup(task => task.ServiceID),
+        Nodes = await _api.Nodes.ListAsync(cancellation),
         VolumeRecords = await new VolumeRecordStore(_api).ReadAllAsync(cancellation),
     };
 }

@@ -67,29 +67,29 @@ internal sealed class ImageTrial(VolumeContext context)
 
     private async Task WaitAsync(string trial, string service, string node, CancellationToken cancellation)
     {
-        var id = (await context.Api.ReadAsync<Types.Service>($"/services/{trial}", cancellation)).ID;
+        var id = (await context.Api.Services.GetAsync(trial, cancellation)).ID;
         for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            if (await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", id))
+            if (await context.Api.Tasks.ListAsync(cancellation, Filter.Service(id))
                 is not [{ Status: var status, DesiredState: var wanted }, ..])
             {
                 // This fails if another command has removed it.
-                await context.Api.ReadAsync<Types.Service>($"/services/{id}", cancellation);
+                await context.Api.Services.GetAsync(id, cancellation);
                 continue;
             }
             switch (status.State)
             {
-                case "rejected":
+                case TaskState.Rejected:
                     throw new NodeRefusalException($"{node} cannot run {service}: {status.Err}") { LacksImage = MissingImageException.IsCause(status.Err) };
-                case "pending" when context.Clock.GetElapsedTime(began) > SchedulingTimeout:
+                case TaskState.Pending when context.Clock.GetElapsedTime(began) > SchedulingTimeout:
                     throw new NodeRefusalException($"{node} does not take {service}: {status.Err}");
-                case "preparing":
+                case TaskState.Preparing:
                     context.Show($"{node} pulls the image of {service}");
                     break;
-                case "ready" or "starting" or "running" or "failed" or "complete":
+                case TaskState.Ready or TaskState.Starting or TaskState.Running or TaskState.Failed or TaskState.Complete:
                     return;
             }
-            if (wanted == "shutdown")
+            if (wanted == TaskState.Shutdown)
                 throw new NodeRefusalException($"{node} was lost or drained");
         }
     }

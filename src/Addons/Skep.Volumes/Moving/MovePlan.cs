@@ -42,7 +42,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     public string ServiceNames => string.Join(", ", Services.Count > 0 ? Services.Select(service => service.Name) : Users.Select(job => job.Spec.Name));
 
     /// <summary>Whether the node that had the data is lost, so that nothing can be asked of it.</summary>
-    public bool IsSourceLost => From.Status.State != "ready";
+    public bool IsSourceLost => From.Status.State != NodeState.Ready;
 
     /// <summary>Asks the managers, and finds out what moves together.</summary>
     public static async Task<MovePlan> ReadAsync(
@@ -54,7 +54,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     internal async Task<MovePlan> RefreshAsync(DockerApi api, CancellationToken cancellation)
     {
         var records = await MoveRecords.ReadAsync(api, cancellation);
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
         var users = Names.SelectMany(volume => VolumeUse.Together(volume, services)).Distinct().ToDictionary(service => service.ID);
         if (!users.Keys.ToHashSet().SetEquals(Users.Select(service => service.ID))
             || (Users.Count > 0 && !users.Values.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source).ToHashSet().SetEquals(Names)))
@@ -94,12 +94,14 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new CommandException($"no node is known to have {volume}: {moved[0].Spec.Name} runs nowhere. See: skep why {moved[0].Spec.Name}");
         var source = NodeOf(places[0]);
         var target = to is null ? source : Find(to, nodes);
-        if (new[] { source, target }.FirstOrDefault(node => node.Status.State != "ready" && !(isSaved && node != target)) is { } lost)
+        if (new[] { source, target }.FirstOrDefault(node => node.Status.State != NodeState.Ready && !(isSaved && node != target))
+            is { } lost)
         {
             var name = lost.Description.Hostname;
             throw new CommandException(lost == source && Rejoined(source, nodes) is not null
                 ? $"{name} has rejoined the cluster under a new node ID. To use its data again: skep node recover {name}"
-                : $"{name} is {lost.Status.State}, and {volume} needs it. {(lost == source ? $"If it is lost for good: skep node recover {name}" : "See: docker node ls")}");
+                : $"{name} is {lost.Status.State.Name()}, and {volume} needs it. "
+                    + (lost == source ? $"If it is lost for good: skep node recover {name}" : "See: docker node ls"));
         }
         if ((isSaved || activatesSource ? [target] : new[] { target, source }).FirstOrDefault(node => node.Spec.Availability != "active") is { Description.Hostname: var resting })
             throw new CommandException($"{resting} takes no tasks, and skep needs one beside the data: docker node update --availability active {resting}");
@@ -126,14 +128,18 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     private static bool MayFollow(Types.Node source, Types.Node target, IReadOnlyList<Types.Node> nodes) => DockerLabels.NamespaceOf(source) == DockerLabels.NamespaceOf(target) || !nodes.Contains(source);
 
     /// <summary>Stands for a node that only the constraints of services remember.</summary>
-    internal static Types.Node Removed(string name, VolumeRecord? record = null) =>
-        new() { ID = name, Description = new() { Hostname = record?.NodeId == name ? record.Hostname : name }, Status = new() { State = "no longer in the cluster" } };
+    internal static Types.Node Removed(string name, VolumeRecord? record = null) => new()
+    {
+        ID = name,
+        Description = new() { Hostname = record?.NodeId == name ? record.Hostname : name },
+        Status = new() { State = NodeState.Removed },
+    };
 
     /// <summary>A host that leaves the cluster and joins again has a new node ID.</summary>
     /// <returns>Null if the host of a lost node has not.</returns>
     internal static Types.Node? Rejoined(Types.Node lost, IEnumerable<Types.Node> nodes) =>
-        lost.Status.State != "ready" && nodes.Where(node =>
-            node.Description.Hostname == lost.Description.Hostname && node.Status.State == "ready").ToList() is [var only]
+        lost.Status.State != NodeState.Ready && nodes.Where(node =>
+            node.Description.Hostname == lost.Description.Hostname && node.Status.State == NodeState.Ready).ToList() is [var only]
             ? only
             : null;
 
@@ -143,7 +149,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     {
         [var node] => node,
         [] => throw new CommandException($"there is no node {name}. See: docker node ls"),
-        var several when several.FindAll(node => node.Status.State == "ready") is [var ready] => ready,
+        var several when several.FindAll(node => node.Status.State == NodeState.Ready) is [var ready] => ready,
         _ => throw new CommandException($"several nodes are called {name}: give the id instead. See: docker node ls"),
     };
 

@@ -31,7 +31,7 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         }
 
         Task SetAsync(string value, CancellationToken stop) =>
-            api.UpdateAsync<Types.NodeSpec>($"/nodes/{Node.ID}", spec => spec.Availability = value, stop);
+            api.Nodes.UpdateAsync(Node.ID, spec => spec.Availability = value, stop);
     }
 
     /// <param name="from">The name or id of the node.</param>
@@ -77,7 +77,7 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
             [.. services.Where(service => service.Spec.Mode is { Global: null, GlobalJob: null } && !VolumeLabels.IsSkeps(service.Spec.Labels) && !MovePlan.IsFree(service))], tasks, nodes, records);
         var removed = uses.Select(use => use.Node).Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();
         // A host that has rejoined has two nodes, and a recovery is about the one for which services still wait.
-        bool IsLost(string id) => nodes.All(node => node.ID != id || node.Status.State != "ready");
+        bool IsLost(string id) => nodes.All(node => node.ID != id || node.Status.State != NodeState.Ready);
         string? HostnameOf(VolumeUse use) =>
             nodes.FirstOrDefault(node => node.ID == use.Node)?.Description.Hostname ?? records?.GetValueOrDefault(use.Volume)?.Hostname;
         if (isSaved || !nodes.Any(node => node.Description.Hostname == from))
@@ -87,8 +87,11 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         var source =
             MovePlan.Find(
                 from, [.. nodes, .. removed.Select(id => MovePlan.Removed(id, records?.Values.FirstOrDefault(record => record.NodeId == id)))]);
-        var load = tasks.Where(task => task.DesiredState == "running").CountBy(task => task.NodeID).ToDictionary();
-        var others = (to is null ? nodes.Where(node => node.Status.State == "ready" && node.Spec.Availability == "active" && DockerLabels.NamespaceOf(node) == DockerLabels.NamespaceOf(source)) : [MovePlan.Find(to, nodes)]).Where(node => node.ID != source.ID)
+        var load = tasks.Where(task => task.DesiredState == TaskState.Running).CountBy(task => task.NodeID).ToDictionary();
+        var others = (to is null
+            ? nodes.Where(node => node.TakesTasks() && DockerLabels.NamespaceOf(node) == DockerLabels.NamespaceOf(source))
+            : [MovePlan.Find(to, nodes)])
+            .Where(node => node.ID != source.ID)
             .OrderBy(HasBackups).ThenBy(node => load.GetValueOrDefault(node.ID)).ThenBy(node => node.Description.Hostname, StringComparer.Ordinal).ToList();
         if (others.Count == 0)
             throw new CommandException($"no other node than {source.Description.Hostname} takes tasks. See: docker node ls");

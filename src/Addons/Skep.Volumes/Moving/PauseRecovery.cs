@@ -74,7 +74,7 @@ public sealed class PauseRecovery(VolumeContext context)
         var target = pause.Target;
         if (target is not null)
         {
-            var node = await context.Api.FindAsync<Types.Node>($"/nodes/{target}", CancellationToken.None);
+            var node = await context.Api.Nodes.FindAsync(target, CancellationToken.None);
             await _records.PlaceAsync(pause.Volumes, node
                 ?? MovePlan.Removed(target, pause.Records.FirstOrDefault(record => record.NodeId == target)));
         }
@@ -105,7 +105,7 @@ public sealed class PauseRecovery(VolumeContext context)
     private async Task<IReadOnlyList<Pause>> FindAsync(IReadOnlySet<string>? volumes, CancellationToken cancellation)
     {
         var records = await MoveRecords.ReadAsync(context.Api, cancellation);
-        var services = await context.Api.ListAsync<Types.Service>("/services", cancellation);
+        var services = await context.Api.Services.ListAsync(cancellation);
         return [.. Pause.Find(services, records).Where(pause => volumes?.Overlaps(pause.Names) != false)];
     }
 }

@@ -61,7 +61,7 @@ internal sealed class ServicePause(VolumeContext context)
             await UpdateRecordsAsync();
         foreach (var service in plan.Services)
         {
-            await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
+            await _api.Services.UpdateAsync(service.Service.ID, spec =>
             {
                 if (isRestoring)
                     (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Volumes[0].Source;
@@ -175,10 +175,10 @@ internal sealed class ServicePause(VolumeContext context)
     private async Task RefuseOneOffsAsync(List<MovePlan> plans, CancellationToken cancellation)
     {
         var volumes = plans.SelectMany(plan => plan.Names).ToHashSet();
-        foreach (var service in await _api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel)))
+        foreach (var service in await _api.Services.ListAsync(cancellation, Filter.Label(OneOff.ServiceLabel)))
         {
             if (service.Spec.TaskTemplate.Sources().FirstOrDefault(volumes.Contains) is { } volume
-                && await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)) is var tasks
+                && await _api.Tasks.ListAsync(cancellation, Filter.Service(service.ID)) is var tasks
                 && (tasks.Count == 0 || tasks.Any(task => !task.HasEnded())))
             {
                 throw new CommandException(

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Skep.Planning.Specs;
 
 namespace Skep.Volumes.Moving;
 
@@ -27,7 +26,7 @@ internal sealed class ServicePlaces(VolumeContext context)
     /// <exception cref="CommandException">It does not stop in time.</exception>
     public async Task StopAsync(MovedService service, PauseNote note, CancellationToken cancellation)
     {
-        await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service.Service.ID}", spec =>
+        await _api.Services.UpdateAsync(service.Service.ID, spec =>
         {
             spec.Mode.Replicated!.Replicas = 0;
             (spec.TaskTemplate.Placement ??= new()).Constraints = [.. note.Before];
@@ -72,7 +71,7 @@ internal sealed class ServicePlaces(VolumeContext context)
         string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation)
     {
         var started = replicas;
-        await _api.UpdateAsync<Types.ServiceSpec>($"/services/{service}", spec =>
+        await _api.Services.UpdateAsync(service, spec =>
         {
             started = spec.Mode.Replicated?.Replicas is ulong scaled and > 0 ? scaled : replicas;
             spec.Mode.Replicated!.Replicas = started;
@@ -82,8 +81,8 @@ internal sealed class ServicePlaces(VolumeContext context)
     }
 
     public Task PlaceAsync(string service, IReadOnlyList<string> constraints, CancellationToken cancellation) =>
-        _api.UpdateAsync<Types.ServiceSpec>(
-            $"/services/{service}", spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
+        _api.Services.UpdateAsync(
+            service, spec => (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints], cancellation);
 
     /// <summary>Has the jobs among these services follow their volumes.</summary>
     public async Task PlaceJobsAsync(IEnumerable<Types.Service> services, string node)
@@ -95,11 +94,10 @@ internal sealed class ServicePlaces(VolumeContext context)
     /// <summary>Says that nothing is left to do.</summary>
     public async Task FinishAsync(string service, CancellationToken cancellation)
     {
-        var path = $"/services/{service}";
-        await _api.UpdateAsync<Types.ServiceSpec>(path, spec => spec.Labels?.Remove(VolumeLabels.Pause), cancellation);
+        await _api.Services.UpdateAsync(service, spec => spec.Labels?.Remove(VolumeLabels.Pause), cancellation);
         // A rollback returns to the previous spec. That must not be the pause's, which may lead to the former node and to old data.
-        if ((await _api.ReadAsync<Types.Service>(path, cancellation)).PreviousSpec?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
-            await _api.UpdateAsync<Types.ServiceSpec>(path, _ => { }, cancellation);
+        if ((await _api.Services.GetAsync(service, cancellation)).PreviousSpec?.Labels?.ContainsKey(VolumeLabels.Pause) == true)
+            await _api.Services.UpdateAsync(service, _ => { }, cancellation);
     }
 
     /// <summary>Waits until all tasks run well.</summary>
@@ -129,7 +127,7 @@ internal sealed class ServicePlaces(VolumeContext context)
             if (running.Count >= (int)replicas && (hasHealthChecks || clock.GetElapsedTime(since) > monitor))
                 return since;
 
-            var failed = tasks.Where(task => !_former.ContainsKey(task.ID) && task.HasEnded() && task.Status.State != "shutdown")
+            var failed = tasks.Where(task => !_former.ContainsKey(task.ID) && task.HasEnded() && task.Status.State != TaskState.Shutdown)
                 .OrderByDescending(task => task.CreatedAt).ToList();
             if (failed.Count > 0 && failed.TrueForAll(task => MissingImageException.IsCause(task.Status.Err)))
                 throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
@@ -144,20 +142,20 @@ internal sealed class ServicePlaces(VolumeContext context)
         return began;
     }
 
-    private static bool IsRunning(Types.Task task) => task is { DesiredState: "running", Status.State: "running" };
+    private static bool IsRunning(Types.Task task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
 
     /// <summary>Whether one has not ended. A node that is lost will not say it of its tasks, so they do not count. Nor do held ones.</summary>
     private async Task<bool> AnyRunsAsync(IReadOnlyList<Types.Task> tasks, CancellationToken cancellation)
     {
-        var running = tasks.Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned"))
+        var running = tasks.Where(task => !task.HasEnded())
             .Where(task => task.NodeID.Length > 0 || VolumeWait.Parse(task.Status.Err)?.Obstacle != VolumeWait.Held).ToList();
         if (running.Count == 0)
             return false;
-        var nodes = await _api.ListAsync<Types.Node>("/nodes", cancellation);
-        var living = nodes.Where(node => node.Status.State != "down").Select(node => node.ID).ToHashSet();
+        var nodes = await _api.Nodes.ListAsync(cancellation);
+        var living = nodes.Where(node => node.Status.State != NodeState.Down).Select(node => node.ID).ToHashSet();
         return running.Exists(task => task.NodeID.Length == 0 || living.Contains(task.NodeID));
     }
 
     private Task<IReadOnlyList<Types.Task>> TasksAsync(string service, CancellationToken cancellation) =>
-        _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service));
+        _api.Tasks.ListAsync(cancellation, Filter.Service(service));
 }

@@ -13,9 +13,9 @@ public sealed record VolumeMap(
     {
         ArgumentNullException.ThrowIfNull(api);
         return new(
-            await api.ListAsync<Types.Service>("/services", cancellation),
-            await api.ListAsync<Types.Task>("/tasks", cancellation),
-            await api.ListAsync<Types.Node>("/nodes", cancellation),
+            await api.Services.ListAsync(cancellation),
+            await api.Tasks.ListAsync(cancellation),
+            await api.Nodes.ListAsync(cancellation),
             await MoveRecords.ReadAsync(api, cancellation));
     }
 

@@ -25,8 +25,8 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         var risk = isCurrent ? $", which has its current data. {backups}" : map.NodeOf(volume) switch
         {
             null => $", which may have its only copy. {backups}",
-            { Status.State: "ready" } home => $". Its current data stays on {home.Description.Hostname}",
-            var home => $", which may have its last copy, since {home.Description.Hostname} is {home.Status.State}. {backups}",
+            { Status.State: NodeState.Ready } home => $". Its current data stays on {home.Description.Hostname}",
+            var home => $", which may have its last copy, since {home.Description.Hostname} is {home.Status.State.Name()}. {backups}",
         };
         if (!approve($"DELETE  {volume}  on {name}{risk}"))
             return name;

@@ -24,8 +24,9 @@ public sealed class NodeRecovery(VolumeContext context)
     {
         var all = await NodePlan.ReadAsync(context.Api, node, to, isSaved: true, cancellation);
         var name = all.Node.Description.Hostname;
-        if (all.Node.Status.State is "ready" or "unknown" or "disconnected")
-            throw new CommandException($"{name} is {all.Node.Status.State}, not down. While it answers, this loses nothing: skep node empty {name}");
+        if (all.Node.Status.State is NodeState.Ready or NodeState.Unknown or NodeState.Disconnected)
+            throw new CommandException(
+                $"{name} is {all.Node.Status.State.Name()}, not down. While it answers, this loses nothing: skep node empty {name}");
         var records = await BackupRecord.ListAsync(context.Api, cancellation);
         var (plans, unsaved, faults) = (new List<RestorePlan>(), new List<string>(), all.Faults.ToList());
         foreach (var place in all.Plans)

@@ -38,12 +38,12 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
         var (places, twins) = (new ServicePlaces(context), new List<(string Id, string Name)>());
         foreach (var left in (await VolumeProgram.Objects(api).ServicesAsync(cancellation))
             .Where(service => service.Spec.Name.StartsWith(Prefix, StringComparison.Ordinal)))
-            await api.EnsureDeletedAsync($"/services/{left.ID}", cancellation);
+            await api.Services.EnsureDeletedAsync(left.ID, cancellation);
         var network = await VolumeProgram.Objects(api).NeedNetworkAsync(Name, new() { Internal = true }, cancellation);
         try
         {
             foreach (var service in plan.Services)
-                twins.Add((await api.CreateAsync("/services/create", TwinOf(service.Service, network), cancellation), service.Name));
+                twins.Add((await api.Services.CreateAsync(TwinOf(service.Service, network), cancellation), service.Name));
             await Task.WhenAll(twins.Select(twin =>
                 places.WaitUntilRunningAsync(twin.Id, $"with the restored data, {twin.Name}", 1, VolumeRestore.Monitor, cancellation)));
         }
@@ -60,10 +60,10 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
             foreach (var (id, name) in twins)
             {
                 // The volumes are emptied next, and must stay so.
-                await api.UpdateAsync<Types.ServiceSpec>(
-                    $"/services/{id}", spec => spec.Mode.Replicated = new() { Replicas = 0 }, CancellationToken.None);
+                await api.Services.UpdateAsync(
+                    id, spec => spec.Mode.Replicated = new() { Replicas = 0 }, CancellationToken.None);
                 await places.WaitUntilStoppedAsync(id, name, CancellationToken.None);
-                await api.DeleteAsync($"/services/{id}", CancellationToken.None);
+                await api.Services.DeleteAsync(id, CancellationToken.None);
             }
         }
     }

@@ -37,7 +37,7 @@ public sealed record BackupLocation(string Volume, string Place)
         {
             return Record ?? await BackupRecord.CreateAsync(api, Volume, Place, Settings, Former, Origin, cancellation);
         }
-        catch (CommandException e) when (e.IsNameTaken && Origin is not null)
+        catch (DockerException e) when (e.Error == DockerError.NameTaken && Origin is not null)
         {
             // The scheduler and a command have both created it.
             return (await BackupRecord.ListAsync(api, cancellation)).GetValueOrDefault(Volume) is { } other && other.IsUpToDate(Origin)

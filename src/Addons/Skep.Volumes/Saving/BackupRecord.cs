@@ -49,7 +49,8 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
     public static async Task<Dictionary<string, BackupRecord>> ListAsync(DockerApi api, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", VolumeLabels.Backup))).Where(secret => secret.Spec.Name == NameOf(secret.Spec.Labels![VolumeLabels.Backup]))
+        return (await api.Secrets.ListAsync(cancellation, Filter.Label(VolumeLabels.Backup)))
+            .Where(secret => secret.Spec.Name == NameOf(secret.Spec.Labels![VolumeLabels.Backup]))
             .Select(secret => new BackupRecord(secret.ID, secret.CreatedAt?.ToDateTimeOffset() ?? default, secret.Spec.Labels!)).ToDictionary(record => record.Volume);
     }
 
@@ -66,14 +67,14 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         // A secret cannot be changed, and an interruption must not lose its password.
         var spare = origin is null ? (await FindSpareAsync(api, volume, cancellation))?.SecretID : null;
         if (former is not null && origin is null)
-            spare ??= await api.CreateAsync("/secrets/create",
+            spare ??= await api.Secrets.CreateAsync(
                 new Types.SecretSpec { Name = NameOf(volume, SparePrefix), Data = data }, cancellation);
         if (former is not null)
-            await api.EnsureDeletedAsync($"/secrets/{former.Id}", cancellation);
-        var id = await api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = data }, cancellation);
+            await api.Secrets.EnsureDeletedAsync(former.Id, cancellation);
+        var id = await api.Secrets.CreateAsync(new Types.SecretSpec { Name = NameOf(volume), Labels = labels, Data = data }, cancellation);
         if (spare is not null)
-            await api.EnsureDeletedAsync($"/secrets/{spare}", cancellation);
-        return new(id, (await api.ReadAsync<Types.Secret>($"/secrets/{id}", cancellation)).CreatedAt?.ToDateTimeOffset() ?? default, labels);
+            await api.Secrets.EnsureDeletedAsync(spare, cancellation);
+        return new(id, (await api.Secrets.GetAsync(id, cancellation)).CreatedAt?.ToDateTimeOffset() ?? default, labels);
     }
 
     /// <summary>The settings that an interrupted replacement of the record has left; null if there are none.</summary>
@@ -81,8 +82,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         DockerApi api, string volume, CancellationToken cancellation)
     {
         var name = NameOf(volume, SparePrefix);
-        return (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("name", name)))
-            .FirstOrDefault(secret => secret.Spec.Name == name) is { } spare
+        return await api.Secrets.FindByNameAsync(name, cancellation) is { } spare
             ? StackObjects.Secret(spare.ID, name, $"/run/secrets/{name}")
             : null;
     }
@@ -98,7 +98,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
 
     /// <param name="notes">Labels; one without a value is removed.</param>
     internal Task NoteAsync(DockerApi api, CancellationToken cancellation, params (string Label, object? Value)[] notes) =>
-        api.UpdateAsync<Types.SecretSpec>($"/secrets/{Id}", spec => Set(spec.Labels ??= [], notes), cancellation);
+        api.Secrets.UpdateAsync(Id, spec => Set(spec.Labels ??= [], notes), cancellation);
 
     internal static void Set(Dictionary<string, string> labels, (string Label, object? Value)[] notes)
     {

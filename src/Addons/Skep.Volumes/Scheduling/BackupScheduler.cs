@@ -63,7 +63,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             _runs.Remove(ended);
             await TryAsync(() => ended.Task);
         }
-        var all = await _api.ListAsync<Types.Service>("/services", cancellation);
+        var all = await _api.Services.ListAsync(cancellation);
         var wishes = all
             .Where(service => VolumeLabels.HasSchedule(service.Spec.Labels))
             .SelectMany(VolumeUse.Volumes, (service, volume) => (volume.Source, service))
@@ -121,8 +121,8 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
     {
         if (services.Exists(IsChanging))
             return null;
-        var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", services[0].ID), ("desired-state", "running"));
-        var nodes = tasks.Where(task => task.Status.State == "running").Select(task => task.NodeID).Distinct().ToList();
+        var tasks = await _api.Tasks.ListAsync(cancellation, Filter.Service(services[0].ID), Filter.DesiredRunning);
+        var nodes = tasks.Where(task => task.Status.State == TaskState.Running).Select(task => task.NodeID).Distinct().ToList();
         List<BackupPolicy> policies;
         try
         {
@@ -130,7 +130,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             if (services[0].Spec.Mode.Global is not null || nodes.Exists(node => node != home?.NodeId))
                 await CheckPlaceAsync(record.Volume, cancellation);
         }
-        catch (CommandException e) when (e is not LeaseBusyException && e.HttpStatus == 0)
+        catch (CommandException e) when (e is not (LeaseBusyException or DockerException))
         {
             // A wrong label or node is met at every look, and reported once.
             if (record.State.Failure is not { } known || !e.Message.ReplaceLineEndings(" ").StartsWith(known.Reason, StringComparison.Ordinal))

@@ -51,7 +51,7 @@ public sealed class SchedulerService(DockerApi api)
             if (IsKey(present, key))
                 return;
             await DownAsync(cancellation);
-            await api.DeleteAsync($"/secrets/{present.ID}", cancellation);
+            await api.Secrets.DeleteAsync(present.ID, cancellation);
         }
         await MakeSecretAsync(KeyName, key, Fingerprint, Passwords.FingerprintOf(key), cancellation);
     }
@@ -94,7 +94,7 @@ public sealed class SchedulerService(DockerApi api)
             throw;
         }
         foreach (var former in isDryRun ? [] : storages[..^1])
-            await api.DeleteAsync($"/secrets/{former.ID}", cancellation);
+            await api.Secrets.DeleteAsync(former.ID, cancellation);
         return plan;
     }
 
@@ -131,7 +131,7 @@ public sealed class SchedulerService(DockerApi api)
         var config = scheduler?.Spec.TaskTemplate.ContainerSpec?.Configs?.Find(config => config.File?.Name == VolumeProgram.CertificatesPath);
         return config is null
             ? null
-            : Encoding.UTF8.GetString((await api.ReadAsync<Types.Config>($"/configs/{config.ConfigID}", cancellation)).Spec.Data ?? []);
+            : Encoding.UTF8.GetString((await api.Configs.GetAsync(config.ConfigID, cancellation)).Spec.Data ?? []);
     }
 
     public Task DownAsync(CancellationToken cancellation) => VolumeProgram.Objects(api).RemoveServiceAsync(Name, cancellation);
@@ -141,7 +141,7 @@ public sealed class SchedulerService(DockerApi api)
     {
         try
         {
-            await api.EnsureDeletedAsync($"/secrets/{id}", CancellationToken.None);
+            await api.Secrets.EnsureDeletedAsync(id, CancellationToken.None);
         }
         catch (CommandException)
         {
@@ -150,9 +150,13 @@ public sealed class SchedulerService(DockerApi api)
     }
 
     private Task<string> MakeSecretAsync(string name, string content, string label, string value, CancellationToken cancellation) =>
-        api.CreateAsync("/secrets/create", new Types.SecretSpec { Name = name, Labels = new() { [label] = value }, Data = Encoding.UTF8.GetBytes(content) }, cancellation);
+        api.Secrets.CreateAsync(
+            new() { Name = name, Labels = new() { [label] = value }, Data = Encoding.UTF8.GetBytes(content) }, cancellation);
 
     /// <returns>The oldest first, and none of a namespace.</returns>
     private async Task<List<Types.Secret>> SecretsAsync(string beginning, CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Secret>("/secrets", cancellation)).Where(secret => secret.Spec.Name.StartsWith(beginning, StringComparison.Ordinal) && !secret.Spec.Name.Contains('@', StringComparison.Ordinal)).OrderBy(secret => secret.Version.Index)];
+        [.. (await api.Secrets.ListAsync(cancellation))
+            .Where(secret => secret.Spec.Name.StartsWith(beginning, StringComparison.Ordinal)
+            && !secret.Spec.Name.Contains('@', StringComparison.Ordinal))
+            .OrderBy(secret => secret.Version.Index)];
 }

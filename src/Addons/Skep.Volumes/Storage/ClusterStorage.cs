@@ -31,7 +31,7 @@ public sealed class ClusterStorage(BackupStorage storage, string origin, string 
     {
         ArgumentNullException.ThrowIfNull(context);
         var records = await BackupRecord.ListAsync(context.Api, cancellation);
-        var scheduled = VolumeUse.Scheduled(await context.Api.ListAsync<Types.Service>("/services", cancellation)).ToHashSet();
+        var scheduled = VolumeUse.Scheduled(await context.Api.Services.ListAsync(cancellation)).ToHashSet();
         var origin = (await new SchedulerService(context.Api).FindSecretsAsync(cancellation)).Storage?.ID;
         // After a change of storage, a volume without a schedule stays with the backups that it has.
         var open = volumes.Where(volume => origin is not null && (!records.TryGetValue(volume, out var record)

@@ -25,8 +25,8 @@ public static class NodeStorage
         var plans = new List<DeployPlan>();
         var objects = VolumeProgram.Objects(api);
         var services = await objects.ServicesAsync(cancellation);
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        foreach (var node in nodes.Where(node => node is { Status.State: "ready", Spec.Availability: "active" }))
+        var nodes = await api.Nodes.ListAsync(cancellation);
+        foreach (var node in nodes.Where(node => node.TakesTasks()))
         {
             var name = objects.FullName(NameOn(node));
             var image = services.FirstOrDefault(service => service.Spec.Name == name)?.Spec.TaskTemplate.ContainerSpec?.Image;
@@ -56,7 +56,7 @@ public static class NodeStorage
         var stack = new AddonStack(api, VolumeProgram.Stack, report);
         // A config, since whoever manages the cluster must read it again for further volumes. It decrypts nothing.
         var keyName = stack.FullName(Path.GetFileName(KeyPath));
-        var present = (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", keyName)))
+        var present = (await api.Configs.ListAsync(cancellation, Filter.Name(keyName)))
             .FirstOrDefault(config => !config.Spec.Name.Contains('@', StringComparison.Ordinal));
         var key = present?.Spec.Data is { } data ? Encoding.UTF8.GetString(data) : Passwords.Make();
         var spec = program.Lasting(stack, ["volume", "serve"], new() { Type = "volume", Source = Volume, Target = Folder },

@@ -20,7 +20,7 @@ internal static class NodeEngine
         try
         {
             using var engine = Connect();
-            var label = ("label", $"com.docker.swarm.service.id={hook.ServiceId}");
+            var label = Filter.Label("com.docker.swarm.service.id", hook.ServiceId);
             if (await engine.ListAsync<Types.IdResponse>("/containers/json", limit.Token, label) is not [var container, ..])
                 throw new CommandException("no container of the service runs");
             var exec = new Types.ExecConfig { AttachStderr = true, Cmd = [.. hook.Command] };
@@ -54,7 +54,7 @@ internal static class NodeEngine
         if (await engine.FindAsync<JsonNode>(path, CancellationToken.None) is null)
             return false;
         // Swarm leaves the containers of its last tasks, and they hold the volume.
-        var users = await engine.ListAsync<Types.ContainerSummary>("/containers/json?all=1", CancellationToken.None, ("volume", volume));
+        var users = await engine.ListAsync<Types.ContainerSummary>("/containers/json?all=1", CancellationToken.None, Filter.Volume(volume));
         bool IsEndedTask(Types.ContainerSummary container) =>
             container.State is "exited" or "dead" && container.Labels?.ContainsKey("com.docker.swarm.task.id") == true;
         if (users.FirstOrDefault(container => !IsEndedTask(container)) is { } user)

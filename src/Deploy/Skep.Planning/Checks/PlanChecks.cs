@@ -162,7 +162,7 @@ internal static class PlanChecks
             if (!step.IsChange || (!step.RestartsTasks && node is not null) || step.Spec.Replicas() == 0)
                 return new(place, $"{problem}, so {step.Name} does not run", IsRefusal: false);
             var volume = step.Spec.TaskTemplate.LocalVolumes().FirstOrDefault() ?? step.Wanted.Data[0];
-            var remedy = node?.Status.State == "ready"
+            var remedy = node?.Status.State == NodeState.Ready
                 ? $"Activate it: docker node update --availability active {home.Hostname}"
                 : $"Bring it back, or restore a backup: skep node recover {home.Hostname}";
             return new(place, $"{problem}. {remedy}. To start without the data: {PlanOptions.AbandonOption} {volume}",
@@ -177,7 +177,7 @@ internal static class PlanChecks
         }
         // A project may wait for a node that is being added. Skep's own services would only stop.
         var hint = cluster.Nodes.FirstOrDefault(
-            node => node.Status.State == "ready" && spec.Fits(node))?.Description.Hostname is { } inactive
+            node => node.Status.State == NodeState.Ready && spec.Fits(node))?.Description.Hostname is { } inactive
             ? $"Run: docker node update --availability active {inactive}. If cluster.yaml sets another availability for it, remove that line"
             : "See: docker node ls";
         return new(place, $"no available node meets the constraints {string.Join(", ", spec.Constraints())}. {hint}",

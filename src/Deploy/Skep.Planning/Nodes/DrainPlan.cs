@@ -30,7 +30,7 @@ public sealed record DrainPlan(
                        ? TemporaryPlacement.WaitOn(node.ID)
                        : TemporaryPlacement.WaitOnNodes(service.ID, [.. counts.Keys], counts[node.ID])),
             ],
-            services.FindAll(service => tasks[service.ID].Any(ServiceSpecs.IsRunning) && !waiting.Contains(service)
+            services.FindAll(service => tasks[service.ID].Any(task => task.IsRunning()) && !waiting.Contains(service)
                 && CanStartFirst(service, node, facts)),
             waiting.FindAll(service => service.Spec.IsJob() && tasks[service.ID].Any()));
     }
@@ -52,12 +52,12 @@ public sealed record DrainPlan(
     private static bool CanStartFirst(Service service, Node node, DataFacts facts) =>
         service.Spec is { UpdateConfig.Order: "start-first" } && !service.Spec.IsJob()
         && service.UpdateStatus?.State is not ("paused" or "rollback_paused")
-        && facts.Nodes.Any(other => other.ID != node.ID && other is { Status.State: "ready", Spec.Availability: "active" }
+        && facts.Nodes.Any(other => other.ID != node.ID && other.TakesTasks()
             && DockerLabels.NamespaceOf(other) == DockerLabels.NamespaceOf(node) && service.Spec.Fits(other));
 
     /// <summary>Counts the slots by the node of their last task.</summary>
     private static Dictionary<string, int> TasksByNode(Service service, DataFacts facts) => facts.Tasks
-        .Where(task => task.ServiceID == service.ID && task.NodeID.Length > 0 && task.DesiredState != "remove")
+        .Where(task => task.ServiceID == service.ID && task.NodeID.Length > 0 && task.DesiredState != TaskState.Remove)
         .GroupBy(task => task.Place())
         .CountBy(slot => slot.MaxBy(task => task.CreatedAt)!.NodeID)
         .ToDictionary();

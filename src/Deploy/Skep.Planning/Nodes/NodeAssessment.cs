@@ -19,7 +19,7 @@ public sealed class NodeAssessment
         ArgumentNullException.ThrowIfNull(facts);
         Facts = facts;
         _services = facts.Services.ToDictionary(service => service.ID);
-        _readyNodes = [.. facts.Nodes.Where(node => node.Status.State == "ready").Select(node => node.ID)];
+        _readyNodes = [.. facts.Nodes.Where(node => node.Status.State == NodeState.Ready).Select(node => node.ID)];
         var placed = facts.Tasks.Where(task => task.NodeID.Length > 0).ToList();
         _tasksByNode = placed.ToLookup(task => task.NodeID);
         // The last task of a slot counts even if it has ended: a job or a crashed database needs its data again.
@@ -27,7 +27,7 @@ public sealed class NodeAssessment
             placed.Where(task => _services.ContainsKey(task.ServiceID)).GroupBy(task => (task.ServiceID, task.Place()))
                 .SelectMany(slot => slot.OrderByDescending(task => task.CreatedAt).Where((task, index) => index == 0 || !task.HasEnded())),
             ReferenceEqualityComparer.Instance);
-        _spread = [.. _current.Where(ServiceSpecs.IsWanted).GroupBy(task => task.ServiceID, task => task.NodeID)
+        _spread = [.. _current.Where(task => task.IsWanted()).GroupBy(task => task.ServiceID, task => task.NodeID)
             .Where(nodes => nodes.Distinct().Count() > 1).Select(nodes => nodes.Key)];
         // Managers delete the tasks of a service that is scaled to 0.
         var located = placed.Select(task => task.ServiceID).ToHashSet();
@@ -80,7 +80,8 @@ public sealed class NodeAssessment
                     var isPerReplica = DataMounts.IsTemplate(mount) || _spread.Contains(task.ServiceID);
                     yield return data with { IsMovable = data.IsMovable && !isPerReplica };
                 }
-                else if (kind != DataKind.AnonymousVolume && task.Status.State != "rejected" && (Has(disk, kind, name) ?? !hasMoved))
+                else if (kind != DataKind.AnonymousVolume && task.Status.State != TaskState.Rejected
+                    && (Has(disk, kind, name) ?? !hasMoved))
                 {
                     yield return DataOf(kind, name, service, node, DataEvidence.LeftBehind);
                 }

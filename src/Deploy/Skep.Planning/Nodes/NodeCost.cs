@@ -95,7 +95,7 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
             + Pin(data.Service, data.Evidence == DataEvidence.Current ? cost.Hostname : "NODE"),
         { Evidence: DataEvidence.LeftBehind, Service.Length: > 0 } =>
             $"{data.Service} now runs without this copy. To return it there: {Pin(data.Service, cost.Hostname)}",
-        { IsMovable: true } when cost.Node.Status.State == "ready" =>
+        { IsMovable: true } when cost.Node.Status.State == NodeState.Ready =>
             $"To move the volumes with their services first: skep node empty {cost.Hostname}",
         { IsMovable: true } => $"{cost.Hostname} is down. Start it and run 'skep node empty {cost.Hostname}', "
             + $"or restore its backups: skep node recover {cost.Hostname}",

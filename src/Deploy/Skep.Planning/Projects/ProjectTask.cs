@@ -33,7 +33,7 @@ public sealed record ProjectTask(Service Service, SwarmTask? Task, string State)
     private static IEnumerable<ProjectTask> RowsOf(Service service, IEnumerable<SwarmTask> tasks, bool all)
     {
         var slots = tasks.Where(task => task.Status.Message != JobPlaceholder.Message)
-            .Where(task => !task.HasEnded() || task.DesiredState != "remove")
+            .Where(task => !task.HasEnded() || task.DesiredState != TaskState.Remove)
             .OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .GroupBy(ServiceProgress.SlotOf)
             .OrderBy(slot => slot.Key.Slot)
@@ -42,12 +42,13 @@ public sealed record ProjectTask(Service Service, SwarmTask? Task, string State)
         {
             var newest = slot.First();
             // An ended task is the state of its slot only if it ended by itself, and the slot is still wanted.
-            var isOutcome = newest.Status.State is "complete" or "failed" or "rejected" && service.Spec.Replicas() != 0;
+            var isOutcome = newest.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected
+                && service.Spec.Replicas() != 0;
             var lastFailure = slot.Skip(1).FirstOrDefault() is { } former && former.HasFailed() ? former.Status.Err : "";
             foreach (var task in slot.Where(task => all || IsActive(task) || (task == newest && isOutcome)))
             {
-                var isRestarting = task == newest && !task.HasEnded() && task.Status.State != "running";
-                yield return new(service, task, task.Status.State == "complete" ? "completed" : task.Status.State)
+                var isRestarting = task == newest && !task.HasEnded() && task.Status.State != TaskState.Running;
+                yield return new(service, task, task.Status.State == TaskState.Complete ? "completed" : task.Status.State.Name())
                 {
                     Error = task.Status.Err.Length == 0 && isRestarting ? lastFailure : task.Status.Err,
                 };

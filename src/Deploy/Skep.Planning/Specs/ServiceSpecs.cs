@@ -97,21 +97,6 @@ public static class ServiceSpecs
     public static bool IsRolledBack(this Service service) =>
         service?.UpdateStatus?.State.StartsWith("rollback", StringComparison.Ordinal) == true;
 
-    public static bool HasEnded(this SwarmTask task) =>
-        task?.Status.State is "complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned";
-
-    public static bool HasFailed(this SwarmTask task) => task?.Status.State is "failed" or "rejected";
-
-    /// <summary>Whether its container runs, or has run.</summary>
-    public static bool HasStarted(this SwarmTask task) =>
-        task?.Status.State is "starting" or "running" or "complete" or "failed"
-        || task?.Status.ContainerStatus?.ContainerID is { Length: > 0 };
-
-    /// <summary>Whether the managers want it to run now.</summary>
-    public static bool IsWanted(this SwarmTask task) => task?.DesiredState is "ready" or "running" or "complete";
-
-    public static bool IsRunning(this SwarmTask task) => task.IsWanted() && task.Status.State == "running";
-
     private static IEnumerable<Mount> DataMounts(TaskSpec spec) =>
         (spec?.ContainerSpec?.Mounts ?? []).Where(mount => mount is { Type: "volume" or "bind", Source.Length: > 0 });
 }

@@ -15,10 +15,10 @@ public static class UnprotectedHome
         if (!step.IsChange || step.Node is not null || before.FindService(step.Name) is not { } present
             || !Volumes(present.Spec).Intersect(Volumes(step.Spec)).Any())
             return null;
-        var last = before.Tasks[present.ID].Where(task => task.HasStarted() || task.Status.State == "shutdown")
+        var last = before.Tasks[present.ID].Where(task => task.HasStarted() || task.Status.State == TaskState.Shutdown)
             .MaxBy(task => (task.IsRunning(), task.CreatedAt?.ToDateTimeOffset()));
         var fitting = cluster.Nodes
-            .Where(node => node is { Status.State: "ready", Spec.Availability: "active" } && step.Spec.Fits(node)).ToList();
+            .Where(node => node.TakesTasks() && step.Spec.Fits(node)).ToList();
         return fitting.Count > 1 && fitting.Exists(node => node.ID == last?.NodeID) ? last!.NodeID : null;
     }
 

@@ -17,7 +17,7 @@ public static class VolumeHandover
         ArgumentNullException.ThrowIfNull(cluster);
         // The tasks of a lost node never end. The managers replace them regardless, as for any service.
         bool IsNearby(SwarmTask task) =>
-            (step.Node is not { } node || task.NodeID == node.Id) && cluster.FindNode(task.NodeID)?.Status.State == "ready";
+            (step.Node is not { } node || task.NodeID == node.Id) && cluster.FindNode(task.NodeID)?.Status.State == NodeState.Ready;
         IEnumerable<string> GivenUpBy(SwarmTask task)
         {
             var service = services.FirstOrDefault(service => service.ID == task.ServiceID);

@@ -80,13 +80,13 @@ internal sealed record VolumeLocation(string Source)
     {
         var (name, search) = (record.Volume, cluster.VolumeSearches.GetValueOrDefault(record.Volume));
         var node = cluster.FindNode(record.NodeId);
-        var rejoined = node?.Status.State == "ready" ? null : RejoinedHost(record, node, cluster);
+        var rejoined = node?.Status.State == NodeState.Ready ? null : RejoinedHost(record, node, cluster);
         if (rejoined is not null && search?.Found.Contains(rejoined.ID) == true)
             node = rejoined;
         var location = new VolumeLocation(name)
         {
             Home = node is null ? new NodeTraits(record.NodeId, record.Hostname) : NodeTraits.Of(node),
-            NeedsSearch = rejoined is not null || (!wasUsedThere && node?.Status.State == "ready"),
+            NeedsSearch = rejoined is not null || (!wasUsedThere && node?.Status.State == NodeState.Ready),
         };
         var (home, hostname) = (location.Home!.Value.Id, location.Home.Value.Hostname);
         if (record.IsImporting)
@@ -126,7 +126,7 @@ internal sealed record VolumeLocation(string Source)
 
     /// <summary>A host that leaves the cluster and joins again has a new node ID.</summary>
     private static Node? RejoinedHost(VolumeRecord record, Node? former, ClusterFacts cluster) => cluster.Nodes
-        .Where(node => node.Description.Hostname == record.Hostname && node.Status.State == "ready")
+        .Where(node => node.Description.Hostname == record.Hostname && node.Status.State == NodeState.Ready)
         .Where(node => !(node.CreatedAt?.ToDateTimeOffset() < former?.CreatedAt?.ToDateTimeOffset()))
         .ToList() is [var only] ? only : null;
 }

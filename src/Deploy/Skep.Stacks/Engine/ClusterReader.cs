@@ -1,3 +1,4 @@
+using Skep.Client.Objects;
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
@@ -8,19 +9,16 @@ namespace Skep.Stacks.Engine;
 /// <summary>Observes the part of a cluster that concerns one project. It never reads the tasks of unrelated services.</summary>
 internal sealed class ClusterReader(DeployContext context, string project)
 {
-    /// <summary>Keeps a request's URL short enough for proxies.</summary>
-    private const int MaxFilters = 100;
-
     private const int MaxAttempts = 5;
 
     private readonly DockerApi _api = context.Api;
 
-    private (string, string) OfProject => ("label", $"{DockerLabels.Stack}={project}");
+    private Filter OfProject => Filter.Stack(project);
 
     /// <summary>Reads all but the nodes that have none of the project's data. See <see cref="WithAllNodesAsync"/>.</summary>
     public async Task<ClusterFacts> ReadAsync(Deployment deployment, CancellationToken cancellation)
     {
-        var version = await _api.ReadAsync<Types.SystemVersion>("/version", cancellation);
+        var version = await _api.VersionAsync(cancellation);
         var skepd = version.Components?.Find(component => component.Name == "Skep")?.Details;
         var volumes = deployment.Services.SelectMany(service => service.Data).ToHashSet();
         bool Matters(Types.Service service) =>
@@ -28,10 +26,10 @@ internal sealed class ClusterReader(DeployContext context, string project)
         var (all, tasks) = await ServicesAndTasksAsync([], Matters, cancellation);
         var services = all.ToLookup(service => deployment.Owns(service.Spec));
         var specs = deployment.Services.Select(service => service.Spec).ToList();
-        var configs = await FilesAsync<Types.Config>(
-            "/configs", specs.SelectMany(ServiceSpecs.ConfigNames), deployment.Configs, "config", deployment, cancellation);
-        var secrets = await FilesAsync<Types.Secret>(
-            "/secrets", specs.SelectMany(ServiceSpecs.SecretNames), deployment.Secrets, "secret", deployment, cancellation);
+        var configs = await FilesAsync(
+            _api.Configs, specs.SelectMany(ServiceSpecs.ConfigNames), deployment.Configs, "config", deployment, cancellation);
+        var secrets = await FilesAsync(
+            _api.Secrets, specs.SelectMany(ServiceSpecs.SecretNames), deployment.Secrets, "secret", deployment, cancellation);
         var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation);
 
         var withData = all.Where(service => Matters(service)
@@ -45,8 +43,8 @@ internal sealed class ClusterReader(DeployContext context, string project)
             Services = [.. services[true]],
             Others = [.. services[false]],
             Tasks = tasks,
-            Nodes = await ListAsync<Types.Node>(
-                "/nodes", "id", nodeIds.OfType<string>().Where(id => id.Length > 0), cancellation),
+            Nodes = await _api.Nodes.ListAnyAsync(
+                Filter.Id, nodeIds.OfType<string>().Where(id => id.Length > 0), cancellation),
             Networks = await NetworksOfAsync(services[true], cancellation),
             Configs = configs.Select(config => config.Spec.Name).ToHashSet(),
             Secrets = secrets.Select(secret => secret.Spec.Name).ToHashSet(),
@@ -61,13 +59,13 @@ internal sealed class ClusterReader(DeployContext context, string project)
     }
 
     public async Task<ClusterFacts> WithAllNodesAsync(ClusterFacts cluster, CancellationToken cancellation) =>
-        cluster with { Nodes = await _api.ListAsync<Types.Node>("/nodes", cancellation) };
+        cluster with { Nodes = await _api.Nodes.ListAsync(cancellation) };
 
     public Task<IReadOnlyList<Types.NetworkResource>> NetworksAsync(CancellationToken cancellation) =>
-        _api.ListAsync<Types.NetworkResource>("/networks", cancellation);
+        _api.Networks.ListAsync(cancellation);
 
     public Task<IReadOnlyList<Types.Service>> ServicesAsync(CancellationToken cancellation) =>
-        _api.ListAsync<Types.Service>("/services", cancellation, OfProject);
+        _api.Services.ListAsync(cancellation, OfProject);
 
     /// <summary>The project's services, and the tasks of some of them.</summary>
     public Task<(IReadOnlyList<Types.Service> Services, ILookup<string, Types.Task> Tasks)> ServicesAsync(
@@ -76,23 +74,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
 
     /// <summary>All tasks of the project, with those of removed services that are still stopping.</summary>
     public Task<IReadOnlyList<Types.Task>> AllTasksAsync(CancellationToken cancellation) =>
-        _api.ListAsync<Types.Task>("/tasks", cancellation, OfProject);
-
-    /// <summary>Lists the objects that match any of the values. For names and IDs, those match by prefix.</summary>
-    public Task<IReadOnlyList<T>> ListAsync<T>(
-        string path, string filter, IEnumerable<string> values, CancellationToken cancellation)
-        where T : Types.StoredObject => ListAnyAsync<T>(_api, path, filter, values, cancellation);
-
-    /// <summary>The same, outside a deployment.</summary>
-    internal static async Task<IReadOnlyList<T>> ListAnyAsync<T>(
-        DockerApi api, string path, string filter, IEnumerable<string> values, CancellationToken cancellation)
-        where T : Types.StoredObject
-    {
-        var found = new List<T>();
-        foreach (var chunk in values.Distinct().Chunk(MaxFilters))
-            found.AddRange(await api.ListAsync<T>(path, cancellation, [.. chunk.Select(value => (filter, value))]));
-        return [.. found.DistinctBy(one => one.ID)];
-    }
+        _api.Tasks.ListAsync(cancellation, OfProject);
 
     /// <summary>Managers do not list the networks that stand for host, bridge and none, but specs have their IDs.</summary>
     private async Task<List<Types.NetworkResource>> NetworksOfAsync(
@@ -102,38 +84,38 @@ internal sealed class ClusterReader(DeployContext context, string project)
         var attached = services.SelectMany(service => service.Spec.TaskTemplate.Networks ?? []).Select(network => network.Target);
         foreach (var id in attached.Except(networks.Select(network => network.Id)).ToList())
         {
-            if (await _api.FindAsync<Types.NetworkResource>($"/networks/{id}", cancellation) is { } predefined)
+            if (await _api.Networks.FindAsync(id, cancellation) is { } predefined)
                 networks.Add(predefined);
         }
         return networks;
     }
 
     private async Task<(IReadOnlyList<Types.Service> Services, ILookup<string, Types.Task> Tasks)> ServicesAndTasksAsync(
-        (string, string)[] filters, Func<Types.Service, bool> withTasks, CancellationToken cancellation)
+        Filter[] filters, Func<Types.Service, bool> withTasks, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var services = await _api.ListAsync<Types.Service>("/services", cancellation, filters);
+            var services = await _api.Services.ListAsync(cancellation, filters);
             try
             {
-                var tasks = await ListAsync<Types.Task>(
-                    "/tasks", "service", services.Where(withTasks).Select(service => service.ID), cancellation);
+                var tasks = await _api.Tasks.ListAnyAsync(
+                    Filter.Service, services.Where(withTasks).Select(service => service.ID), cancellation);
                 return (services, tasks.ToLookup(task => task.ServiceID));
             }
-            catch (CommandException e) when (e.HttpStatus == 404 && attempt < MaxAttempts)
+            catch (DockerException e) when (e.IsNotFound && attempt < MaxAttempts)
             {
                 // One of the services has just been removed.
             }
         }
     }
 
-    private Task<IReadOnlyList<T>> FilesAsync<T>(
-        string path, IEnumerable<string> used, IEnumerable<WantedFile> files, string kind, Deployment deployment,
-        CancellationToken cancellation)
+    private static Task<IReadOnlyList<T>> FilesAsync<T>(
+        ObjectReader<T> objects, IEnumerable<string> used, IEnumerable<WantedFile> files, string kind,
+        Deployment deployment, CancellationToken cancellation)
         where T : Types.StoredObject
     {
         var external = deployment.External.Where(thing => thing.Kind == kind).Select(thing => thing.Name);
-        return ListAsync<T>(path, "name",
+        return objects.ListAnyAsync(Filter.Name,
             used.Concat(external).Concat(files.Select(file => file.FormerName).OfType<string>()), cancellation);
     }
 
@@ -170,7 +152,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             await _api.SendAsync($"/secrets/{secret.ID}/update?version={secret.Version.Index}&onlyLabels=1", spec, cancellation);
             return true;
         }
-        catch (CommandException e) when (e.HttpStatus != 0)
+        catch (DockerException)
         {
             return false;
         }

@@ -31,7 +31,7 @@ internal sealed class HostFolders(DeployContext context, ProjectWriter writer, L
         await writer.CreateAsync(spec, [], cancellation);
         for (var began = context.Clock.GetTimestamp(); context.Clock.GetElapsedTime(began) < timeout; await leases.PauseAsync(cancellation))
         {
-            var tasks = await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", spec.Name));
+            var tasks = await context.Api.Tasks.ListAsync(cancellation, Filter.Service(spec.Name));
             if (tasks.Count > 0 && tasks.All(task => task.HasEnded()))
                 break;
             context.Progress.Waiting($"{step.Name}: creating {string.Join(", ", folders)}");

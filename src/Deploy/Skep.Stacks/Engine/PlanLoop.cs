@@ -87,7 +87,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
             return await context.Api.AskAsync<Types.AdmissionRequest, Types.AdmissionResult>(
                 "/skep/admission", request, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus is 403 or 404 or 413)
+        catch (DockerException e) when (e.Status is 403 or 404 or 413)
         {
             return null;
         }

@@ -23,11 +23,11 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
     public async Task CreateObjectsAsync(DeployPlan plan, CancellationToken cancellation)
     {
         foreach (var network in plan.Networks)
-            await SendAsync("/networks/create", network, cancellation);
+            await WriteAsync(() => _api.Networks.CreateAsync(network, cancellation), cancellation);
         foreach (var config in plan.Configs)
         {
             var spec = new Types.ConfigSpec { Name = config.Name, Labels = new(config.Labels), Data = config.Content };
-            await SendAsync("/configs/create", spec, cancellation);
+            await WriteAsync(() => _api.Configs.CreateAsync(spec, cancellation), cancellation);
         }
         await CreateSecretsAsync(plan.Secrets, cancellation);
     }
@@ -37,7 +37,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         foreach (var secret in secrets)
         {
             var spec = new Types.SecretSpec { Name = secret.Name, Labels = new(secret.Labels), Data = secret.Content };
-            await SendAsync("/secrets/create", spec, cancellation);
+            await WriteAsync(() => _api.Secrets.CreateAsync(spec, cancellation), cancellation);
         }
     }
 
@@ -45,22 +45,21 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
     public async Task CreateAsync(
         Types.ServiceSpec wanted, IReadOnlyList<Types.NetworkCreateRequest> networks, CancellationToken cancellation)
     {
-        var (spec, header) = await PrepareAsync(wanted, cancellation);
+        var (spec, credentials) = await PrepareAsync(wanted, cancellation);
         Written.Add(spec.Name);
         for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
         {
             try
             {
-                await SendAsync("/services/create", spec, cancellation, header);
+                await WriteAsync(() => _api.Services.CreateAsync(spec, cancellation, credentials), cancellation);
                 return;
             }
-            catch (CommandException e) when (networks.FirstOrDefault(
-                network => e.Message.Contains($"network {network.Name} not found", StringComparison.Ordinal)) is { } missing
+            catch (DockerException e) when (networks.FirstOrDefault(network => e.IsMissingNetwork(network.Name)) is { } missing
                 && context.Clock.GetElapsedTime(began) < NetworkRemovalTimeout)
             {
                 context.Progress.Waiting($"waiting until the former network {missing.Name} is removed");
                 if ((await _reader.NetworksAsync(cancellation)).All(network => network.Name != missing.Name))
-                    await SendAsync("/networks/create", missing, cancellation);
+                    await WriteAsync(() => _api.Networks.CreateAsync(missing, cancellation), cancellation);
             }
         }
     }
@@ -71,10 +70,10 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
     public async Task UpdateAsync(Types.Service expected, Types.ServiceSpec wanted, bool restartsTasks,
         ClusterFacts cluster, CancellationToken cancellation)
     {
-        var (spec, header) = await PrepareAsync(wanted, cancellation);
+        var (spec, credentials) = await PrepareAsync(wanted, cancellation);
         for (var attempt = 1; ; attempt++)
         {
-            var present = await _api.FindAsync<Types.Service>($"/services/{expected.ID}", cancellation);
+            var present = await _api.Services.FindAsync(expected.ID, cancellation);
             if (present is null || IsChanged(expected.Spec, present.Spec, cluster))
                 throw new CommandException(
                     $"somebody else has {(present is null ? "removed" : "changed")} {spec.Name} during the deployment");
@@ -87,10 +86,12 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
             try
             {
                 Written.Add(spec.Name);
-                await SendAsync($"/services/{present.ID}/update?version={present.Version.Index}", spec, cancellation, header);
+                await WriteAsync(
+                    () => _api.Services.ReplaceAsync(present.ID, present.Version.Index, spec, cancellation, credentials),
+                    cancellation);
                 return;
             }
-            catch (CommandException e) when (e.IsOutOfSequence && attempt < MaxAttempts)
+            catch (DockerException e) when (e.Error == DockerError.OutOfSequence && attempt < MaxAttempts)
             {
                 // The managers write the update status and autoscaled replicas themselves.
             }
@@ -101,7 +102,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
     {
         await leases.KeepAsync(cancellation);
         Written.Add(service);
-        await _api.EnsureDeletedAsync($"/services/{id}", cancellation);
+        await _api.Services.EnsureDeletedAsync(id, cancellation);
     }
 
     /// <summary>Removes the networks of a failed first deployment. One that is still in use stays.</summary>
@@ -115,7 +116,7 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
                 await leases.KeepAsync(CancellationToken.None);
                 try
                 {
-                    await _api.EnsureDeletedAsync($"/networks/{network.Id}", CancellationToken.None);
+                    await _api.Networks.EnsureDeletedAsync(network.Id, CancellationToken.None);
                     break;
                 }
                 catch (CommandException)
@@ -132,20 +133,20 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         SpecDiff.Of(before, now, cluster).Any(change =>
             !(change.IsReplicas && (Labels.HasAutomaticReplicas(now.Labels) || now.Name == Docker.BuiltInRegistry.Service)));
 
-    private async Task SendAsync<T>(string path, T body, CancellationToken cancellation, (string, string)? header = null)
+    private async Task WriteAsync(Func<Task> write, CancellationToken cancellation)
     {
         await leases.KeepAsync(cancellation);
-        await _api.SendAsync(path, body, cancellation, header);
+        await write();
     }
 
-    /// <summary>Adds the IDs of configs and secrets, the time, and the header with the registry's credentials.</summary>
-    private async Task<(Types.ServiceSpec Spec, (string, string)? Header)> PrepareAsync(
+    /// <summary>Adds the IDs of configs and secrets and the time, and finds the registry's credentials.</summary>
+    private async Task<(Types.ServiceSpec Spec, RegistryCredentials? Credentials)> PrepareAsync(
         Types.ServiceSpec wanted, CancellationToken cancellation)
     {
         var spec = ServiceSpecs.Copy(wanted);
         (spec.Labels ??= [])[Labels.Deployed] = _began;
-        var configs = await _reader.ListAsync<Types.Config>("/configs", "name", spec.ConfigNames(), cancellation);
-        var secrets = await _reader.ListAsync<Types.Secret>("/secrets", "name", spec.SecretNames(), cancellation);
+        var configs = await _api.Configs.ListAnyAsync(Filter.Name, spec.ConfigNames(), cancellation);
+        var secrets = await _api.Secrets.ListAnyAsync(Filter.Name, spec.SecretNames(), cancellation);
         static CommandException Removed(string what) => new($"somebody has removed the {what} during the deployment");
         foreach (var use in spec.TaskTemplate.ContainerSpec?.Configs ?? [])
             use.ConfigID = configs.FirstOrDefault(config => config.Spec.Name == use.ConfigName)?.ID
@@ -153,7 +154,6 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
         foreach (var use in spec.TaskTemplate.ContainerSpec?.Secrets ?? [])
             use.SecretID = secrets.FirstOrDefault(secret => secret.Spec.Name == use.SecretName)?.ID
                 ?? throw Removed($"secret {use.SecretName}");
-        var credentials = await registries.CredentialsAsync(spec.Image(), cancellation);
-        return (spec, credentials is null ? null : ("X-Registry-Auth", credentials.Header));
+        return (spec, await registries.CredentialsAsync(spec.Image(), cancellation));
     }
 }

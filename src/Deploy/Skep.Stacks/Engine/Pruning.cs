@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
@@ -36,20 +35,24 @@ internal sealed partial class Pruning(DeployContext context, string project, Lea
             .ToHashSet();
         bool IsUnused(string name) => !needed.Contains(name) && (ContentName().IsMatch(name) || released.Contains(name));
 
-        var ofProject = ("label", $"{DockerLabels.Stack}={project}");
-        var configs = (await _api.ListAsync<Types.Config>("/configs", cancellation, ofProject))
+        var ofProject = Filter.Stack(project);
+        var configs = (await _api.Configs.ListAsync(cancellation, ofProject))
             .Where(config => IsUnused(config.Spec.Name));
-        var secrets = (await _api.ListAsync<Types.Secret>("/secrets", cancellation, ofProject))
+        var secrets = (await _api.Secrets.ListAsync(cancellation, ofProject))
             .Where(secret => IsUnused(secret.Spec.Name));
-        foreach (var path in configs.Select(config => $"/configs/{config.ID}")
-            .Concat(secrets.Select(secret => $"/secrets/{secret.ID}")))
+        foreach (var config in configs)
+            await DeleteUnusedAsync(() => _api.Configs.EnsureDeletedAsync(config.ID, cancellation));
+        foreach (var secret in secrets)
+            await DeleteUnusedAsync(() => _api.Secrets.EnsureDeletedAsync(secret.ID, cancellation));
+
+        async Task DeleteUnusedAsync(Func<Task> delete)
         {
             await leases.KeepAsync(cancellation);
             try
             {
-                await _api.EnsureDeletedAsync(path, cancellation);
+                await delete();
             }
-            catch (CommandException e) when (e.Message.Contains("in use", StringComparison.Ordinal))
+            catch (DockerException e) when (e.IsInUse)
             {
                 // A service of another project mounts it.
             }

@@ -181,7 +181,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     /// <summary>Drains a manager that this run has activated, unless a service that stays needs it or has data there.</summary>
     private async Task DrainAgainAsync(string id)
     {
-        var services = await context.Api.ListAsync<Types.Service>("/services", CancellationToken.None);
+        var services = await context.Api.Services.ListAsync(CancellationToken.None);
         var needed = NodeTraits.NeededManagers(
             before.Nodes.Select(NodeTraits.Of), services.Select(service => service.Spec.Constraints()));
         if (needed.Any(manager => manager.Id == id))
@@ -193,7 +193,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             || NodeCost.Refusal(costs, guard.Abandoned) is not null)
             return;
         await leases.KeepAsync(CancellationToken.None);
-        if ((await context.Api.FindAsync<Types.Node>($"/nodes/{id}", CancellationToken.None))?.Spec.Availability == "active")
+        if ((await context.Api.Nodes.FindAsync(id, CancellationToken.None))?.Spec.Availability == "active")
             await new NodeDrain(context.Api, guard, context.Clock, context.Progress.Waiting).DrainAsync(id, isSpare: true, CancellationToken.None);
     }
 

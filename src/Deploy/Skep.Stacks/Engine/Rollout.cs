@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Planning.Volumes;
@@ -146,7 +147,7 @@ internal sealed class Rollout(
     }
 
     private async Task<Types.Service> ReadAsync(ServiceStep step, CancellationToken cancellation) =>
-        await context.Api.FindAsync<Types.Service>($"/services/{step.Name}", cancellation)
+        await context.Api.Services.FindAsync(step.Name, cancellation)
         ?? throw new CommandException($"somebody has removed {step.Name} during the deployment");
 
     private static Types.ServiceSpec WithoutRoutes(Types.ServiceSpec spec)
@@ -180,8 +181,8 @@ internal sealed class Rollout(
             var services = await _reader.ServicesAsync(cancellation);
             if (VolumeHandover.BusySource(step, services, await _reader.AllTasksAsync(cancellation), cluster) is not { } busy)
                 return;
-            var node = step.Node is { } home ? await context.Api.FindAsync<Types.Node>($"/nodes/{home.Id}", cancellation) : null;
-            var where = node is { Status.State: "down" } ? $" on {node.Description.Hostname}, which is down" : "";
+            var node = step.Node is { } home ? await context.Api.Nodes.FindAsync(home.Id, cancellation) : null;
+            var where = node is { Status.State: NodeState.Down } ? $" on {node.Description.Hostname}, which is down" : "";
             if (context.Clock.GetElapsedTime(began) > timeout)
                 throw new CommandException(
                     $"{step.Name} was not started: after {timeout.TotalSeconds:0} s, a former task still uses {busy}{where}");

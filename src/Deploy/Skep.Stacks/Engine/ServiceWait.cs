@@ -1,4 +1,5 @@
 using Skep.Client.View;
+using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
@@ -139,7 +140,8 @@ internal sealed class ServiceWait(
             {
                 return await _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
             }
-            catch (CommandException e) when (e.HttpStatus is 0 or >= 500 && context.Clock.GetElapsedTime(began) < OutageTimeout)
+            catch (CommandException e) when (e is not DockerException { Status: < 500 }
+                && context.Clock.GetElapsedTime(began) < OutageTimeout)
             {
                 context.Progress.Waiting($"retrying: {e.Message}");
             }
@@ -170,10 +172,10 @@ internal sealed class ServiceWait(
         var what = $"{step.Name} did not {(step.Wanted.IsJob ? "complete" : "become ready")}{when}";
         // The failures of earlier versions would explain nothing.
         if (when.Length > 0 && progress.Failed.Count == 0
-            && !tasks.Any(task => task.IsWanted() && task.Status.State is "new" or "pending"))
+            && !tasks.Any(task => task.IsWanted() && task.Status.State is TaskState.New or TaskState.Pending))
             return new(step, $"{what}: {StateOf(step, progress)[(step.Name.Length + 2)..]}");
 
-        var hasCleanExits = progress.Failed.Any(task => task.Status.State == "complete");
+        var hasCleanExits = progress.Failed.Any(task => task.Status.State == TaskState.Complete);
         if (hasCleanExits && !progress.Failed.Any(task => task.HasFailed()))
             return new(step, $"{what}: {CleanExits}");
 
@@ -207,7 +209,7 @@ internal sealed class ServiceWait(
         var errors = tasks.ExceptBy(earlier.Select(task => task.ID), task => task.ID).Select(task => task.Status.Err).ToList();
         bool IsEarlier(View.Trouble reason) => reason.LogOf is { } id
             ? earlier.Exists(task => task.ID == id)
-            : earlier.Exists(task => task.Status.State == "rejected" && !errors.Contains(task.Status.Err));
+            : earlier.Exists(task => task.Status.State == TaskState.Rejected && !errors.Contains(task.Status.Err));
         try
         {
             var view = await ClusterViews.OpenAsync(context.Api, cancellation);

@@ -18,7 +18,7 @@ internal sealed class StockJobs(DeployContext context, Leases leases, TimeSpan t
         if (!service.Spec.IsJob() || !await IsActiveAsync(service, cancellation))
             return;
         await leases.KeepAsync(cancellation);
-        await context.Api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", WithoutTasks, cancellation);
+        await context.Api.Services.UpdateAsync(service.ID, WithoutTasks, cancellation);
         for (var began = context.Clock.GetTimestamp(); await IsActiveAsync(service, cancellation); await leases.PauseAsync(cancellation))
         {
             if (context.Clock.GetElapsedTime(began) > timeout)
@@ -40,7 +40,7 @@ internal sealed class StockJobs(DeployContext context, Leases leases, TimeSpan t
 
     /// <summary>Managers refuse to list the tasks of a service that is gone.</summary>
     private async Task<bool> IsActiveAsync(Types.Service job, CancellationToken cancellation) =>
-        await context.Api.FindAsync<Types.Service>($"/services/{job.ID}", cancellation) is not null
-        && (await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", job.ID)))
+        await context.Api.Services.FindAsync(job.ID, cancellation) is not null
+        && (await context.Api.Tasks.ListAsync(cancellation, Filter.Service(job.ID)))
             .Any(task => task.IsWanted() && !task.HasEnded());
 }

@@ -19,7 +19,7 @@ internal sealed class TaskHomes(DeployContext context, ProjectWriter writer, Clu
             return held;
         // The managers' own rollback returns to this spec.
         await writer.UpdateAsync(present, UnprotectedHome.With(present.Spec, node), restartsTasks: false, cluster, cancellation);
-        return held with { Present = await context.Api.ReadAsync<Types.Service>($"/services/{present.ID}", cancellation) };
+        return held with { Present = await context.Api.Services.GetAsync(present.ID, cancellation) };
     }
 
     public async Task ReleaseAsync(CancellationToken cancellation)
@@ -27,7 +27,7 @@ internal sealed class TaskHomes(DeployContext context, ProjectWriter writer, Clu
         // Twice, or docker service rollback would bring the constraint back.
         foreach (var step in _held.SelectMany(step => new[] { step, step }))
         {
-            if (await context.Api.FindAsync<Types.Service>($"/services/{step.Name}", cancellation) is { } service)
+            if (await context.Api.Services.FindAsync(step.Name, cancellation) is { } service)
                 await writer.UpdateAsync(service, UnprotectedHome.Without(service.Spec, step.StaysOn!), restartsTasks: false, cluster, cancellation);
         }
         _held.Clear();

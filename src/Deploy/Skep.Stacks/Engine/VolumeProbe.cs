@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Skep.Docker;
 using Skep.Planning;
-using Skep.Planning.Specs;
 using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Engine;
@@ -39,7 +38,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
             if (cluster.Namespace.Length == 0)
                 await AskAsync(answers, cluster, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 403)
+        catch (DockerException e) when (e.IsForbidden)
         {
             // The plan says which nodes were not asked.
         }
@@ -54,19 +53,19 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         Dictionary<string, Dictionary<string, bool>> answers, ClusterFacts cluster, CancellationToken cancellation)
     {
         // The manager's own engine answers directly, also while it is drained.
-        var engine = await _api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+        var engine = await _api.InfoAsync(cancellation);
         foreach (var (volume, nodes) in answers.Where(_ => cluster.FindNode(engine.Swarm.NodeID) is not null))
         {
             if (await IsOnManagerAsync(volume, cancellation) is { } isThere)
                 nodes[engine.Swarm.NodeID] = isThere;
         }
 
-        var active = cluster.Nodes.Where(node => node is { Status.State: "ready", Spec.Availability: "active" }
+        var active = cluster.Nodes.Where(node => node.TakesTasks()
             && DockerLabels.NamespaceOf(node) is null)
             .Select(node => node.ID)
             .ToList();
         foreach (var left in cluster.Others.Where(IsLeftover))
-            await _api.EnsureDeletedAsync($"/services/{left.ID}", cancellation);
+            await _api.Services.EnsureDeletedAsync(left.ID, cancellation);
         var began = context.Clock.GetTimestamp();
         foreach (var root in DataRootsOf(engine))
         {
@@ -82,7 +81,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         {
             return await _api.FindAsync<JsonNode>($"/volumes/{Uri.EscapeDataString(volume)}", cancellation) is not null;
         }
-        catch (CommandException e) when (e.HttpStatus >= 500)
+        catch (DockerException e) when (e.Status >= 500)
         {
             return null;
         }
@@ -107,13 +106,12 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         try
         {
             foreach (var volume in answers.Keys)
-                volumes[await _api.CreateAsync("/services/create", SpecOf(root, volume), cancellation)] = volume;
-            var reader = new ClusterReader(context, VolumeLabels.Stack);
+                volumes[await _api.Services.CreateAsync(SpecOf(root, volume), cancellation)] = volume;
             do
             {
                 context.Progress.Waiting($"asking the nodes for {string.Join(", ", answers.Keys)}");
                 await leases.PauseAsync(cancellation);
-                var ended = (await reader.ListAsync<Types.Task>("/tasks", "service", volumes.Keys, cancellation))
+                var ended = (await _api.Tasks.ListAnyAsync(Filter.Service, volumes.Keys, cancellation))
                     .Where(task => task.HasFailed()).ToList();
                 foreach (var task in ended)
                 {
@@ -130,7 +128,7 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
         finally
         {
             foreach (var service in volumes.Keys)
-                await _api.EnsureDeletedAsync($"/services/{service}", CancellationToken.None);
+                await _api.Services.EnsureDeletedAsync(service, CancellationToken.None);
         }
     }
 

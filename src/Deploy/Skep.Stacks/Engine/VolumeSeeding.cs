@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
@@ -34,8 +35,9 @@ internal sealed class VolumeSeeding(DeployContext context, ProjectWriter writer,
     {
         for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
         {
-            var tasks = await context.Api.ListAsync<Types.Task>("/tasks", cancellation, ("service", seed.Job.Name));
-            var open = tasks.GroupBy(ServiceProgress.SlotOf).Where(slot => slot.All(task => task.Status.State != "complete")).ToList();
+            var tasks = await context.Api.Tasks.ListAsync(cancellation, Filter.Service(seed.Job.Name));
+            var open = tasks.GroupBy(ServiceProgress.SlotOf)
+                .Where(slot => slot.All(task => task.Status.State != TaskState.Complete)).ToList();
             if (tasks.Count > 0 && open.Count == 0)
                 return null;
             if (open.Exists(slot => (ulong)slot.Count(task => task.HasFailed()) > seed.Job.TaskTemplate.RestartPolicy?.MaxAttempts)
@@ -49,6 +51,6 @@ internal sealed class VolumeSeeding(DeployContext context, ProjectWriter writer,
     {
         await writer.RemoveAsync(seed.Job.Name, seed.Job.Name, cancellation);
         foreach (var secret in seed.Secrets)
-            await context.Api.EnsureDeletedAsync($"/secrets/{secret.Name}", cancellation);
+            await context.Api.Secrets.EnsureDeletedAsync(secret.Name, cancellation);
     }
 }

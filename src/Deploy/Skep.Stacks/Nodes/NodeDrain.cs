@@ -1,7 +1,6 @@
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Nodes;
-using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 
@@ -37,7 +36,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     /// <summary>Drains a node, does work that restarts it, and gives it its former availability when it is back.</summary>
     public Task MaintainAsync(string nodeId, Func<Task> work, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
     {
-        async Task<bool> IsReadyAsync() => (await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation)).Status.State == "ready";
+        async Task<bool> IsReadyAsync() => (await api.Nodes.GetAsync(nodeId, cancellation)).Status.State == NodeState.Ready;
         var wasInUse = await RunAsync(nodeId, NodeAction.Maintenance, async () =>
         {
             await work();
@@ -74,7 +73,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     /// <exception cref="CommandException">A service that waited for the node does not run again. It goes on waiting.</exception>
     public Task EndAsync(string nodeId, bool reactivate, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
     {
-        var node = await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation);
+        var node = await api.Nodes.GetAsync(nodeId, cancellation);
         // Its own command may have ended it while this one waited.
         if (node.Spec.Labels?.ContainsKey(SpareManagers.MaintenanceLabel) == true)
             await FinishAsync(nodeId, reactivate, cancellation);
@@ -95,7 +94,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
 
     private async Task FinishAsync(string nodeId, bool reactivate, CancellationToken cancellation)
     {
-        var node = await api.ReadAsync<Types.Node>($"/nodes/{nodeId}", cancellation);
+        var node = await api.Nodes.GetAsync(nodeId, cancellation);
         await _placements.RemoveAvoidanceAsync(node, cancellation);
         if (reactivate && await _placements.WaitingForAsync(node, cancellation) is { Count: > 0 } waiting)
         {
@@ -144,7 +143,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         await UpdateAsync(nodeId, spec => spec.Availability = spec.Availability == "drain" ? "drain" : "pause", cancellation);
         // No task can arrive any more, so this assessment stays true.
         var (node, plan) = await PrepareAsync(nodeId, action, cancellation);
-        var isReady = node.Status.State == "ready";
+        var isReady = node.Status.State == NodeState.Ready;
         await WaitForJobsAsync(node, isReady ? plan.Jobs : [], cancellation);
         if (isReady && plan.StartFirst.Count > 0)
             await MoveStartFirstAsync(node, plan.StartFirst, cancellation);
@@ -154,14 +153,15 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
             return;
         await UpdateAsync(nodeId, spec => spec.Availability = "drain", cancellation);
         async Task<bool> IsEmptyAsync() =>
-            !(await TasksOnAsync(node, cancellation)).Any(task => task.Status.State is "running" or "starting" or "preparing");
+            !(await TasksOnAsync(node, cancellation))
+                .Any(task => task.Status.State is TaskState.Running or TaskState.Starting or TaskState.Preparing);
         if (action != NodeAction.Drain && isReady && !await _poller.UntilAsync(IsEmptyAsync, cancellation))
             throw new CommandException("timed out waiting for its tasks to move to other nodes");
     }
 
     private async Task<(Types.Node Node, DrainPlan Plan)> PrepareAsync(string nodeId, NodeAction action, CancellationToken cancellation)
     {
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
         var node = nodes.FirstOrDefault(node => node.ID == nodeId) ?? throw new CommandException($"the node {nodeId} has been removed");
         var assessment = await guard.AssessAsync(api, nodes, [(node, action)], cancellation);
         var cost = NodeCost.Of(node, action, assessment);
@@ -216,8 +216,8 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     }
 
     private Task<IReadOnlyList<Types.Task>> TasksOnAsync(Types.Node node, CancellationToken cancellation) =>
-        api.ListAsync<Types.Task>("/tasks", cancellation, ("node", node.ID));
+        api.Tasks.ListAsync(cancellation, Filter.Node(node.ID));
 
     private Task UpdateAsync(string nodeId, Action<Types.NodeSpec> change, CancellationToken cancellation) =>
-        api.UpdateAsync($"/nodes/{nodeId}", change, cancellation);
+        api.Nodes.UpdateAsync(nodeId, change, cancellation);
 }

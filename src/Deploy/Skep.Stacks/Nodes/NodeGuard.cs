@@ -1,7 +1,6 @@
 using Skep.Docker;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
-using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 using Skep.View;
 
@@ -43,7 +42,7 @@ public sealed record NodeGuard
         ArgumentNullException.ThrowIfNull(actions);
         if (actions.Count == 0)
             return [];
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
         var targets = nodes.Where(node => actions.ContainsKey(node.ID)).Select(node => (Node: node, Action: actions[node.ID])).ToList();
         var assessment = await AssessAsync(api, nodes, targets, cancellation);
         var leaving = actions.Where(action => action.Value != NodeAction.Maintenance).Select(action => action.Key).ToHashSet();
@@ -78,15 +77,12 @@ public sealed record NodeGuard
     private static async Task<DataFacts> ReadAsync(
         DockerApi api, IReadOnlyList<Types.Node> nodes, IReadOnlyList<Types.Node> targets, CancellationToken cancellation)
     {
-        Task<IReadOnlyList<Types.Task>> TasksAsync(string filter, IEnumerable<string> values) =>
-            ClusterReader.ListAnyAsync<Types.Task>(api, "/tasks", filter, values, cancellation);
-
-        var onTargets = await TasksAsync("node", targets.Select(node => node.ID));
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var onTargets = await api.Tasks.ListAnyAsync(Filter.Node, targets.Select(node => node.ID), cancellation);
+        var services = await api.Services.ListAsync(cancellation);
         var withData = services.Where(service => service.Spec.Name == BuiltInRegistry.Service
             || (!service.Spec.IsGlobal() && DataMounts.Of(service.Spec.TaskTemplate, service.Spec).Any()));
-        var ofServices = await TasksAsync("service", withData.Select(service => service.ID));
-        var secrets = await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", VolumeLabels.Backup));
+        var ofServices = await api.Tasks.ListAnyAsync(Filter.Service, withData.Select(service => service.ID), cancellation);
+        var secrets = await api.Secrets.ListAsync(cancellation, Filter.Label(VolumeLabels.Backup));
         return new(nodes, services, [.. ofServices.UnionBy(onTargets, task => task.ID)])
         {
             Records = await new VolumeRecordStore(api).ReadAllAsync(cancellation),

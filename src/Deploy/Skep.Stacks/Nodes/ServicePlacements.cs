@@ -15,8 +15,8 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
             return;
         foreach (var node in placement.Nodes)
         {
-            await api.UpdateAsync<Types.NodeSpec>(
-                $"/nodes/{node}", spec => (spec.Labels ??= [])[TemporaryPlacement.NodeLabel(service.ID)] = "true", cancellation);
+            await api.Nodes.UpdateAsync(
+                node, spec => (spec.Labels ??= [])[TemporaryPlacement.NodeLabel(service.ID)] = "true", cancellation);
         }
         await UpdateAsync(service, placement.AddTo, cancellation);
     }
@@ -82,7 +82,7 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
         {
             var tasks = await WantedTasksAsync(service, cancellation);
             var here = tasks.FindAll(task => task.NodeID == node.ID);
-            runningSince = here.Count > 0 && here.TrueForAll(ServiceSpecs.IsRunning) ? runningSince ?? poller.Clock.GetTimestamp() : null;
+            runningSince = here.Count > 0 && here.TrueForAll(task => task.IsRunning()) ? runningSince ?? poller.Clock.GetTimestamp() : null;
             // Some replicas may have had no node before.
             return tasks.Count == 0 || (runningSince is { } since
                 && (tasks.TrueForAll(task => task.NodeID.Length > 0) || poller.Clock.GetElapsedTime(since) > 3 * SchedulingTime));
@@ -102,21 +102,21 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
         if (placement.Nodes.Count == 0)
             return;
         var label = TemporaryPlacement.NodeLabel(service.ID);
-        foreach (var node in await api.ListAsync<Types.Node>("/nodes", cancellation, ("node.label", label)))
-            await api.UpdateAsync<Types.NodeSpec>($"/nodes/{node.ID}", spec => spec.Labels?.Remove(label), cancellation);
+        foreach (var node in await api.Nodes.ListAsync(cancellation, Filter.NodeLabel(label)))
+            await api.Nodes.UpdateAsync(node.ID, spec => spec.Labels?.Remove(label), cancellation);
     }
 
     private Task<IReadOnlyList<Types.Service>> ListAsync(CancellationToken cancellation) =>
-        api.ListAsync<Types.Service>("/services", cancellation, ("label", TemporaryPlacement.Label));
+        api.Services.ListAsync(cancellation, Filter.Label(TemporaryPlacement.Label));
 
     /// <returns>None if the service has been removed.</returns>
     private async Task<List<Types.Task>> WantedTasksAsync(Types.Service service, CancellationToken cancellation)
     {
         try
         {
-            return [.. (await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID))).Where(ServiceSpecs.IsWanted)];
+            return [.. (await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID))).Where(task => task.IsWanted())];
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
             return [];
         }
@@ -126,9 +126,9 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
     {
         try
         {
-            await api.UpdateAsync($"/services/{service.ID}", change, cancellation);
+            await api.Services.UpdateAsync(service.ID, change, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
             // Somebody has removed it.
         }

@@ -36,22 +36,21 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     {
         ArgumentNullException.ThrowIfNull(change);
         await RemoveLeftoversAsync(cancellation);
-        var present = await _api.ReadAsync<Types.Service>($"/services/{service}", cancellation);
+        var present = await _api.Services.GetAsync(service, cancellation);
         await using (var leases = new Leases(context, "skep run"))
         {
             // The data may be on its way to another node.
             if (await leases.LockVolumesAsync(present.Spec.TaskTemplate.LocalVolumes(), timeout, cancellation))
-                present = await _api.ReadAsync<Types.Service>($"/services/{service}", cancellation);
+                present = await _api.Services.GetAsync(service, cancellation);
             var spec = await SpecOfAsync(present, cancellation);
             change(spec.TaskTemplate.ContainerSpec!);
             var credentials = await new Registries(context).CredentialsAsync(spec.Image(), cancellation);
             _name = spec.Name;
-            (string, string)? header = credentials is null ? null : ("X-Registry-Auth", credentials.Header);
             try
             {
-                await _api.SendAsync("/services/create", spec, CancellationToken.None, header);
+                await _api.Services.CreateAsync(spec, CancellationToken.None, credentials);
             }
-            catch (CommandException e) when (e.HttpStatus == 403)
+            catch (DockerException e) when (e.IsForbidden)
             {
                 _name = null;
                 throw;
@@ -60,13 +59,13 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
 
         for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            var task = (await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", _name)))
+            var task = (await _api.Tasks.ListAsync(cancellation, Filter.Service(_name)))
                 .MinBy(task => task.CreatedAt);
             _task = task?.ID;
             if (task is not null && (task.IsRunning() || task.HasEnded()))
                 return task;
-            var state = task is { Status.Err: [_, ..] error } ? error : $"its task is {task?.Status.State ?? "missing"}";
-            if (context.Clock.GetElapsedTime(began) > (task?.Status.State == "pending" ? SchedulingTimeout : timeout))
+            var state = task is { Status.Err: [_, ..] error } ? error : $"its task is {task?.Status.State.Name() ?? "missing"}";
+            if (context.Clock.GetElapsedTime(began) > (task?.Status.State == TaskState.Pending ? SchedulingTimeout : timeout))
                 throw new CommandException($"cannot start a container of {present.Spec.Name}: {state}");
         }
     }
@@ -76,8 +75,8 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     {
         for (; ; await Task.Delay(PollInterval, context.Clock, cancellation))
         {
-            var task = await _api.FindAsync<Types.Task>($"/tasks/{_task}", cancellation);
-            if (task?.Status.State is "complete" or "failed" or "rejected")
+            var task = await _api.Tasks.FindAsync(_task!, cancellation);
+            if (task?.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected)
                 return task;
             if (task?.IsWanted() != true)
                 throw new CommandException(
@@ -91,7 +90,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             return;
         try
         {
-            await _api.EnsureDeletedAsync($"/services/{_name}", CancellationToken.None);
+            await _api.Services.EnsureDeletedAsync(_name, CancellationToken.None);
         }
         catch (CommandException e)
         {
@@ -99,7 +98,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             return;
         }
         async Task<bool> HasEndedAsync() =>
-            await _api.FindAsync<Types.Task>($"/tasks/{_task}", CancellationToken.None) is not { } task || task.HasEnded();
+            await _api.Tasks.FindAsync(_task!, CancellationToken.None) is not { } task || task.HasEnded();
         if (_task is not null)
             await new Poller(context.Clock, StopTimeout).UntilAsync(HasEndedAsync, CancellationToken.None);
     }
@@ -114,10 +113,10 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
                 $"a command that moves, backs up, restores or imports the data of {service.Spec.Name} was "
                     + "interrupted. Repeat it first");
         }
-        var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
-        var manager = (await _api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID;
+        var tasks = await _api.Tasks.ListAsync(cancellation, Filter.Service(service.ID));
+        var manager = (await _api.InfoAsync(cancellation)).Swarm.NodeID;
         var id = OneOff.NodeFor(service.Spec, tasks, records, manager);
-        var node = id is null ? null : await _api.FindAsync<Types.Node>($"/nodes/{id}", cancellation);
+        var node = id is null ? null : await _api.Nodes.FindAsync(id, cancellation);
         if (id is not null && ClusterFacts.WhyUnavailable(node) is { } state)
             throw new CommandException(
                 $"the node of {service.Spec.Name}, {node?.Description.Hostname ?? id}, is {state}. See: docker node ls");
@@ -126,11 +125,11 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
 
     private async Task RemoveLeftoversAsync(CancellationToken cancellation)
     {
-        var services = await _api.ListAsync<Types.Service>("/services", cancellation, ("label", OneOff.ServiceLabel));
-        var tasks = await _api.ListAsync<Types.Task>("/tasks", cancellation, ("label", OneOff.ServiceLabel));
+        var services = await _api.Services.ListAsync(cancellation, Filter.Label(OneOff.ServiceLabel));
+        var tasks = await _api.Tasks.ListAsync(cancellation, Filter.Label(OneOff.ServiceLabel));
         var ended = tasks.Where(task => task.HasEnded()
             && context.Clock.GetUtcNow() - task.Status.Timestamp?.ToDateTimeOffset() > LeftoverAge);
         foreach (var service in services.IntersectBy(ended.Select(task => task.ServiceID), service => service.ID))
-            await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+            await _api.Services.EnsureDeletedAsync(service.ID, cancellation);
     }
 }

@@ -1,39 +1,35 @@
-using Skep.Docker;
 using Skep.Planning.Projects;
-using Skep.Stacks.Engine;
 
 namespace Skep.Stacks.Projects;
 
 /// <summary>Lists the objects of one project, without those of a project with the same name in a namespace.</summary>
 public sealed class ProjectReader(DockerApi api, string project)
 {
-    private (string, string) OfStack => ("label", $"{DockerLabels.Stack}={project}");
+    private Filter OfStack => Filter.Stack(project);
 
     /// <summary>With those of skep run.</summary>
     public async Task<IReadOnlyList<Types.Service>> ServicesAsync(CancellationToken cancellation) =>
     [
-        .. (await api.ListAsync<Types.Service>("/services", cancellation, OfStack))
-            .Concat(await api.ListAsync<Types.Service>(
-                "/services", cancellation, ("label", $"{OneOff.ProjectLabel}={project}")))
+        .. (await api.Services.ListAsync(cancellation, OfStack))
+            .Concat(await api.Services.ListAsync(cancellation, Filter.Label(OneOff.ProjectLabel, project)))
             .Where(service => !ProjectServices.IsInOtherNamespace(service.Spec.Name)),
     ];
 
     /// <summary>By service ID. It includes the tasks of removed services that are still stopping.</summary>
     public async Task<ILookup<string, Types.Task>> TasksAsync(CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Task>("/tasks", cancellation, OfStack))
-            .Concat(await api.ListAsync<Types.Task>("/tasks", cancellation, ("label", $"{OneOff.ProjectLabel}={project}")))
+        (await api.Tasks.ListAsync(cancellation, OfStack))
+            .Concat(await api.Tasks.ListAsync(cancellation, Filter.Label(OneOff.ProjectLabel, project)))
             .ToLookup(task => task.ServiceID);
 
     public Task<IReadOnlyList<Types.Node>> NodesAsync(IEnumerable<Types.Task> tasks, CancellationToken cancellation) =>
-        ClusterReader.ListAnyAsync<Types.Node>(
-            api, "/nodes", "id", tasks.Select(task => task.NodeID).Where(id => id.Length > 0), cancellation);
+        api.Nodes.ListAnyAsync(Filter.Id, tasks.Select(task => task.NodeID).Where(id => id.Length > 0), cancellation);
 
     /// <summary>Its networks, configs and secrets.</summary>
     public async Task<IReadOnlyList<ProjectObject>> ObjectsAsync(CancellationToken cancellation)
     {
-        var networks = await api.ListAsync<Types.NetworkResource>("/networks", cancellation, OfStack);
-        var configs = await api.ListAsync<Types.Config>("/configs", cancellation, OfStack);
-        var secrets = await api.ListAsync<Types.Secret>("/secrets", cancellation, OfStack);
+        var networks = await api.Networks.ListAsync(cancellation, OfStack);
+        var configs = await api.Configs.ListAsync(cancellation, OfStack);
+        var secrets = await api.Secrets.ListAsync(cancellation, OfStack);
         return
         [
             .. networks.Select(network => new ProjectObject("network", network.Name, network.Id))

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
@@ -15,7 +16,7 @@ public sealed record RemovalPlan(
 
     /// <summary>The IDs of removed services whose tasks still run, as after an interrupted removal.</summary>
     public IEnumerable<string> Stopping => Cluster.Tasks
-        .Where(tasks => tasks.Any(task => !task.HasEnded() && Cluster.FindNode(task.NodeID)?.Status.State == "ready"))
+        .Where(tasks => tasks.Any(task => !task.HasEnded() && Cluster.FindNode(task.NodeID)?.Status.State == NodeState.Ready))
         .Select(tasks => tasks.Key)
         .Except(Cluster.Services.Concat(Cluster.Others).Select(service => service.ID));
 
@@ -82,14 +83,14 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         bool removesVolumes, IReadOnlyDictionary<string, VolumeSearch> searches, CancellationToken cancellation)
     {
         var services = await _reader.ServicesAsync(cancellation);
-        var all = await _api.ListAsync<Types.Service>("/services", cancellation);
+        var all = await _api.Services.ListAsync(cancellation);
         var store = new ReleaseStore(_api);
         var cluster = new ClusterFacts
         {
             Services = [.. services.OrderBy(service => service.Spec.Name, StringComparer.Ordinal)],
             Others = [.. all.ExceptBy(services.Select(service => service.ID), service => service.ID)],
             Tasks = await _reader.TasksAsync(cancellation),
-            Nodes = await _api.ListAsync<Types.Node>("/nodes", cancellation),
+            Nodes = await _api.Nodes.ListAsync(cancellation),
             Releases = await store.ReadAsync(project, cancellation),
             VolumeRecords = await new VolumeRecordStore(_api).ReadAllAsync(cancellation),
             VolumeSearches = searches,
@@ -118,7 +119,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
                 if (!cluster.HasSkepManagers)
                     await new StockJobs(context, leases, timeout).StopAsync(service, cancellation);
                 await leases.KeepAsync(cancellation);
-                await _api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+                await _api.Services.EnsureDeletedAsync(service.ID, cancellation);
                 left.Remove(service);
             }
             var names = string.Join(", ", next.Select(service => service.Spec.Name));
@@ -137,7 +138,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             var active = services.SelectMany(id => tasks[id]).Where(task => !task.HasEnded()).ToList();
             // A lost node reports nothing.
             if ((await _reader.NodesAsync(active, cancellation))
-                .FirstOrDefault(node => node.Status.State == "ready") is not { } node)
+                .FirstOrDefault(node => node.Status.State == NodeState.Ready) is not { } node)
                 return;
             if (context.Clock.GetElapsedTime(began) > timeout)
             {
@@ -161,12 +162,10 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
                 await _api.EnsureDeletedAsync($"/{one.Kind}s/{one.Id}", cancellation);
                 return;
             }
-            catch (CommandException e) when (e.Message.Contains("in use", StringComparison.Ordinal)
-                || e.Message.Contains("active endpoints", StringComparison.Ordinal))
+            catch (DockerException e) when (e.IsInUse)
             {
                 // The managers forget a stopped task a moment later. A service of another project stays.
-                if (e.Message.Contains("service", StringComparison.Ordinal)
-                    || context.Clock.GetElapsedTime(began) > NetworkTimeout)
+                if (e.Error == DockerError.InUseByService || context.Clock.GetElapsedTime(began) > NetworkTimeout)
                 {
                     context.Progress.Report($"note: the {one.Kind} {one.Name} was kept: {e.Message}");
                     return;

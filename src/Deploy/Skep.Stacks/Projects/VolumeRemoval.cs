@@ -68,7 +68,7 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
     private async Task<bool> RemoveContainersAsync(DockerApi engine, string volume, CancellationToken cancellation)
     {
         var users = await engine.ListAsync<Types.ContainerSummary>(
-            "/containers/json?all=1", cancellation, ("volume", volume));
+            "/containers/json?all=1", cancellation, Filter.Volume(volume));
         bool IsOwn(Types.ContainerSummary container) =>
             (container.Labels?.GetValueOrDefault(DockerLabels.Stack)
                 ?? container.Labels?.GetValueOrDefault(ComposeEngine.ProjectLabel)) == project;

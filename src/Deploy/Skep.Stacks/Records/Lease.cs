@@ -56,14 +56,13 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
             var config = await ReadAsync(cancellation);
             if (config is not null && TokenOf(config).Length == 0)
             {
-                await context.Api.EnsureDeletedAsync($"/configs/{config.ID}", cancellation);
+                await context.Api.Configs.EnsureDeletedAsync(config.ID, cancellation);
                 config = null;
             }
             if (config is not null && seen.TryAdd(VersionOf(config), clock.GetTimestamp()))
             {
                 // A killed command leaves several leases. Watching them all from now lets them expire together.
-                var all = await context.Api.ListAsync<Types.Config>(
-                    "/configs", cancellation, ("label", $"{RecordLabels.Kind}={RecordLabels.Lease}"));
+                var all = await context.Api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Lease));
                 foreach (var other in all)
                     seen.TryAdd(VersionOf(other), clock.GetTimestamp());
             }
@@ -101,7 +100,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         {
             var config = await ReadAsync(CancellationToken.None);
             if (config is not null && TokenOf(config) == _token && await TryWriteAsync(config, token: "", CancellationToken.None))
-                await context.Api.EnsureDeletedAsync($"/configs/{config.ID}", CancellationToken.None);
+                await context.Api.Configs.EnsureDeletedAsync(config.ID, CancellationToken.None);
         }
         catch (CommandException e)
         {
@@ -117,7 +116,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         config?.Spec.Labels?.GetValueOrDefault(HolderLabel) ?? "another command";
 
     private Task<Types.Config?> ReadAsync(CancellationToken cancellation) =>
-        RecordConfigs.FindAsync(context.Api, _name, cancellation);
+        context.Api.Configs.FindByNameAsync(_name, cancellation);
 
     /// <returns>False if somebody else wrote first.</returns>
     private async Task<bool> TryWriteAsync(Types.Config? present, string token, CancellationToken cancellation)

@@ -1,13 +1,8 @@
 namespace Skep.Stacks.Records;
 
-/// <summary>Reads and writes the configs that hold records. Only their labels can change.</summary>
+/// <summary>Writes the configs that hold records. Only their labels can change.</summary>
 internal static class RecordConfigs
 {
-    /// <remarks>A list, because stock managers log an error for each object that is not found.</remarks>
-    public static async Task<Types.Config?> FindAsync(DockerApi api, string name, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", name)))
-            .FirstOrDefault(config => config.Spec.Name == name);
-
     /// <summary>Creates the config, or replaces its labels by compare-and-swap.</summary>
     /// <param name="present">As it was read; null if there was none.</param>
     /// <returns>False if somebody else wrote first.</returns>
@@ -17,12 +12,15 @@ internal static class RecordConfigs
     {
         try
         {
-            var path = present is null ? "/configs/create" : $"/configs/{present.ID}/update?version={present.Version.Index}";
             var spec = new Types.ConfigSpec { Name = name, Labels = labels, Data = present is null ? data : present.Spec.Data };
-            await api.SendAsync(path, spec, cancellation);
+            if (present is null)
+                await api.Configs.CreateAsync(spec, cancellation);
+            else
+                await api.Configs.ReplaceAsync(present.ID, present.Version.Index, spec, cancellation);
             return true;
         }
-        catch (CommandException e) when (present is null ? e.IsNameTaken : e.IsOutOfSequence || e.HttpStatus == 404)
+        catch (DockerException e) when (e.Error is DockerError.NameTaken or DockerError.OutOfSequence
+            || (present is not null && e.IsNotFound))
         {
             return false;
         }

@@ -6,12 +6,11 @@ namespace Skep.Stacks.Records;
 /// <summary>Reads and writes releases. Only the holder of the project's lease writes.</summary>
 public sealed class ReleaseStore(DockerApi api)
 {
-    private static readonly (string, string) IsRelease = ("label", $"{RecordLabels.Kind}={RecordLabels.Release}");
+    private static readonly Filter IsRelease = Filter.Label(RecordLabels.Kind, RecordLabels.Release);
 
     public async Task<ReleaseHistory> ReadAsync(string project, CancellationToken cancellation)
     {
-        var configs = await api.ListAsync<Types.Config>(
-            "/configs", cancellation, IsRelease, ("label", $"{RecordLabels.Project}={project}"));
+        var configs = await api.Configs.ListAsync(cancellation, IsRelease, Filter.Label(RecordLabels.Project, project));
         // An admin also sees those of namespaces, whose names have a suffix.
         return new(configs.Select(config => Release.Parse(config.Spec) is { } release
             && release.ConfigName == config.Spec.Name ? release : null).OfType<Release>());
@@ -20,7 +19,7 @@ public sealed class ReleaseStore(DockerApi api)
     /// <summary>The releases of all projects.</summary>
     public async Task<IReadOnlyList<Release>> ReadAllAsync(CancellationToken cancellation)
     {
-        var configs = await api.ListAsync<Types.Config>("/configs", cancellation, IsRelease);
+        var configs = await api.Configs.ListAsync(cancellation, IsRelease);
         return [.. configs.Select(config => Release.Parse(config.Spec)).OfType<Release>()];
     }
 
@@ -39,7 +38,7 @@ public sealed class ReleaseStore(DockerApi api)
     /// <summary>Writes all but the content.</summary>
     internal async Task UpdateAsync(Release release, CancellationToken cancellation)
     {
-        var present = await RecordConfigs.FindAsync(api, release.ConfigName, cancellation);
+        var present = await api.Configs.FindByNameAsync(release.ConfigName, cancellation);
         if (present is null
             || !await RecordConfigs.TryWriteAsync(api, present, release.ConfigName, release.ToLabels(), [], cancellation))
             throw new CommandException(
@@ -48,7 +47,7 @@ public sealed class ReleaseStore(DockerApi api)
 
     internal async Task DeleteAsync(Release release, CancellationToken cancellation)
     {
-        if (await RecordConfigs.FindAsync(api, release.ConfigName, cancellation) is { } config)
-            await api.EnsureDeletedAsync($"/configs/{config.ID}", cancellation);
+        if (await api.Configs.FindByNameAsync(release.ConfigName, cancellation) is { } config)
+            await api.Configs.EnsureDeletedAsync(config.ID, cancellation);
     }
 }

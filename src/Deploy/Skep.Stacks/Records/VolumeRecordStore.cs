@@ -9,8 +9,7 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
     public async Task<IReadOnlyDictionary<string, VolumeRecord>> ReadAllAsync(CancellationToken cancellation)
     {
         var records = new Dictionary<string, VolumeRecord>(StringComparer.Ordinal);
-        foreach (var config in await api.ListAsync<Types.Config>(
-            "/configs", cancellation, ("label", $"{RecordLabels.Kind}={RecordLabels.Volume}")))
+        foreach (var config in await api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Volume)))
         {
             var name = config.Spec.Name.Split('@');
             if (VolumeRecord.Parse(config.Spec.Labels) is not { } record || record.ConfigName != name[0])
@@ -30,18 +29,18 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
         var name = RecordLabels.NameOf(volume, RecordLabels.Volume);
         if (volume.Split('.', 3) is ["ns", var space, var inside]
             && $"{RecordLabels.NameOf(inside, RecordLabels.Volume)}@{space}" is var theirs
-            && await RecordConfigs.FindAsync(api, theirs, cancellation) is not null)
+            && await api.Configs.FindByNameAsync(theirs, cancellation) is not null)
         {
             // The namespace's own record is the one that its scheduling and its deployments follow.
             (name, record) = (theirs, record is null ? null : record with { Volume = inside });
         }
-        var present = await RecordConfigs.FindAsync(api, name, cancellation);
+        var present = await api.Configs.FindByNameAsync(name, cancellation);
         if (present is not null && VolumeRecord.Parse(present.Spec.Labels) is null)
             throw new CommandException($"cannot record the volume {volume}: another config is named {name}. Rename one of them");
         if (record is null)
         {
             if (present is not null)
-                await api.EnsureDeletedAsync($"/configs/{present.ID}", cancellation);
+                await api.Configs.EnsureDeletedAsync(present.ID, cancellation);
             return;
         }
         var labels = (record.Id.Length > 0 ? record : record with { Id = (newId ?? Engine.DeployContext.RandomId)() }).ToLabels();

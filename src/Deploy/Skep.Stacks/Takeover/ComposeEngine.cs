@@ -30,12 +30,12 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     /// <param name="networks">The names of the networks that the deployment needs.</param>
     public async Task<ComposeNode> ReadAsync(NodeTraits node, IReadOnlySet<string> networks, CancellationToken cancellation)
     {
-        var ofProject = ("label", $"{ProjectLabel}={project}");
+        var ofProject = Filter.Label(ProjectLabel, project);
         var listed = await engine.GetAsync(
-            $"/containers/json?all=1&{ListFilters.Of([ofProject, ("label", ContainerLabel)])}", cancellation);
+            $"/containers/json?all=1&{Filter.Query(ofProject, Filter.Label(ContainerLabel))}", cancellation);
         var containers = listed.AsArray().Select(container => ContainerOf(container!)).ToList();
         var inTheWay = new List<ComposeNetwork>();
-        foreach (var network in await engine.ListAsync<Types.NetworkResource>("/networks", cancellation, ofProject))
+        foreach (var network in await engine.Networks.ListAsync(cancellation, ofProject))
         {
             if (network.Scope != "local" || !networks.Contains(network.Name))
                 continue;
@@ -58,19 +58,19 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     public async Task RemoveAsync(ComposeNetwork network, CancellationToken cancellation)
     {
         _networks.Add(await engine.GetAsync($"/networks/{network.Id}", cancellation));
-        await engine.EnsureDeletedAsync($"/networks/{network.Id}", cancellation);
+        await engine.Networks.EnsureDeletedAsync(network.Id, cancellation);
     }
 
     /// <summary>Whether the engine still has a network of the cluster in the place of a removed one.</summary>
     public async Task<bool> HasClusterNetworkAsync() =>
-        (await engine.ListAsync<Types.NetworkResource>("/networks", CancellationToken.None))
+        (await engine.Networks.ListAsync(CancellationToken.None))
             .Any(network => network.Scope == "swarm" && RemovedNetworks.Contains(network.Name));
 
     /// <summary>Undoes all changes. One container that does not start keeps no other from it.</summary>
     /// <returns>What has failed.</returns>
     public async Task<IReadOnlyList<string>> RestoreAsync()
     {
-        var present = await engine.ListAsync<Types.NetworkResource>("/networks", CancellationToken.None);
+        var present = await engine.Networks.ListAsync(CancellationToken.None);
         var missing = _networks.FindAll(network => present.All(other => other.Id != (string?)network["Id"]));
         foreach (var network in missing)
             await engine.PostAsync("/networks/create", Pick(network, s_networkSettings), CancellationToken.None);
@@ -145,7 +145,7 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
             using var nothing = new ByteArrayContent([]);
             await engine.UploadAsync($"/containers/{id}/{verb}", nothing, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 304)
+        catch (DockerException e) when (e.Status == 304)
         {
             // It is in that state already.
         }

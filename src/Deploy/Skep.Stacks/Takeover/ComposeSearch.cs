@@ -39,12 +39,11 @@ internal sealed class ComposeSearch(DeployContext context, INodeEngines engines,
 
         var manager = await engines.ManagerNodeAsync(cancellation);
         var nodes = isDeployed && unknown.Count == 0
-            ? await ClusterReader.ListAnyAsync<Types.Node>(
-                _api, "/nodes", "id", manager.Length > 0 ? [manager] : [], cancellation)
-            : await _api.ListAsync<Types.Node>("/nodes", cancellation);
+            ? await _api.Nodes.ListAnyAsync(Filter.Id, manager.Length > 0 ? [manager] : [], cancellation)
+            : await _api.Nodes.ListAsync(cancellation);
         var volumes = await VolumesByNodeAsync(unknown, nodes, cancellation);
         bool IsWorthAsking(Types.Node node) => node.ID == manager || volumes.Contains(node.ID)
-            || (!isDeployed && nodes.Count <= MaxGuessedNodes && node.Status.State == "ready" && engines.IsKnown(node));
+            || (!isDeployed && nodes.Count <= MaxGuessedNodes && node.Status.State == NodeState.Ready && engines.IsKnown(node));
         var answers = await Task.WhenAll(nodes.Where(IsWorthAsking).Select(node => AskAsync(node, cancellation)));
 
         var (found, silent) = (new List<ComposeNode>(), new List<SilentNode>());

@@ -1,6 +1,5 @@
 using Skep.Planning;
 using Skep.Planning.Projects;
-using Skep.Planning.Specs;
 using Skep.Planning.Takeover;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Nodes;
@@ -114,7 +113,7 @@ public sealed class ComposeTakeover
             {
                 if (network.Scope == "swarm" && engine.RemovedNetworks.Contains(network.Name)
                     && network.Labels?.GetValueOrDefault(Docker.DockerLabels.Stack) == Plan.Project)
-                    await _context.Api.EnsureDeletedAsync($"/networks/{network.Id}", CancellationToken.None);
+                    await _context.Api.Networks.EnsureDeletedAsync(network.Id, CancellationToken.None);
             }
             return !await engine.HasClusterNetworkAsync();
         }

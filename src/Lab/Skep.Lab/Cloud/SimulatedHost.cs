@@ -207,7 +207,7 @@ internal sealed class SimulatedHost : IAsyncDisposable
         using var api = DockerApi.Connect("unix://" + SkepdSocket);
         try
         {
-            var swarm = (await api.ReadAsync<Types.SystemInfo>("/info", Power)).Swarm;
+            var swarm = (await api.InfoAsync(Power)).Swarm;
             return $"{swarm.LocalNodeState} {swarm.NodeID} {(swarm.ControlAvailable ? "true" : "false")} {swarm.Cluster?.ID}";
         }
         catch (CommandException)
@@ -226,7 +226,7 @@ internal sealed class SimulatedHost : IAsyncDisposable
             return;
         }
         using var api = DockerApi.Connect("unix://" + SkepdSocket);
-        await api.PostAsync("/swarm/leave?force=1", Power);
+        await api.Swarm.ForceLeaveAsync(Power);
     }
 
     public async ValueTask DisposeAsync()

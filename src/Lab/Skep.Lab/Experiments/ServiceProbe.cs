@@ -39,7 +39,7 @@ internal sealed class ServiceProbe(string prefix)
         {
             await manager.CreateServiceAsync(service, replicas: 1, cancellation);
         }
-        catch (CommandException e) when (e.Message.Contains("name conflicts", StringComparison.Ordinal))
+        catch (DockerException e) when (e.Error == DockerError.NameTaken)
         {
             // An earlier call had succeeded, and its answer was lost with the leader.
         }

@@ -37,12 +37,13 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
         {
             var ready = state.Nodes.Values.Where(node => node.Status.State == Wire.NodeStatus.Types.State.Ready).ToList();
             var ids = ready.Select(node => node.Id).ToHashSet();
-            return (ready, state.Tasks.All.Where(task => task is { IsWanted: true, State: TaskState.Running } && ids.Contains(task.NodeId)).ToList());
+            return (ready, state.Tasks.All
+                .Where(task => task is { IsWanted: true, State: Wire.TaskState.Running } && ids.Contains(task.NodeId)).ToList());
         });
         using var api = await StartAsync(saved, cluster.Cluster, cancellation);
         await JoinAsync(nodes, cluster.Cluster, cancellation);
         await Task.Delay(Settling, cancellation);
-        var now = (await api.ListAsync<Types.Task>("/tasks", cancellation)).ToDictionary(task => task.ID);
+        var now = (await api.Tasks.ListAsync(cancellation)).ToDictionary(task => task.ID);
         return (running.Count, [.. running.Where(task => !IsSame(task, now.GetValueOrDefault(task.Id))).Select(task => $"{task.Name} on {nodes.First(node => node.Id == task.NodeId).Description?.Hostname}")]);
     }
 
@@ -68,7 +69,7 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
         // There is no container.
     }
 
-    private static bool IsSame(TaskRecord task, Types.Task? now) => now is { DesiredState: "running", Status.State: "running" } && now.NodeID == task.NodeId;
+    private static bool IsSame(TaskRecord task, Types.Task? now) => now?.IsRunning() == true && now.NodeID == task.NodeId;
 
     private async Task<DockerApi> StartAsync(SavedCluster saved, Cluster cluster, CancellationToken cancellation)
     {
@@ -98,7 +99,7 @@ internal sealed class Rehearsal : IExecutor, IAgentObserver, IDisposable
             }
         }
         if (UnlockKey.Of(cluster) is { IsEmpty: false } key)
-            await api.SendAsync("/swarm/unlock", new Types.UnlockKey { Key = UnlockKey.Format(key.Span) }, cancellation);
+            await api.Swarm.UnlockAsync(UnlockKey.Format(key.Span), cancellation);
         return api;
     }
 

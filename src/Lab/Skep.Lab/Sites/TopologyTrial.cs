@@ -115,7 +115,7 @@ internal sealed class TopologyTrial(ExperimentPlan plan, ExperimentHost host, Ti
         var since = DateTime.UtcNow;
         await _managers.WholeAsync(cancellation);
         await UntilAsync(async () => _agents!.Report() is var (report, writtenAt) && writtenAt > since && report.Connected == plan.Nodes
-            && (await _managers.Api.NodesAsync(cancellation)).All(node => node.Status.State == "ready")
+            && (await _managers.Api.NodesAsync(cancellation)).All(node => node.Status.State == NodeState.Ready)
             && (await _managers.Api.RunningTasksAsync(Service, cancellation)).Count == plan.Tasks, cancellation);
     }
 

@@ -13,14 +13,16 @@ internal sealed class ExecAgents(IManager manager)
 {
     /// <returns>Null unless the node's agent runs.</returns>
     public (IPEndPoint Address, string Key)? Find(string nodeId) => manager.Store.Read<(IPEndPoint, string)?>(state =>
-        TaskOf(state, nodeId) is { State: TaskState.Running } && SecretOf(state, nodeId) is { } key
+        TaskOf(state, nodeId) is { State: Wire.TaskState.Running } && SecretOf(state, nodeId) is { } key
             && IPAddress.TryParse(state.Nodes.GetValueOrDefault(nodeId)?.Status.Addr, out var address)
             ? (new(address, ExecAgent.Port), key.Spec.Data.ToStringUtf8())
             : null);
 
     /// <returns>What the node says of its agent, and whether that has ended.</returns>
     public (string Text, bool HasEnded) StatusOf(string nodeId) => manager.Store.Read(state =>
-        TaskOf(state, nodeId) is { } task ? (task.Status.Err is [_, ..] error ? error : task.Status.Message, task.State > TaskState.Running) : ("", false));
+        TaskOf(state, nodeId) is { } task
+            ? (task.Status.Err is [_, ..] error ? error : task.Status.Message, task.State > Wire.TaskState.Running)
+            : ("", false));
 
     /// <summary>Replaces a job that has ended.</summary>
     /// <exception cref="ApiException">The cluster has no image for it.</exception>
@@ -47,7 +49,8 @@ internal sealed class ExecAgents(IManager manager)
         var nodes = manager.Store.Read(state => state.Secrets.Values
             .Where(secret => secret.Spec.Annotations is { Namespace: "" } key && key.Name.StartsWith(prefix, StringComparison.Ordinal))
             .Select(secret => (Id: secret.Spec.Annotations.Name[prefix.Length..], Age: state.Time - secret.Meta.CreatedAt.ToDateTimeOffset()))
-            .Where(node => TaskOf(state, node.Id)?.State is var now && (now > TaskState.Running || (now != TaskState.Running && node.Age > ExecAgent.IdleTimeout)))
+            .Where(node => TaskOf(state, node.Id)?.State is var now
+                && (now > Wire.TaskState.Running || (now != Wire.TaskState.Running && node.Age > ExecAgent.IdleTimeout)))
             .Select(node => node.Id).ToList());
         foreach (var node in nodes)
             await RemoveAsync(node, cancellation);

@@ -15,7 +15,7 @@ internal sealed class TaskDomains(ClusterState state)
     /// <summary>The number of tasks that were read, as a measure of the work.</summary>
     public int TasksRead { get; private set; }
 
-    public static bool IsPlaced(TaskRecord task) => task is { IsWanted: true, IsTerminal: false, State: >= TaskState.Assigned };
+    public static bool IsPlaced(TaskRecord task) => task is { IsWanted: true, IsTerminal: false, State: >= Wire.TaskState.Assigned };
 
     public static string? DomainOf(AffinityRule rule, Node? node) => node is null ? null
         : rule.DomainOf(new(node.Id, "", Labels: node.Spec?.Annotations?.Labels, EngineLabels: node.Description?.Engine?.Labels));

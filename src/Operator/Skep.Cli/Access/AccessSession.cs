@@ -54,7 +54,7 @@ internal sealed class AccessSession(ParseResult arguments, HostOptions options) 
         if (await Api.NamespaceAsync(cancellation) is not "" || await Api.PermitAsync(cancellation) != Permit.All)
         {
             // Without a quorum an admin counts as a viewer, and this call says so.
-            await Api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"));
+            await Api.Nodes.ListAsync(cancellation, Filter.Managers);
             throw new CommandException("only admins can manage access");
         }
         if (await Users.ReadAsync(cancellation) is { } stored)
@@ -85,7 +85,7 @@ internal sealed class AccessSession(ParseResult arguments, HostOptions options) 
     /// <summary>Where users reach the managers: as ssh does, and first one that is up.</summary>
     public async Task<List<string>> ManagersAsync(CancellationToken cancellation) =>
     [
-        .. (await Api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager"))).Select(NodeFacts.From)
+        .. (await Api.Nodes.ListAsync(cancellation, Filter.Managers)).Select(NodeFacts.From)
             .OrderByDescending(node => node.Reachability == "reachable").ThenBy(node => node.Hostname, StringComparer.Ordinal)
             .Select(node => node.Host is { } target ? SshTarget.Parse(target).Host : node.Address),
     ];
@@ -99,7 +99,7 @@ internal sealed class AccessSession(ParseResult arguments, HostOptions options) 
     /// <summary>The fields of --json that all commands on hosts have.</summary>
     public async Task<JsonObject> SummaryAsync(CancellationToken cancellation)
     {
-        var swarm = arguments.GetValue(options.Json) ? (await Api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm : new();
+        var swarm = arguments.GetValue(options.Json) ? (await Api.InfoAsync(cancellation)).Swarm : new();
         return new() { ["cluster"] = swarm.Cluster?.ID, ["managers"] = swarm.Managers, ["workers"] = swarm.Nodes - swarm.Managers, ["differences"] = new JsonArray() };
     }
 
@@ -162,7 +162,7 @@ internal sealed class AccessSession(ParseResult arguments, HostOptions options) 
     {
         try
         {
-            return (await Api.ReadAsync<Types.Swarm>("/swarm", cancellation)).ID == id;
+            return (await Api.Swarm.GetAsync(cancellation)).ID == id;
         }
         catch (CommandException)
         {

@@ -40,7 +40,7 @@ internal sealed class CredentialFiles(string user, Credential credential, string
         {
             await grant();
         }
-        catch (CommandException e) when (e.HttpStatus is >= 400 and < 500)
+        catch (CommandException e) when (e is AccessChangedException or DockerException { Status: >= 400 and < 500 })
         {
             files.ForEach(file => File.Delete(file.Path + Staged));
             throw;

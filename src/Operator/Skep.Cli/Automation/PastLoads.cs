@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Skep.Client;
+using Skep.Docker;
 using Skep.Leader.Scaling;
 using Skep.View;
 
@@ -28,9 +29,9 @@ internal sealed class PastLoads(DockerApi api, string service, Uri? prometheus, 
     private async Task<Dictionary<DateTimeOffset, double>> LoggedAsync(LoadTarget target, CancellationToken cancellation)
     {
         var (teller, points) = (target.Kind == LoadKind.Requests ? RequestNotes.Service : UsageNotes.Service, new List<(DateTimeOffset At, string Of, double Value)>());
-        var tasks = (await api.ListAsync<Types.Service>("/services", cancellation, ("name", teller))).Count == 0 ? []
-            : await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", teller), ("desired-state", "running"));
-        foreach (var task in tasks.Where(task => task.Status.State == "running"))
+        var tasks = (await api.Services.ListAsync(cancellation, Filter.Name(teller))).Count == 0 ? []
+            : await api.Tasks.ListAsync(cancellation, Filter.Service(teller), Filter.DesiredRunning);
+        foreach (var task in tasks.Where(task => task.Status.State == TaskState.Running))
         {
             await using var log = await api.FollowAsync($"/tasks/{task.ID}/logs?stdout=1&timestamps=1&details=1&since={from.ToUnixTimeSeconds()}", cancellation);
             var lines = await LogStream.ReadAsync(log, hasTimes: true, cancellation).Select(line => (At: DateTimeOffset.Parse(line.Time!, CultureInfo.InvariantCulture), Text: Encoding.UTF8.GetString(line.Text.Span).TrimEnd())).ToListAsync(cancellation);

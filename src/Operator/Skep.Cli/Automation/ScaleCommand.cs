@@ -41,7 +41,7 @@ internal static class ScaleCommand
             """) { name, settings, off, dryRun, since, prometheus, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var service = await api.ReadAsync<Types.Service>($"/services/{Uri.EscapeDataString(arguments.GetRequiredValue(name))}", cancellation);
+            var service = await api.Services.GetAsync(arguments.GetRequiredValue(name), cancellation);
             var (given, isOff) = (arguments.GetValue(settings) ?? [], arguments.GetValue(off));
             Set(service.Spec, given, isOff);
             var policy = PolicyOf(service.Spec);
@@ -53,7 +53,7 @@ internal static class ScaleCommand
             }
             await SkepManagers.RequireAsync(api, cancellation);
             if (given.Length > 0 || isOff)
-                await api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", spec => Set(spec, given, isOff), cancellation);
+                await api.Services.UpdateAsync(service.ID, spec => Set(spec, given, isOff), cancellation);
             var present = service.Spec.Labels!.Where(label => IsSetting(label.Key)).Select(label => KeyValuePair.Create(label.Key[Prefix.Length..], (JsonNode?)label.Value));
             Console.WriteLine(arguments.GetValue(json) ? new JsonObject(present).ToJsonString() : policy is null ? $"Autoscaling is off for {service.Spec.Name}."
                 : $"{service.Spec.Name} autoscales: {string.Join(' ', present.Select(label => $"{label.Key}={label.Value}"))}");

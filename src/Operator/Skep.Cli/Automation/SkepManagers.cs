@@ -17,5 +17,5 @@ internal static class SkepManagers
     public static bool IsSet(Types.Swarm swarm, string label) => Wire.AutomationLabels.FlagOf(swarm.Spec.Labels?.GetValueOrDefault(label)) == true;
 
     public static Task SetAsync(DockerApi api, string label, bool value, CancellationToken cancellation) =>
-        api.UpdateAsync<Types.ClusterSpec>("/swarm", spec => (spec.Labels ??= [])[label] = value ? "true" : "false", cancellation);
+        api.Swarm.UpdateAsync(spec => (spec.Labels ??= [])[label] = value ? "true" : "false", cancellation);
 }

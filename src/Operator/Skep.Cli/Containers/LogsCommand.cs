@@ -88,7 +88,7 @@ internal static class LogsCommand
     {
         var path = choice.IsService ? $"services/{choice.ServiceId}" : $"tasks/{choice.Started().Id}";
         // The output of a terminal has no lines that could get the names of tasks.
-        var hasTerminal = (await api.ReadAsync<Types.Service>($"/services/{choice.ServiceId}", cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true;
+        var hasTerminal = (await api.Services.GetAsync(choice.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true;
         await using var logs = await api.FollowAsync($"/{path}/logs?{query}&details={(hasTerminal ? 0 : 1)}&timestamps={(hasTerminal && !showsTimes ? 0 : 1)}", cancellation);
         try
         {
@@ -129,7 +129,7 @@ internal static class LogsCommand
 
         async Task ReadAsync(TaskChoice service)
         {
-            if ((await api.ReadAsync<Types.Service>($"/services/{service.ServiceId}", cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true)
+            if ((await api.Services.GetAsync(service.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true)
             {
                 await Console.Error.WriteLineAsync(
                     $"skep: {service.ServiceName} uses a TTY, so its logs are not included. To see them: skep logs "

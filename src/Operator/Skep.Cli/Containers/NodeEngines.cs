@@ -23,9 +23,9 @@ internal sealed class NodeEngines(DockerApi api, string? host, Func<Ssh> connect
     {
         try
         {
-            return _manager ??= (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID;
+            return _manager ??= (await api.InfoAsync(cancellation)).Swarm.NodeID;
         }
-        catch (CommandException e) when (e.HttpStatus != 0)
+        catch (DockerException)
         {
             return "";
         }
@@ -57,7 +57,7 @@ internal sealed class NodeEngines(DockerApi api, string? host, Func<Ssh> connect
             : DockerApi.Connect(_ssh.Value, target, HostFacts.EngineSocket);
         _opened.Add(engine);
         // From here, a node's private address may belong to another host.
-        return (await engine.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID == node.ID
+        return (await engine.InfoAsync(cancellation)).Swarm.NodeID == node.ID
             ? engine
             : throw new CommandException($"{target} is another host. Say where ssh reaches the node: "
                 + $"docker node update --label-add {DockerLabels.Host}=USER@HOST {node.Description.Hostname}");

@@ -15,7 +15,7 @@ internal sealed record ServiceTask(string Id, string Name, string NodeId, string
         task.ID,
         task.NameIn(service),
         task.NodeID,
-        task.Status.State,
+        task.Status.State.Name(),
         task.Status.ContainerStatus?.ContainerID is { Length: > 0 } container ? container : null,
         task.Status.Err,
         task.CreatedAt?.ToDateTimeOffset() ?? default);

@@ -1,9 +1,11 @@
 using Skep.Client;
-using Skep.Docker;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 
 namespace Skep.Cli.Containers;
+
+/// <summary>No service or task has the name that the user gave.</summary>
+internal sealed class NoSuchTaskException(string message) : CommandException(message);
 
 /// <summary>What the argument SERVICE|TASK means: a service with all its tasks, or one slot or task of it.</summary>
 /// <param name="Name">The name that the user typed.</param>
@@ -11,8 +13,6 @@ namespace Skep.Cli.Containers;
 /// <param name="Tasks">The tasks, newest first.</param>
 internal sealed record TaskChoice(string Name, string ServiceId, string ServiceName, bool IsService, IReadOnlyList<ServiceTask> Tasks)
 {
-    public const string NoSuchName = "no such service or task";
-
     private const int MaxNamedTasks = 5;
 
     /// <summary>The names of the service's running tasks, for a user who has asked for another.</summary>
@@ -23,10 +23,10 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
     {
         var parts = name.Split('.');
         if (await ServiceAsync(api, parts[0], cancellation) is { } service)
-            return From(name, service.ID, service.Spec.Name, await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)));
-        var tasks = parts.Length == 1 ? await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name)) : [];
+            return From(name, service.ID, service.Spec.Name, await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID)));
+        var tasks = parts.Length == 1 ? await api.Tasks.ListAsync(cancellation, Filter.Id(name)) : [];
         if (tasks.Count == 0)
-            throw NotFound(name, (await api.ListAsync<Types.Service>("/services", cancellation)).Select(other => other.Spec.Name));
+            throw NotFound(name, (await api.Services.ListAsync(cancellation)).Select(other => other.Spec.Name));
         if (tasks.Count > 1)
             throw new CommandException($"the ID prefix '{name}' matches {tasks.Count} tasks. Use a longer one");
         var owner = tasks[0].ServiceID;
@@ -39,7 +39,7 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
     public static async Task<IReadOnlyList<TaskChoice>> FindAllAsync(DockerApi api, string name, CancellationToken cancellation)
     {
         if (!name.Contains('.', StringComparison.Ordinal) && await ServiceAsync(api, name, cancellation) is null
-            && await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{DockerLabels.Stack}={name}")) is { Count: > 0 } services)
+            && await api.Services.ListAsync(cancellation, Filter.Stack(name)) is { Count: > 0 } services)
             return await OfProjectAsync(api, services, cancellation);
         return [await FindAsync(api, name, cancellation)];
     }
@@ -49,15 +49,15 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
         DockerApi api, IEnumerable<Types.Service> services, CancellationToken cancellation) =>
         await Task.WhenAll(services.Where(service => !service.Spec.IsFileService() && !service.Spec.IsOneOff())
             .Select(async service => From(service.Spec.Name, service.ID, service.Spec.Name,
-                await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID)))));
+                await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID)))));
 
     /// <summary>People type the name from their Compose file, and the service has the project's name in front of it.</summary>
-    internal static CommandException NotFound(string name, IEnumerable<string> services)
+    internal static NoSuchTaskException NotFound(string name, IEnumerable<string> services)
     {
         var suffix = $"_{name.Split('.')[0]}";
         var meant = services.Where(service => service.EndsWith(suffix, StringComparison.Ordinal)).Order(StringComparer.Ordinal).Take(3).ToList();
         var advice = meant.Count > 0 ? $"Did you mean {string.Join(" or ", meant)}?" : "See: docker service ls";
-        return new($"{NoSuchName}: {name}. {advice}");
+        return new($"no such service or task: {name}. {advice}");
     }
 
     internal static TaskChoice From(string name, string serviceId, string serviceName, IEnumerable<Types.Task> tasks)
@@ -99,6 +99,6 @@ internal sealed record TaskChoice(string Name, string ServiceId, string ServiceN
 
     /// <summary>The manager finds both names and ids by their beginnings.</summary>
     private static async Task<Types.Service?> ServiceAsync(DockerApi api, string name, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Service>("/services", cancellation, ("name", name))).FirstOrDefault(service => service.Spec.Name == name)
-        ?? (await api.ListAsync<Types.Service>("/services", cancellation, ("id", name))).FirstOrDefault(service => service.ID == name);
+        await api.Services.FindByNameAsync(name, cancellation)
+        ?? (await api.Services.ListAsync(cancellation, Filter.Id(name))).FirstOrDefault(service => service.ID == name);
 }

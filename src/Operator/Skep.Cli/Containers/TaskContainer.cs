@@ -49,19 +49,19 @@ internal sealed class TaskContainer : IDisposable
             throw new CommandException("a deployer cannot enter containers. For a one-off command: skep run SERVICE COMMAND");
         if (onlyExecs && permit is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0 })
         {
-            var node = await api.ReadAsync<Types.Node>($"/nodes/{task.NodeId}", cancellation);
+            var node = await api.Nodes.GetAsync(task.NodeId, cancellation);
             var own = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
             return new(ssh, host: null, own, $"{task.Name} on {node.Description.Hostname}") { Manager = endpoint, ManagerHost = host, IsThroughManager = true };
         }
         try
         {
-            var manager = await api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+            var manager = await api.InfoAsync(cancellation);
             if (manager.Swarm.NodeID != task.NodeId || !await api.MayUseEngineAsync(cancellation))
                 return null;
             var facts = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
             return new(ssh, host: null, facts, $"{task.Name} on {manager.Name}") { Manager = endpoint, ManagerHost = host };
         }
-        catch (CommandException e) when (e.HttpStatus != 0)
+        catch (DockerException)
         {
             return null;
         }
@@ -75,7 +75,8 @@ internal sealed class TaskContainer : IDisposable
     public static async Task<TaskContainer> FindAsync(Ssh ssh, DockerApi api, TaskChoice choice, string? host, string? given, CancellationToken cancellation)
     {
         var task = choice.Running(await ThisNodeAsync(ssh, cancellation));
-        return await ReachAsync(ssh, task, await api.ReadAsync<Types.Node>($"/nodes/{task.NodeId}", cancellation), given, DockerEndpoint.Find(host).Address, cancellation);
+        return await ReachAsync(ssh, task, await api.Nodes.GetAsync(task.NodeId, cancellation), given,
+            DockerEndpoint.Find(host).Address, cancellation);
     }
 
     /// <param name="ssh">The returned container disposes it. If this method fails, the caller must.</param>
@@ -98,7 +99,7 @@ internal sealed class TaskContainer : IDisposable
                 $"cannot reach {title} over ssh. If the node has another address or user, pass --ssh USER@HOST. "
                 + $"{e.Message}");
         }
-        catch (CommandException e) when (e.Message.Contains("No such container", StringComparison.OrdinalIgnoreCase))
+        catch (DockerException e) when (e.IsNotFound)
         {
             throw new CommandException(
                 $"the container of {title} is not on {host?.ToString() ?? "this host"}. If that is the wrong host, "
@@ -146,9 +147,9 @@ internal sealed class TaskContainer : IDisposable
             return IPAddress.Loopback;
         // The host cannot reach addresses of overlay networks. But their containers are also on this bridge, by which they reach the Internet.
         using var engine = Engine(_ssh, _host);
-        foreach (var bridge in await engine.ListAsync<Types.NetworkResource>("/networks", cancellation, ("driver", "bridge")))
+        foreach (var bridge in await engine.Networks.ListAsync(cancellation, Filter.Driver("bridge")))
         {
-            var network = await engine.ReadAsync<Types.NetworkResource>($"/networks/{bridge.Id}", cancellation);
+            var network = await engine.Networks.GetAsync(bridge.Id, cancellation);
             if (network.Containers?.GetValueOrDefault(Id)?.IPv4Address is { Length: > 0 } address)
                 return IPAddress.Parse(address.Split('/')[0]);
         }
@@ -165,7 +166,7 @@ internal sealed class TaskContainer : IDisposable
         try
         {
             using var engine = Engine(ssh, host: null);
-            return (await engine.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm.NodeID is { Length: > 0 } id ? id : null;
+            return (await engine.InfoAsync(cancellation)).Swarm.NodeID is { Length: > 0 } id ? id : null;
         }
         catch (CommandException)
         {

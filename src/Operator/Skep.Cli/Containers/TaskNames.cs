@@ -28,24 +28,31 @@ internal sealed class TaskNames
     public async ValueTask<string> OfAsync(LogLine line, CancellationToken cancellation)
     {
         if (!_tasks.TryGetValue(line.TaskId, out var task))
-            _tasks[line.TaskId] = task = Name(await LookUpAsync<Types.Task>($"/tasks/{line.TaskId}", found => found.NameIn(_service.ServiceName), $"{_service.ServiceName}.{line.TaskId}", cancellation), line.TaskId);
+        {
+            var name = (await TryAsync(_api.Tasks.GetAsync(line.TaskId, cancellation)))?.NameIn(_service.ServiceName);
+            _tasks[line.TaskId] = task = Name(name ?? $"{_service.ServiceName}.{line.TaskId}", line.TaskId);
+        }
         if (!_nodes.TryGetValue(line.NodeId, out var node))
-            _nodes[line.NodeId] = node = await LookUpAsync<Types.Node>($"/nodes/{line.NodeId}", found => found.Description.Hostname, line.NodeId, cancellation);
+        {
+            var hostname = (await TryAsync(_api.Nodes.GetAsync(line.NodeId, cancellation)))?.Description.Hostname;
+            _nodes[line.NodeId] = node = hostname ?? line.NodeId;
+        }
         return $"{task}@{node}";
     }
 
     private string Name(string ofSlot, string id) => _taken.Add(ofSlot) ? ofSlot : $"{ofSlot}.{id[..Math.Min(ShownOfId, id.Length)]}";
 
-    private async Task<string> LookUpAsync<T>(string path, Func<T, string> name, string otherwise, CancellationToken cancellation)
+    private static async Task<T?> TryAsync<T>(Task<T> request)
+        where T : class
     {
         try
         {
-            return name(await _api.ReadAsync<T>(path, cancellation));
+            return await request;
         }
         catch (CommandException)
         {
             // The task has been removed, so only its id is known.
-            return otherwise;
+            return null;
         }
     }
 }

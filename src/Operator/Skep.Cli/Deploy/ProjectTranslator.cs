@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Compose;
 using Skep.Compose.Model;
-using Skep.Docker;
 using Skep.Images;
 using Skep.Planning;
 using Skep.Planning.Specs;
@@ -30,7 +29,7 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
     /// <param name="select">Chooses the services to deploy.</param>
     public async Task<Deployment> TranslateAsync(Project project, Func<Deployment, Deployment> select, CancellationToken cancellation)
     {
-        var running = await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{DockerLabels.Stack}={project.Name}"));
+        var running = await api.Services.ListAsync(cancellation, Filter.Stack(project.Name));
         var releases = await new ReleaseStore(api).ReadAsync(project.Name, cancellation);
         _state = new()
         {

@@ -130,7 +130,7 @@ internal static class CertificateCommand
                 throw new CommandException($"{ignored.Name} applies only with --dns. To change the proxy's CA: skep edge up {ignored.Name} …");
             if (wanted.FirstOrDefault(name => name.StartsWith('*')) is { } many)
                 throw new CommandException($"the wildcard {many} needs a DNS-01 challenge. Add --dns COMMAND");
-            var routes = await StockAddresses.ReadAsync(api, await api.ListAsync<Types.Service>("/services?status=true", cancellation), cancellation);
+            var routes = await StockAddresses.ReadAsync(api, await api.Services.ListWithStatusAsync(cancellation), cancellation);
             foreach (var name in wanted)
             {
                 if (!routes.Rows.Any(row => row.Hosts.Contains(name, StringComparer.OrdinalIgnoreCase)))

@@ -39,7 +39,7 @@ internal static class EdgeCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
+            var services = await api.Services.ListWithStatusAsync(cancellation);
             var addresses = await StockAddresses.ReadAsync(api, services, cancellation);
             if (arguments.GetValue(json))
             {

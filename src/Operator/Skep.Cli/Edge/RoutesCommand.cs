@@ -21,7 +21,7 @@ internal static class RoutesCommand
             """) { json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
+            var services = await api.Services.ListWithStatusAsync(cancellation);
             var addresses = await StockAddresses.ReadAsync(api, services, cancellation);
             if (arguments.GetValue(json))
             {

@@ -40,7 +40,9 @@ internal sealed class FollowOptions
     public IEnumerable<Option<string?>> All => [_follow, _unfollow, _pause, _resume, _every, _token, _sopsKey, _forge, _forgeUrl];
 
     public static async Task<IReadOnlyList<Wire.FollowedRepository>> ListAsync(DockerApi api, CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", AddressLabel))).Select(secret => Of(new() { Name = secret.Spec.Name, Labels = { secret.Spec.Labels ?? [] } })).OfType<Wire.FollowedRepository>()];
+        [.. (await api.Secrets.ListAsync(cancellation, Filter.Label(AddressLabel)))
+            .Select(secret => Of(new() { Name = secret.Spec.Name, Labels = { secret.Spec.Labels ?? [] } }))
+            .OfType<Wire.FollowedRepository>()];
 
     /// <summary>The repositories, compared with what their projects run now.</summary>
     public static async Task<IReadOnlyList<Wire.FollowedRepository>> ObserveAsync(
@@ -55,15 +57,14 @@ internal sealed class FollowOptions
         List<Wire.FollowedRepository> observed = [];
         foreach (var followed in await ListAsync(api, cancellation))
         {
-            var records = await api.ListAsync<Types.Config>(
-                "/configs", cancellation, ("label", $"{Docker.RecordLabels.Project}={followed.Project}"));
+            var records = await api.Configs.ListAsync(cancellation, Filter.Label(Docker.RecordLabels.Project, followed.Project));
             observed.Add(followed.Observe(stacks.Contains(followed.Project), LabelsOf(records.Select(config => config.Spec))));
         }
         return observed;
     }
 
     public static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
-        api.UpdateAsync<Types.SecretSpec>($"/secrets/{Prefix}{name}", spec =>
+        api.Secrets.UpdateAsync($"{Prefix}{name}", spec =>
         {
             if (isPaused)
                 spec.Labels![PausedLabel] = "true";
@@ -143,7 +144,9 @@ internal sealed class FollowOptions
         // A guess is not recorded. The first deployment records the project.
         if ((found ?? present?[ProjectLabel]) is { Length: > 0 } known)
             secret.Labels[ProjectLabel] = known;
-        await (present is null ? api.SendAsync("/secrets/create", secret, cancellation) : api.UpdateAsync<Types.SecretSpec>($"/secrets/{secret.Name}", spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
+        await (present is null
+            ? api.Secrets.CreateAsync(secret, cancellation)
+            : api.Secrets.UpdateAsync(secret.Name, spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
         if (present is null)
             output.WriteLine($"Webhook, on managers that run with --hook-addr: POST /follow/{hook}");
         var result = await WaitAsync(api, name, output, cancellation);
@@ -158,7 +161,7 @@ internal sealed class FollowOptions
         if (action == _unfollow)
         {
             if (!isDryRun)
-                await api.DeleteAsync($"/secrets/{Prefix}{name}", cancellation);
+                await api.Secrets.DeleteAsync($"{Prefix}{name}", cancellation);
             return $"{subject} no longer deployed from Git. Its services keep running.";
         }
         if (!isDryRun)
@@ -204,7 +207,7 @@ internal sealed class FollowOptions
                 output.WriteLine(told = followed.Describe());
             if (followed[StateLabel] == Deployed)
                 return followed;
-            if (SkepManagers.ArePaused(await api.ReadAsync<Types.Swarm>("/swarm", cancellation)))
+            if (SkepManagers.ArePaused(await api.Swarm.GetAsync(cancellation)))
                 throw new CommandException(PauseCommands.Paused);
             if (followed[StateLabel].Length == 0 && seconds > 120)
                 throw new CommandException(

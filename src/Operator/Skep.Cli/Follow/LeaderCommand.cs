@@ -66,7 +66,7 @@ internal static class LeaderCommand
 
     private static async Task<string> ClusterNameAsync(DockerApi api, CancellationToken cancellation)
     {
-        var swarm = await api.ReadAsync<Types.Swarm>("/swarm", cancellation);
+        var swarm = await api.Swarm.GetAsync(cancellation);
         return View.ClusterName.Of(swarm.Spec.Labels).Text is [_, ..] name ? name : string.Concat(swarm.ID.Take(12));
     }
 
@@ -92,12 +92,12 @@ internal static class LeaderCommand
     {
         try
         {
-            await api.UpdateAsync<Types.SecretSpec>(
-                $"/secrets/{Prefix}{name}",
+            await api.Secrets.UpdateAsync(
+                $"{Prefix}{name}",
                 spec => (spec.Labels![ProjectLabel], spec.Labels[ReleaseLabel]) = (plan.Project, $"{plan.Number}"),
                 cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
             // It was unfollowed meanwhile.
         }

@@ -25,7 +25,7 @@ internal sealed class AddonRun(string? host, TextWriter output)
     {
         if (Environment.GetEnvironmentVariable(PlannedVariable) is not null)
             return;
-        var services = await api.ListAsync<Docker.Types.Service>("/services", cancellation, ("name", "skep-"));
+        var services = await api.Services.ListAsync(cancellation, Filter.Name("skep-"));
         var running = RunningAddon.In(services.Select(service => (service.Spec.Name, service.Spec.TaskTemplate.ContainerSpec?.Image ?? "")));
         AddonPlan.RefuseDowngrade(running.Where(one => one.Addon == addon && one.Namespace.Length == 0), SystemImage.Version);
     }
@@ -69,7 +69,7 @@ internal sealed class AddonRun(string? host, TextWriter output)
                 };
             }
             if (step.Spec is { Options.Count: > 0 } spec)
-                await api.UpdateAsync<Docker.Types.ClusterSpec>("/swarm", swarm => (swarm.Labels ??= [])[step.Addon.Label] = spec.Hash, cancellation);
+                await api.Swarm.UpdateAsync(swarm => (swarm.Labels ??= [])[step.Addon.Label] = spec.Hash, cancellation);
         }
     }
 

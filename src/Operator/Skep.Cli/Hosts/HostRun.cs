@@ -250,7 +250,7 @@ internal sealed class HostRun(ParseResult arguments, HostOptions options, Cluste
         if (cluster.ClusterId is null || Array.TrueForAll(switches, one => one.IsOn is null))
             return [];
         using var link = await ManagerLink.AnyAsync(cluster, ssh, cancellation);
-        var swarm = await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation);
+        var swarm = await link.Api.Swarm.GetAsync(cancellation);
         var changes = switches.Where(one => one.IsOn is { } isOn && SkepManagers.IsSet(swarm, one.Label) != isOn).ToList();
         foreach (var (label, isOn, _) in isDryRun ? [] : changes)
             await SkepManagers.SetAsync(link.Api, label, isOn == true, cancellation);

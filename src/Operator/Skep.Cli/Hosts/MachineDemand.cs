@@ -1,7 +1,6 @@
 using Skep.Docker;
 using Skep.Hosts;
 using Skep.Planning.Nodes;
-using Skep.Planning.Specs;
 
 namespace Skep.Cli.Hosts;
 
@@ -22,15 +21,15 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
 
     private NodeAssessment Assessment => field ??= new(new(nodes, services, tasks) { Records = Records });
 
-    public Types.Node? NodeOf(string machine) => _byMachine[machine].MaxBy(node => node.Status.State == "ready");
+    public Types.Node? NodeOf(string machine) => _byMachine[machine].MaxBy(node => node.Status.State == NodeState.Ready);
 
     /// <summary>What the managers know of a node's data. What only its host or the registry can tell is asked before it is destroyed.</summary>
-    public IEnumerable<LocalData> DataOn(Types.Node node) => Assessment.DataOn(node).Where(data => node.Status.State != "ready"
+    public IEnumerable<LocalData> DataOn(Types.Node node) => Assessment.DataOn(node).Where(data => node.Status.State != NodeState.Ready
         || data is { Evidence: not DataEvidence.Possible, Kind: not DataKind.Images });
 
     /// <summary>Whether a node runs only what every node runs, no service is tied to it, and it is not known to have data.</summary>
     public bool IsEmpty(Types.Node node) => node.ManagerStatus is null && !_named.Contains(node.ID) && !_named.Contains(node.Description.Hostname)
-        && _byNode[node.ID].All(task => _everywhere.Contains(task.ServiceID) || task.HasEnded() || node.Status.State == "down")
+        && _byNode[node.ID].All(task => _everywhere.Contains(task.ServiceID) || task.HasEnded() || node.Status.State == NodeState.Down)
         && !DataOn(node).Any();
 
     /// <summary>The tasks for which the scheduler has found no node, and which a new machine of the group could take.</summary>
@@ -40,7 +39,9 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
         var node = new NodeTraits("", "", Os: "linux", Architecture: sample?.Description.Platform.Architecture ?? "x86_64", Labels: group.Labels, EngineLabels: sample?.Description.Engine.Labels);
         var owner = group.Labels.GetValueOrDefault(Wire.FullName.Label, "");
         var foreign = services.Where(service => (Wire.FullName.NamespaceOf(service.Spec.Name) is var space && Owners.Contains(space) ? space : "") != owner).Select(service => service.ID).ToHashSet();
-        return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID) && task is { Status.State: "pending", DesiredState: not ("shutdown" or "remove") } && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
+        return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID)
+            && task is { Status.State: TaskState.Pending, DesiredState: not (TaskState.Shutdown or TaskState.Remove) }
+            && task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal)
             && VolumeWait.Parse(task.Status.Err) is null
             && !services.Any(service => service.ID == task.ServiceID && service.Spec.Name == BuiltInRegistry.Service)
             && Constraint.Match(Constraint.Of(task.Spec.Placement?.Constraints), node) && ShareOf(task, sample) <= 1)];

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 using Skep.Hosts;
 
 namespace Skep.Cli.Hosts;
@@ -39,7 +40,7 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
             var extras = group.ExtrasOf(machines).ToHashSet();
             if (empty.FindLast(machine => extras.Contains(machine) && now - _emptySince[machine] >= group.Idle + (demand.NodeOf(machine) is null ? Boot : default)) is { } idle)
                 return new(group, [], idle, demand.NodeOf(idle) is null ? "it did not join the cluster" : "it was idle");
-            if (empty.Exists(machine => demand.NodeOf(machine) is { Status.State: "ready", Spec.Availability: "active" }))
+            if (empty.Exists(machine => demand.NodeOf(machine)?.TakesTasks() == true))
                 _hopeless.UnionWith(waiting.Select(task => (group.Name, task.ID)));
             else if (waiting.Count > 0 && empty.Find(machine => extras.Contains(machine) && demand.NodeOf(machine) is null) is { } booting)
                 decision = now - _emptySince[booting] < SlowBoot ? decision : new(group, [], null, $"{booting} has not joined yet, and tasks wait "
@@ -78,7 +79,7 @@ internal sealed class NodeScaler(ClusterSpec spec, IReadOnlyDictionary<string, d
     private static IEnumerable<string> DeadMachines(MachineGroup group, MachineDemand demand, IReadOnlyList<string> machines)
     {
         var extras = group.ExtrasOf(machines).ToHashSet();
-        foreach (var machine in machines.Where(machine => group.Has(machine) && demand.NodeOf(machine)?.Status.State != "ready"))
+        foreach (var machine in machines.Where(machine => group.Has(machine) && demand.NodeOf(machine)?.Status.State != NodeState.Ready))
         {
             var node = demand.NodeOf(machine);
             var reason = node is not null && demand.DataOn(node).ToList() is { Count: > 0 } data ? $"it has {string.Join(", ", data)}"

@@ -47,7 +47,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
             {
                 await machines.LookAsync(cancellation);
                 using var link = await ManagerLink.AnyAsync(spec with { Hosts = [.. spec.Hosts, .. machines.Hosts] }, ssh, cancellation);
-                if (SkepManagers.ArePaused(await link.Api.ReadAsync<Types.Swarm>("/swarm", cancellation)))
+                if (SkepManagers.ArePaused(await link.Api.Swarm.GetAsync(cancellation)))
                     Tell(PauseCommands.Paused);
                 else if (await StepAsync(link, machines, scaler, DataOption.Guard(ssh), cancellation))
                     continue;
@@ -61,7 +61,7 @@ internal sealed class NodeWatch(ParseResult arguments, HostOptions options, Clus
     }
 
     private async Task<MachineDemand> ReadAsync(DockerApi api, CancellationToken cancellation) =>
-        new(await api.ListAsync<Types.Node>("/nodes", cancellation), await api.ListAsync<Types.Service>("/services", cancellation), await api.ListAsync<Types.Task>("/tasks", cancellation))
+        new(await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation), await api.Tasks.ListAsync(cancellation))
         {
             Owners = spec.Namespaces.Where(space => space.OwnNodes).Select(space => space.Name).ToHashSet(),
             Records = await new VolumeRecordStore(api).ReadAllAsync(cancellation),

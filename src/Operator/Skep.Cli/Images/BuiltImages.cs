@@ -50,9 +50,8 @@ internal sealed class BuiltImages : IDisposable
             return false;
         (_store, _prefix) = (await _service.FindAsync(cancellation), await _service.PrefixAsync(cancellation));
         var records = (_store is null ? [] : await _store.ListAsync(cancellation)).ToLookup(record => record.Name);
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        var running = await api.ListAsync<Types.Service>(
-            "/services", cancellation, ("label", $"{Docker.DockerLabels.Stack}={Project.Name}"));
+        var nodes = await api.Nodes.ListAsync(cancellation);
+        var running = await api.Services.ListAsync(cancellation, Filter.Stack(Project.Name));
         List<Types.ServiceSpec> Present(string key) =>
             [.. running.Select(service => service.Spec).Where(spec => users[key].Any(user => user.Name == spec.Name))];
         StoredBuilds Stored(string key) => new(records[NameOf(key)], Present(key).Select(spec => spec.Image()));

@@ -56,8 +56,8 @@ internal static class PruneCommands
     }
 
     private static async Task<bool> IsLeaderAsync(DockerApi api, CancellationToken cancellation) =>
-        (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm is { ControlAvailable: true, NodeID: [_, ..] id }
-        && (await api.ReadAsync<Types.Node>($"/nodes/{id}", cancellation)).ManagerStatus?.Leader == true;
+        (await api.InfoAsync(cancellation)).Swarm is { ControlAvailable: true, NodeID: [_, ..] id }
+        && (await api.Nodes.GetAsync(id, cancellation)).ManagerStatus?.Leader == true;
 
     private static JsonObject ToJson(PrunedNode node) => new()
     {

@@ -81,10 +81,10 @@ internal static class HistoryCommand
     {
         try
         {
-            var managers = await api.IsSkepAsync(cancellation) ? await api.ListAsync<Types.Node>("/nodes", cancellation, ("role", "manager")) : [];
+            var managers = await api.IsSkepAsync(cancellation) ? await api.Nodes.ListAsync(cancellation, Filter.Managers) : [];
             return string.Join(" or ", managers.Where(node => node.ManagerStatus?.Reachability == "unreachable").Select(node => node.Description.Hostname));
         }
-        catch (CommandException e) when (e.HttpStatus == 503)
+        catch (DockerException e) when (e.IsUnavailable)
         {
             return "another manager";
         }
@@ -95,11 +95,11 @@ internal static class HistoryCommand
     {
         try
         {
-            var services = await api.ListAsync<Types.Service>("/services", cancellation, ("name", name));
+            var services = await api.Services.ListAsync(cancellation, Filter.Name(name));
             return services.All(service => service.Spec.Name != name)
                 && services.Any(service => service.Spec.Labels?.GetValueOrDefault(Docker.DockerLabels.Stack) == name);
         }
-        catch (CommandException e) when (e.HttpStatus == 503)
+        catch (DockerException e) when (e.IsUnavailable)
         {
             // The history can be read without a quorum.
             return false;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Cli.Images;
 using Skep.Client;
+using Skep.Docker;
 using Skep.Images;
 using Skep.Monitor;
 using Skep.Monitor.Agent;
@@ -113,7 +114,7 @@ internal static class MonitorCommand
             + "Skep's source.") { port }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            Console.WriteLine(MonitorStack.ConfigurationOf(await api.ListAsync<Types.Node>("/nodes", cancellation), arguments.GetValue(port)));
+            Console.WriteLine(MonitorStack.ConfigurationOf(await api.Nodes.ListAsync(cancellation), arguments.GetValue(port)));
         });
     }
 
@@ -177,7 +178,7 @@ internal static class MonitorCommand
         Console.WriteLine(new JsonArray([.. services.Select(service => new JsonObject
         {
             ["service"] = service.Service,
-            ["running"] = service.Tasks.Count(task => task.Status.State == "running"),
+            ["running"] = service.Tasks.Count(task => task.Status.State == TaskState.Running),
             ["desired"] = service.Tasks.Count,
         })]).ToJsonString());
     }
@@ -190,13 +191,13 @@ internal static class MonitorCommand
             Console.WriteLine("Monitoring is not running. To start it: skep monitor up");
             return;
         }
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).ToDictionary(node => node.ID);
+        var nodes = (await api.Nodes.ListAsync(cancellation)).ToDictionary(node => node.ID);
         TextTable.Write(["SERVICE", "RUNNING", "WHERE"], services.Select(service => Row(service.Service, service.Tasks, nodes)));
     }
 
     private static string[] Row(string service, IReadOnlyList<Types.Task> tasks, Dictionary<string, Types.Node> nodes)
     {
-        var running = tasks.Where(task => task.Status.State == "running").ToList();
+        var running = tasks.Where(task => task.Status.State == TaskState.Running).ToList();
         int? port = service switch
         {
             $"{MonitorStack.Name}_prometheus" => MonitorStack.PrometheusPort,

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Skep.Client;
 using Skep.Dashboard;
@@ -17,12 +16,13 @@ internal static class StockHistory
 
     private static async Task<IReadOnlyList<HistoryEntry>> ReadAsync(DockerApi api, HistoryQuery query, CancellationToken cancellation)
     {
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
-        var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
+        var tasks = await api.Tasks.ListAsync(cancellation);
         var (since, now) = (Math.Max(0, query.Since.ToUnixTimeSeconds()), DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         var events = new List<Types.EventMessage>();
-        using (var lines = new StreamReader(await api.FollowAsync(string.Create(CultureInfo.InvariantCulture, $"/events?since={since}&until={now}&{ListFilters.Of([("scope", "swarm")])}"), cancellation)))
+        var path = FormattableString.Invariant($"/events?since={since}&until={now}&{Filter.Query(Filter.SwarmScope)}");
+        using (var lines = new StreamReader(await api.FollowAsync(path, cancellation)))
         {
             while (await lines.ReadLineAsync(cancellation) is { } line)
                 events.Add(JsonSerializer.Deserialize(line, GoJson.TypeOf<Types.EventMessage>())!);
@@ -50,7 +50,7 @@ internal static class StockHistory
                 var entry = new HistoryEntry { At = task.CreatedAt?.ToDateTimeOffset() ?? default, Kind = "task", Name = name, What = "moved", Service = service, Node = before, To = node };
                 if (before is not null && node.Length > 0 && before != node)
                     yield return entry;
-                if (task.Status.State is "failed" or "rejected")
+                if (task.HasFailed())
                     yield return entry with { At = task.Status.Timestamp?.ToDateTimeOffset() ?? default, What = "failed", Node = node, To = null, Why = task.Status.Err };
                 before = node.Length > 0 ? node : before;
             }

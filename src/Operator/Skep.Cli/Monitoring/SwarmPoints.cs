@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Skep.Client;
+using Skep.Docker;
 using Skep.Docker.Json;
 
 namespace Skep.Cli.Monitoring;
@@ -16,8 +17,8 @@ internal static class SwarmPoints
         limit.CancelAfter(Limit);
         try
         {
-            var nodes = await api.ListAsync<Types.Node>("/nodes", limit.Token);
-            var services = await api.ListAsync<Types.Service>("/services", limit.Token);
+            var nodes = await api.Nodes.ListAsync(limit.Token);
+            var services = await api.Services.ListAsync(limit.Token);
             await using var tasks = await api.FollowAsync("/tasks", limit.Token);
             return await MakeAsync(nodes, services, tasks, time, limit.Token);
         }
@@ -35,7 +36,8 @@ internal static class SwarmPoints
         var groups = new Dictionary<TaskGroup, long>();
         await foreach (var task in JsonSerializer.DeserializeAsyncEnumerable(tasks, GoJson.TypeOf<Types.Task>(), cancellation))
         {
-            var group = new TaskGroup(names.GetValueOrDefault(task!.ServiceID, ""), hosts.GetValueOrDefault(task.NodeID, ""), task.Spec.ContainerSpec?.Image ?? "", task.Status.State, task.Status.Err);
+            var group = new TaskGroup(names.GetValueOrDefault(task!.ServiceID, ""), hosts.GetValueOrDefault(task.NodeID, ""),
+                task.Spec.ContainerSpec?.Image ?? "", task.Status.State.Name(), task.Status.Err);
             groups[group] = groups.GetValueOrDefault(group) + 1;
         }
         return

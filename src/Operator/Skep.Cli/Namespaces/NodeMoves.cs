@@ -23,11 +23,11 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
     /// <param name="label">KEY or KEY=VALUE; null for none.</param>
     public static async Task<IReadOnlyList<Types.Node>> FindAsync(DockerApi api, IEnumerable<string> names, string? label, CancellationToken cancellation)
     {
-        List<Types.Node> found = label is null ? [] : [.. await api.ListAsync<Types.Node>("/nodes", cancellation, ("node.label", label))];
+        List<Types.Node> found = label is null ? [] : [.. await api.Nodes.ListAsync(cancellation, Filter.NodeLabel(label))];
         if (label is not null && found.Count == 0)
             throw new CommandException($"no node has the label {label}");
         foreach (var name in names)
-            found.Add(await api.ReadAsync<Types.Node>($"/nodes/{Uri.EscapeDataString(name)}", cancellation));
+            found.Add(await api.Nodes.GetAsync(name, cancellation));
         return [.. found.DistinctBy(node => node.ID)];
     }
 
@@ -48,7 +48,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
                 $"a standalone container on {Names(nodes.Where(node => node.ID == attached.NodeID))} is attached to an "
                 + "overlay network. Stop or disconnect it first");
         var running = tasks.Select(task => task.ServiceID).ToHashSet();
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
         var former = Elsewhere.Select(node => DockerLabels.NamespaceOf(node) ?? "").ToHashSet();
         var sharing = (await _spaces.ListAsync(cancellation)).Where(other => !other.Spec.OwnNodes).Select(other => other.ID).ToHashSet();
         return
@@ -99,8 +99,9 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
 
     private async Task<List<Types.Task>> TasksOnAsync(IEnumerable<Types.Node> some, CancellationToken cancellation) =>
     [
-        .. (await api.ListAsync<Types.Task>("/tasks", cancellation, [("runtime", "container"), ("runtime", "attachment"), .. some.Select(node => ("node", node.ID))]))
-            .Where(task => task.Status.State is not ("complete" or "shutdown" or "failed" or "rejected" or "remove" or "orphaned")),
+        .. (await api.Tasks.ListAsync(cancellation,
+            [Filter.Runtime("container"), Filter.Runtime("attachment"), .. some.Select(node => Filter.Node(node.ID))]))
+            .Where(task => !task.HasEnded()),
     ];
 
     private static string Names(IEnumerable<Types.Node> some) => NamespaceTable.Few([.. some.Select(node => node.Description.Hostname)]);

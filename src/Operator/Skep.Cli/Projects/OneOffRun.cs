@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Skep.Cli.Containers;
 using Skep.Client;
+using Skep.Docker;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
@@ -84,7 +85,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         }
         // A followed log does not end with its task, so only a second request shows where it ends.
         await PrintAsync(task, follows: false, await printing, cancellation);
-        return task.Status.State == "complete" ? 0 : Math.Max(1, task.Status.ContainerStatus?.ExitCode ?? 1);
+        return task.Status.State == TaskState.Complete ? 0 : Math.Max(1, task.Status.ContainerStatus?.ExitCode ?? 1);
     }
 
     private static async Task<TaskContainer> ReachAsync(Func<string, Task<TaskContainer>> reach, Types.Task task)
@@ -120,7 +121,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
 
     private CommandException StartFailure(Types.Task task) =>
         new($"cannot start a container of {service.Spec.Name}: "
-            + (task.Status.Err is [_, ..] error ? error : $"its task is {task.Status.State}"));
+            + (task.Status.Err is [_, ..] error ? error : $"its task is {task.Status.State.Name()}"));
 
     /// <param name="skipped">How many lines have been printed already.</param>
     /// <returns>How many have been printed then.</returns>

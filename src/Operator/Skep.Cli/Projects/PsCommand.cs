@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Docker;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Projects;
@@ -84,7 +85,7 @@ internal static class PsCommand
         ["node"] = node,
         ["state"] = row.State,
         ["since"] = row.Task?.Status.Timestamp?.ToDateTimeOffset(),
-        ["exitCode"] = row.Task?.Status is { State: "complete" or "failed", ContainerStatus: { } ended }
+        ["exitCode"] = row.Task?.Status is { State: TaskState.Complete or TaskState.Failed, ContainerStatus: { } ended }
             ? ended.ExitCode
             : null,
         ["error"] = row.Error,

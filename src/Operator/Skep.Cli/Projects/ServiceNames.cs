@@ -53,7 +53,7 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
         catch (CommandException) when (!isChosen)
         {
             // A broken Compose file must not get in the way of a shortened task ID.
-            if ((await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name))).Count == 0)
+            if ((await api.Tasks.ListAsync(cancellation, Filter.Id(name))).Count == 0)
                 throw;
             return name;
         }
@@ -99,14 +99,13 @@ internal sealed class ServiceNames(DockerApi api, ProjectOptions options, ParseR
         _project ??= options.FindAsync(arguments, cancellation);
 
     private async Task<Types.Service?> FindAsync(string name, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Service>("/services", cancellation, ("name", name)))
-            .FirstOrDefault(service => service.Spec.Name == name);
+        await api.Services.FindByNameAsync(name, cancellation);
 
     /// <summary>Only an ID as docker prints it counts here. A name such as db may happen to begin one.</summary>
     private async Task<bool> IsTaskAsync(string name, CancellationToken cancellation)
     {
         const int ShortIdLength = 12;
         return name.Length >= ShortIdLength
-            && (await api.ListAsync<Types.Task>("/tasks", cancellation, ("id", name))).Count > 0;
+            && (await api.Tasks.ListAsync(cancellation, Filter.Id(name))).Count > 0;
     }
 }

@@ -87,7 +87,7 @@ internal sealed class RecoveryRun(ParseResult arguments, RecoverCommand command,
         await using var tunnel = new ManagerTunnel(ssh, hosts.First.Target, spec.ManagerSocket);
         using var api = DockerApi.Connect(ssh, hosts.First.Target, spec.ManagerSocket);
         await hosts.StartAsync(api, unlockKey, cancellation);
-        var labels = (await api.ReadAsync<Types.Swarm>("/swarm", cancellation)).Spec.Labels;
+        var labels = (await api.Swarm.GetAsync(cancellation)).Spec.Labels;
         if (labels?.GetValueOrDefault(VolumeLabels.Recovery) == VolumeLabels.Drill != _isDrill)
             throw new CommandException($"this recovery was begun {(_isDrill ? "without" : "with")} --drill. Continue it so, or begin again after: skep uninstall --delete-data");
         var successors = await ReplaceNodesAsync(api, ssh, spec, succession, cancellation);
@@ -193,7 +193,7 @@ internal sealed class RecoveryRun(ParseResult arguments, RecoverCommand command,
         if (!_isDrill)
         {
             await SkepManagers.SetAsync(api, Wire.AutomationLabels.Paused, summary.IsPaused, cancellation);
-            await api.UpdateAsync<Types.ClusterSpec>("/swarm", cluster => cluster.Labels?.Remove(VolumeLabels.Recovery), cancellation);
+            await api.Swarm.UpdateAsync(cluster => cluster.Labels?.Remove(VolumeLabels.Recovery), cancellation);
             await addons.RunAsync([new(Addon.Backups, Addon.Backups.Up, "start the backup scheduler")], cancellation);
         }
         var records = await new Stacks.Records.VolumeRecordStore(api).ReadAllAsync(cancellation);

@@ -100,7 +100,7 @@ internal static class ImportCommand
         try
         {
             var engine = await engines.OpenAsync(plan.Node, cancellation);
-            users = await engine.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, ("volume", plan.Volume));
+            users = await engine.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, Filter.Volume(plan.Volume));
         }
         catch (CommandException e)
         {

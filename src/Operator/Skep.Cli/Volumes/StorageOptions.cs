@@ -91,5 +91,7 @@ internal sealed class StorageOptions(string option = "--to")
     }
 
     private static async Task<Types.Node?> NodeAsync(DockerApi api, string address, CancellationToken cancellation) =>
-        address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal) ? MovePlan.Find(address[BackupStorage.OnNode.Length..], await api.ListAsync<Types.Node>("/nodes", cancellation)) : null;
+        address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal)
+            ? MovePlan.Find(address[BackupStorage.OnNode.Length..], await api.Nodes.ListAsync(cancellation))
+            : null;
 }

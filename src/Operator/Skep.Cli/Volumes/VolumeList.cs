@@ -69,10 +69,10 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     /// <param name="program">Null if the nodes do not have it, and so cannot be asked.</param>
     public static async Task<VolumeList> ReadAsync(DockerApi api, VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
     {
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
         var records = await new VolumeRecordStore(api).ReadAllAsync(cancellation);
-        var used = UsesOf(await api.ListAsync<Types.Service>("/services", cancellation),
-            await api.ListAsync<Types.Task>("/tasks", cancellation), nodes, records);
+        var used = UsesOf(await api.Services.ListAsync(cancellation),
+            await api.Tasks.ListAsync(cancellation), nodes, records);
         var unused = records.Values.Where(record => !used.Any(use => (use.Volume, use.Node) == (record.Volume, record.NodeId)));
         List<VolumeUse> uses = [.. used, .. unused.Select(record => new VolumeUse(record.Volume, record.NodeId, []))];
         var names = nodes.ToDictionary(node => node.ID, node => node.Description.Hostname);
@@ -82,7 +82,7 @@ internal sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         if (program is null)
             return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
                 "Sizes and unused volumes are shown once the built-in registry is running: skep image up", records);
-        var root = dockerRoot ?? (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).DockerRootDir;
+        var root = dockerRoot ?? (await api.InfoAsync(cancellation)).DockerRootDir;
         var said = await VolumeSizes.ReadAsync(api, program, root.Length > 0 ? root : UsualDockerRoot, Patience, cancellation);
         var silent = names.Where(node => !said.ContainsKey(node.Key)).Select(node => node.Value)
             .Except(said.Keys.Select(names.GetValueOrDefault)).ToList();

@@ -32,11 +32,11 @@ public sealed class ClusterUsers(DockerApi api)
         EnsureAsync(new() { Name = UserList.KeyConfigName, Data = Encoding.UTF8.GetBytes(authority + key) }, cancellation);
 
     /// <param name="former">The credential on which the grant is based; null for a new user.</param>
-    /// <exception cref="CommandException">Somebody else has changed that user meanwhile.</exception>
+    /// <exception cref="AccessChangedException">Somebody else has changed that user meanwhile.</exception>
     public Task GrantAsync(string name, Credential credential, string? former, CancellationToken cancellation) => ChangeAsync(labels =>
     {
         if (labels.GetValueOrDefault(UserList.LabelOf(name)) != former)
-            throw new CommandException($"somebody else has just changed the access of {name}. See: skep access ls") { HttpStatus = 409 };
+            throw new AccessChangedException(name);
         labels[UserList.LabelOf(name)] = credential.Listed;
     }, cancellation);
 
@@ -50,18 +50,18 @@ public sealed class ClusterUsers(DockerApi api)
         : throw new CommandException("only admins can manage access");
 
     private Task ChangeAsync(Action<Dictionary<string, string>> change, CancellationToken cancellation) =>
-        api.UpdateAsync<Types.ConfigSpec>($"/configs/{UserList.ConfigName}", spec => change(spec.Labels ??= []), cancellation);
+        api.Configs.UpdateAsync(UserList.ConfigName, spec => change(spec.Labels ??= []), cancellation);
 
     private async Task<Types.Config?> FindAsync(string name, CancellationToken cancellation) =>
-        (await api.ListAsync<Types.Config>("/configs", cancellation, ("name", name))).FirstOrDefault(config => config.Spec.Name == name);
+        await api.Configs.FindByNameAsync(name, cancellation);
 
     private async Task EnsureAsync(Types.ConfigSpec spec, CancellationToken cancellation)
     {
         try
         {
-            await api.CreateAsync("/configs/create", spec, cancellation);
+            await api.Configs.CreateAsync(spec, cancellation);
         }
-        catch (CommandException e) when (e.IsNameTaken)
+        catch (DockerException e) when (e.Error == DockerError.NameTaken)
         {
             // The caller reads what the other one stored.
         }

@@ -10,8 +10,8 @@ public sealed record AddonFacts(IReadOnlyList<RunningAddon> Running, IReadOnlyDi
 
     public static async Task<AddonFacts> ReadAsync(DockerApi api, CancellationToken cancellation)
     {
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
-        var swarm = await api.ReadAsync<Types.Swarm>("/swarm", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
+        var swarm = await api.Swarm.GetAsync(cancellation);
         return new(RunningAddon.In(services.Select(service => (service.Spec.Name, service.Spec.Image()))), swarm.Spec.Labels ?? []);
     }
 }

@@ -123,17 +123,20 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
             _managers = spec is null ? new ManagerLink(connect())
                 : await ManagerLink.FindAsync(spec, ssh, hosts.ToDictionary(host => host.Target, host => host.Facts), cancellation) is { } found ? found.Link
                 : throw new CommandException(Idle(hosts));
+            var api = _managers.Api;
             // A manager that answers this one has a leader.
-            var nodes = await _managers.Api.ReadAsync<IEnumerable<Types.Node>>("/nodes", cancellation);
-            var services = await ReadAsync<IEnumerable<Types.Service>>("the services", "/services?status=true");
+            var nodes = await api.Nodes.ListAsync(cancellation);
+            var services = await ReadAsync("the services", api.Services.ListWithStatusAsync(cancellation));
             var count = services?.Sum(service => (long)(service.ServiceStatus?.DesiredTasks ?? 0)) ?? 0;
             if (count > MostTasks)
                 unseen.Add($"the tasks, because there are too many ({count})");
-            var version = await ReadAsync<Types.SystemVersion>("the managers' version", "/version");
-            var tasks = count > MostTasks ? null : await ReadAsync<IEnumerable<Types.Task>>("the tasks", "/tasks");
-            var secrets = await ReadAsync<IEnumerable<Types.Secret>>("the backups", "/secrets");
+            var version = await ReadAsync("the managers' version", api.VersionAsync(cancellation));
+            var tasks = count > MostTasks ? null : await ReadAsync("the tasks", api.Tasks.ListAsync(cancellation));
+            var secrets = await ReadAsync("the backups", api.Secrets.ListAsync(cancellation));
             var data = tasks is null ? null : await DataOnManagersAsync(nodes, unseen, cancellation);
-            return (ClusterFacts.From(nodes, services, tasks, await ReadAsync<IEnumerable<Types.NetworkResource>>("the networks", "/networks"), await ReadAsync<Types.Swarm>("the swarm's settings", "/swarm"), data) with
+            var networks = await ReadAsync("the networks", api.Networks.ListAsync(cancellation));
+            var swarm = await ReadAsync("the swarm's settings", api.Swarm.GetAsync(cancellation));
+            return (ClusterFacts.From(nodes, services, tasks, networks, swarm, data) with
             {
                 IsSkep = version?.Components?.Exists(component => component.Name == "Skep") == true,
                 Access = spec?.Tls is not (null or TlsPlaces.None) && await new Access.ClusterUsers(_managers.Api).ReadAsync(cancellation) is { } users
@@ -150,12 +153,12 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
             return (null, e.Message);
         }
 
-        async Task<T?> ReadAsync<T>(string what, string path)
+        async Task<T?> ReadAsync<T>(string what, Task<T> request)
             where T : class
         {
             try
             {
-                return await _managers!.Api.ReadAsync<T>(path, cancellation);
+                return await request;
             }
             catch (CommandException e)
             {

@@ -118,7 +118,7 @@ public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnl
     internal ServiceFacts WithRegistryReplicas(Types.Service service, IEnumerable<Types.Node> nodes) =>
         Name != BuiltInRegistry.Service ? this : this with
         {
-            RunnableReplicas = RegistryReplicas.OnNodes(RegistryReplicas.Members(service.Spec, nodes).Count(RegistryReplicas.IsAvailable)),
+            RunnableReplicas = RegistryReplicas.OnNodes(RegistryReplicas.Members(service.Spec, nodes).Count(node => node.TakesTasks())),
             SpareReplicas = RegistryReplicas.Spare(service, nodes),
         };
 
@@ -158,7 +158,9 @@ public sealed record TaskFacts(string ServiceId, string Place, string NodeId, st
     public static TaskFacts From(Types.Task task)
     {
         ArgumentNullException.ThrowIfNull(task);
-        return new TaskFacts(task.ServiceID, task.Place(), task.NodeID, task.Status.State, task.Status.Timestamp?.ToDateTimeOffset() ?? DateTimeOffset.MinValue, task.Status.Err, [.. (task.NetworksAttachments ?? []).Select(attachment => attachment.Network.ID)]);
+        return new TaskFacts(task.ServiceID, task.Place(), task.NodeID, task.Status.State.Name(),
+            task.Status.Timestamp?.ToDateTimeOffset() ?? DateTimeOffset.MinValue, task.Status.Err,
+            [.. (task.NetworksAttachments ?? []).Select(attachment => attachment.Network.ID)]);
     }
 }
 

@@ -12,7 +12,7 @@ public sealed class ClusterNamespaces(DockerApi api)
         {
             return await api.ListAsync<Types.ClusterNamespace>(Path, cancellation);
         }
-        catch (CommandException e) when (e.Message.Contains("page not found", StringComparison.Ordinal))
+        catch (DockerException e) when (e.Error == DockerError.UnknownRoute)
         {
             throw new CommandException(
                 "these managers do not support namespaces. Migrate stock managers with 'skep adopt', or upgrade skepd "
@@ -33,7 +33,7 @@ public sealed class ClusterNamespaces(DockerApi api)
 
     /// <summary>Begins the move of a node. The managers do the rest.</summary>
     /// <param name="space">Null for the common nodes.</param>
-    public Task MoveAsync(string nodeId, string? space, CancellationToken cancellation) => api.UpdateAsync<Types.NodeSpec>($"/nodes/{nodeId}", node =>
+    public Task MoveAsync(string nodeId, string? space, CancellationToken cancellation) => api.Nodes.UpdateAsync(nodeId, node =>
     {
         node.Labels ??= [];
         if (space is null)

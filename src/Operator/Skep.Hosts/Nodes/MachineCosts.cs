@@ -19,12 +19,12 @@ public sealed class MachineCosts
     {
         ArgumentNullException.ThrowIfNull(api);
         ArgumentNullException.ThrowIfNull(guard);
-        var nodes = await api.ListAsync<Types.Node>("/nodes", cancellation);
+        var nodes = await api.Nodes.ListAsync(cancellation);
         var byName = nodes.ToLookup(node => NodeFacts.From(node).Machine ?? node.Description.Hostname);
         var byHost = nodes.ToLookup(node => NodeFacts.From(node).Host);
         var found = machines.DistinctBy(machine => machine.Name).ToDictionary(machine => machine.Name, machine =>
             byName[machine.Name].Concat(machine.Target is null ? [] : byHost[machine.Target.ToString()])
-                .MaxBy(node => node.Status.State == "ready") ?? Outsider(machine.Name));
+                .MaxBy(node => node.Status.State == NodeState.Ready) ?? Outsider(machine.Name));
         // The provider's address counts. The label may be missing, and the role operator can change it.
         foreach (var (name, target) in machines.Where(machine => machine.Target is not null))
             (found[name].Spec.Labels ??= [])[NodeFacts.HostLabel] = target!.ToString();
@@ -46,7 +46,7 @@ public sealed class MachineCosts
         var data = _assessment.DataOn(node);
         if (data.Count > 0)
             return data.Any(one => one.Evidence == DataEvidence.Current) ? 4 : 3;
-        var isUsed = node.Status.State == "ready" && (node.Spec.Availability != "drain" || node.Spec.Role == "manager");
+        var isUsed = node.Status.State == NodeState.Ready && (node.Spec.Availability != "drain" || node.Spec.Role == "manager");
         return !isUsed ? 0 : _assessment.HasRegistryReplica(node) ? 2 : 1;
     }
 

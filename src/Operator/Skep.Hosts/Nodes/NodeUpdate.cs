@@ -8,7 +8,7 @@ internal static class NodeUpdate
     public static async Task ApplyAsync(HostChange.UpdateNode update, DockerApi api, NodeDrain drain, CancellationToken cancellation)
     {
         var id = update.Node.Id;
-        Task WriteAsync() => api.UpdateAsync<Types.NodeSpec>($"/nodes/{id}", node => Update(node, update), cancellation);
+        Task WriteAsync() => api.Nodes.UpdateAsync(id, node => Update(node, update), cancellation);
         if (update.Node.IsNew)
         {
             await WriteAsync();

@@ -14,23 +14,23 @@ public sealed class LostNodes(DockerApi api, Ssh ssh, IReadOnlyList<(SavedNode N
     /// </summary>
     public async Task RetireAsync(CancellationToken cancellation)
     {
-        foreach (var service in await api.ListAsync<Types.Service>("/services", cancellation, ("label", $"{DockerLabels.Stack}={VolumeLabels.Stack}")))
-            await api.EnsureDeletedAsync($"/services/{service.ID}", cancellation);
+        foreach (var service in await api.Services.ListAsync(cancellation, Filter.Stack(VolumeLabels.Stack)))
+            await api.Services.EnsureDeletedAsync(service.ID, cancellation);
         foreach (var node in (await RemainingAsync(cancellation)).Where(node => node.Spec.Labels?.ContainsKey(DockerLabels.Host) == true))
-            await api.UpdateAsync<Types.NodeSpec>($"/nodes/{node.ID}", spec => spec.Labels?.Remove(DockerLabels.Host), cancellation);
+            await api.Nodes.UpdateAsync(node.ID, spec => spec.Labels?.Remove(DockerLabels.Host), cancellation);
     }
 
     /// <summary>Passes their labels and their services on, and removes them.</summary>
     /// <returns>The IDs of the new nodes, by those of the lost ones.</returns>
     public async Task<Dictionary<string, string>> ReplaceAsync(CancellationToken cancellation)
     {
-        var byHost = (await api.ListAsync<Types.Node>("/nodes", cancellation)).OrderBy(node => node.Status.State != "ready")
+        var byHost = (await api.Nodes.ListAsync(cancellation)).OrderBy(node => node.Status.State != NodeState.Ready)
             .ToLookup(node => node.Spec.Labels?.GetValueOrDefault(DockerLabels.Host));
         var successors = succession.ToDictionary(pair => pair.Node.Id,
             pair => byHost[pair.Host.Key].FirstOrDefault() ?? throw new CommandException($"{pair.Host.Key} has not joined. Run the same command again"));
         foreach (var (node, _) in succession.DistinctBy(pair => pair.Host))
             await InheritAsync(successors[node.Id], node, cancellation);
-        var services = await api.ListAsync<Types.Service>("/services", cancellation);
+        var services = await api.Services.ListAsync(cancellation);
         await CreateFoldersAsync(services, successors, cancellation);
         foreach (var service in services)
             await RedirectAsync(service, successors, cancellation);
@@ -38,24 +38,25 @@ public sealed class LostNodes(DockerApi api, Ssh ssh, IReadOnlyList<(SavedNode N
         if (remaining.Count > 0)
             report($"removing {Amounts.Say((remaining.Count, "lost node"))}");
         foreach (var node in remaining)
-            await api.EnsureDeletedAsync($"/nodes/{node.ID}?force=1", cancellation);
+            await api.Nodes.ForceRemoveAsync(node.ID, cancellation);
         return successors.ToDictionary(pair => pair.Key, pair => pair.Value.ID);
     }
 
     private async Task<List<Types.Node>> RemainingAsync(CancellationToken cancellation) =>
-        [.. (await api.ListAsync<Types.Node>("/nodes", cancellation)).IntersectBy(_lost.Select(node => node.Id), node => node.ID)];
+        [.. (await api.Nodes.ListAsync(cancellation)).IntersectBy(_lost.Select(node => node.Id), node => node.ID)];
 
     private async Task InheritAsync(Types.Node successor, SavedNode lost, CancellationToken cancellation)
     {
         var missing = Succession.LabelsOf(lost).Where(label => successor.Spec.Labels?.ContainsKey(label.Key) != true).ToList();
         if (missing.Count > 0)
-            await api.UpdateAsync<Types.NodeSpec>($"/nodes/{successor.ID}", spec => spec.Labels = new([.. spec.Labels ?? [], .. missing]), cancellation);
+            await api.Nodes.UpdateAsync(successor.ID, spec => spec.Labels = new([.. spec.Labels ?? [], .. missing]), cancellation);
     }
 
     /// <summary>Engines before 29 reject a task whose folder is missing. These are those that skep deploy would create.</summary>
     private async Task CreateFoldersAsync(IEnumerable<Types.Service> services, Dictionary<string, Types.Node> successors, CancellationToken cancellation)
     {
-        var nodes = (await api.ListAsync<Types.Node>("/nodes", cancellation)).Where(node => node.Spec.Labels?.ContainsKey(DockerLabels.Host) == true).ToList();
+        var nodes = (await api.Nodes.ListAsync(cancellation))
+            .Where(node => node.Spec.Labels?.ContainsKey(DockerLabels.Host) == true).ToList();
         var folders =
             from service in services
             let moved = new Types.ServiceSpec { TaskTemplate = new() { Placement = new() { Constraints = Redirected(service, successors) } } }
@@ -82,7 +83,7 @@ public sealed class LostNodes(DockerApi api, Ssh ssh, IReadOnlyList<(SavedNode N
             return;
         // Twice, or a first task that fails would roll the service back to the lost node.
         for (var time = 0; time < 2; time++)
-            await api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", spec => spec.TaskTemplate.Placement!.Constraints = after, cancellation);
+            await api.Services.UpdateAsync(service.ID, spec => spec.TaskTemplate.Placement!.Constraints = after, cancellation);
         if (service.Spec.IsFileService())
             return;
         foreach (var constraint in after.Except(before).Where(constraint => !constraint.StartsWith(ServiceSpecs.PinPrefix, StringComparison.Ordinal)))

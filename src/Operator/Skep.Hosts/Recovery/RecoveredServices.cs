@@ -16,7 +16,7 @@ public sealed class RecoveredServices(DockerApi api, Action<string> show)
     {
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(PollInterval, cancellation))
         {
-            var services = await api.ListAsync<Types.Service>("/services?status=true", cancellation);
+            var services = await api.Services.ListWithStatusAsync(cancellation);
             var open = new List<string>();
             foreach (var service in services.Where(service => !service.Spec.IsJob() && !isWaiting(service) && service.Spec.Stack() != VolumeLabels.Stack))
             {
@@ -34,16 +34,17 @@ public sealed class RecoveredServices(DockerApi api, Action<string> show)
     /// <summary>Its tasks may have used up their restarts while the image or the database was missing. It then gets one more try.</summary>
     private async Task<bool> IsDoneAsync(Types.Service service, CancellationToken cancellation)
     {
-        var tasks = await api.ListAsync<Types.Task>("/tasks", cancellation, ("service", service.ID));
+        var tasks = await api.Tasks.ListAsync(cancellation, Filter.Service(service.ID));
         var newest = tasks.GroupBy(Planning.ServiceProgress.SlotOf).Select(slot => slot.MaxBy(task => task.CreatedAt)!).ToList();
         if (tasks.Where(task => task.Status.Err is { Length: > 0 }).MaxBy(task => task.CreatedAt)?.Status.Err is { } error)
             _errors[service.Spec.Name] = error;
         var desired = (int)service.ServiceStatus!.DesiredTasks;
-        if (newest.Count(task => task.IsRunning() || task.Status.State == "complete") >= desired)
+        if (newest.Count(task => task.IsRunning() || task.Status.State == TaskState.Complete) >= desired)
             return true;
         var isLimited = service.Spec.TaskTemplate.RestartPolicy is { Condition: "none" or "on-failure" } or { MaxAttempts: > 0 };
-        if (isLimited && newest.Count(task => !task.HasEnded() || task.Status.State == "complete") < desired && _restarted.Add(service.ID))
-            await api.UpdateAsync<Types.ServiceSpec>($"/services/{service.ID}", spec => spec.TaskTemplate.ForceUpdate++, cancellation);
+        if (isLimited && newest.Count(task => !task.HasEnded() || task.Status.State == TaskState.Complete) < desired
+            && _restarted.Add(service.ID))
+            await api.Services.UpdateAsync(service.ID, spec => spec.TaskTemplate.ForceUpdate++, cancellation);
         return false;
     }
 }

@@ -98,11 +98,11 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, Ssh ssh, System
     public Task StartAsync(DockerApi api, string unlockKey, CancellationToken cancellation) =>
         HostLoop.UntilAsync($"the restored manager does not start. See: ssh {First.Target} journalctl -u skepd", async () =>
         {
-            var swarm = (await api.ReadAsync<Types.SystemInfo>("/info", cancellation)).Swarm;
+            var swarm = (await api.InfoAsync(cancellation)).Swarm;
             if (swarm.LocalNodeState == "locked")
-                await api.PostAsync("/swarm/unlock", new System.Text.Json.Nodes.JsonObject { ["UnlockKey"] = unlockKey }, cancellation);
+                await api.Swarm.UnlockAsync(unlockKey, cancellation);
             return SwarmPart.From(swarm) is { IsActive: true, IsManager: true, NodeId: [_, ..] id }
-                && await api.FindAsync<Types.Node>($"/nodes/{id}", cancellation) is { Status.State: "ready" };
+                && await api.Nodes.FindAsync(id, cancellation) is { Status.State: NodeState.Ready };
         }, cancellation);
 
     public Task FinishAsync(CancellationToken cancellation) => ssh.RunAsync(First.Target, RecoveryScripts.Finish, cancellation: cancellation);

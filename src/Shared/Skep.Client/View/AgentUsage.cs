@@ -58,7 +58,8 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
         var nodes = of.Node.Length > 0 ? [of.Node] : tasks.Where(task => task.NodeId.Length > 0).OrderBy(task => task.State != "running").Select(task => task.NodeId).Distinct().Take(MostNodes).ToList();
         if (nodes.Count == 0)
             return new UsagePast("", 0, []);
-        var agents = await api.ListAsync<Types.Task>("/tasks", cancellation, [("service", UsageNotes.Service), ("desired-state", "running"), .. nodes.Select(node => ("node", node))]);
+        var agents = await api.Tasks.ListAsync(cancellation,
+            [Filter.Service(UsageNotes.Service), Filter.DesiredRunning, .. nodes.Select(node => Filter.Node(node))]);
         var minutes = await Task.WhenAll(agents.Select(agent => ReadAsync($"tasks/{agent.ID}", (Math.Clamp(of.Minutes, 1, UsageQuery.MostMinutes) * LinesPerMinute) + 1, cancellation)));
         var service = tasks.Count > 0 ? tasks[0].Service : "";
         return UsagePast.Of(minutes.SelectMany(node => node), minute => of.Node.Length > 0 ? [minute.Node] : minute.Tasks.Where(task => of.Task.Length > 0 ? task.Task == of.Task : task.Service == service).Select(task => task.Usage));
@@ -72,11 +73,11 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
         var began = time.GetTimestamp();
         try
         {
-            if ((await api.ListAsync<Types.Service>("/services", CancellationToken.None, ("name", UsageNotes.Service))).Count == 0)
+            if ((await api.Services.ListAsync(CancellationToken.None, Filter.Name(UsageNotes.Service))).Count == 0)
                 return new ClusterUsage((await api.NamespaceAsync(CancellationToken.None)).Length > 0
                     ? "Resource usage is not available in a namespace"
                         : "Resource usage needs the monitoring agents: `skep monitor up`", []);
-            var present = (await api.ReadAsync<Types.SystemInfo>("/info", CancellationToken.None)).SystemTime?.ToDateTimeOffset() ?? time.GetUtcNow();
+            var present = (await api.InfoAsync(CancellationToken.None)).SystemTime?.ToDateTimeOffset() ?? time.GetUtcNow();
             var minutes = (await ReadAsync($"services/{UsageNotes.Service}", LinesPerMinute + 1, CancellationToken.None)).Where(minute => present - minute.At < Old).ToList();
             return new ClusterUsage(minutes.Count > 0 ? ""
                 : "The monitoring agents have not reported yet. If they run an older version: `skep monitor up`", minutes);

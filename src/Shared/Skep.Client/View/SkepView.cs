@@ -33,9 +33,9 @@ public sealed class SkepView(DockerApi api, bool isFresh = false) : IClusterView
         {
             return await api.ReadAsync($"{Root}/applications/{Uri.EscapeDataString(name)}{Fresh}", ViewJson.Default.ApplicationDetails, cancellation);
         }
-        catch (CommandException e) when (e.HttpStatus == 404)
+        catch (DockerException e) when (e.IsNotFound)
         {
-            if (e.Message.Contains("no such application", StringComparison.Ordinal))
+            if (e.Error != DockerError.UnknownRoute)
                 return null;
             // A manager of 0.2.0 does not have the route.
             using var lists = new StockView(api, TimeProvider.System);

@@ -15,7 +15,7 @@ public static class StockAddresses
         DockerApi api, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        var networks = await api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("driver", "overlay"));
+        var networks = await api.Networks.ListAsync(cancellation, Filter.Driver("overlay"));
         return async () => Of(services, networks, await ConfigsAsync(api, cancellation), DateTimeOffset.UtcNow);
     }
 
@@ -27,7 +27,7 @@ public static class StockAddresses
     public static async Task<IReadOnlyList<Types.Config>> ConfigsAsync(DockerApi api, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        var configs = await api.ListAsync<Types.Config>("/configs", cancellation, ("name", $"{EdgeNames.Stack}_"));
+        var configs = await api.Configs.ListAsync(cancellation, Filter.Name($"{EdgeNames.Stack}_"));
         return [.. configs.Where(config => !config.Spec.Name.Contains('@', StringComparison.Ordinal))];
     }
 

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.View;
 
 namespace Skep.Client.View;
@@ -30,7 +31,8 @@ internal static class StockNeeds
     /// <summary>How many places of a service have done all that they had to do. Its restart policy may leave it at that.</summary>
     public static long CompletedOf(Types.Service service, IEnumerable<Types.Task> tasks) =>
         service.Spec.TaskTemplate.RestartPolicy?.Condition is "none" or "on-failure"
-            ? tasks.GroupBy(task => (task.Slot, task.Slot == 0 ? task.NodeID : "")).Count(place => place.MaxBy(task => task.CreatedAt) is { Status: { State: "complete", Err: "" } })
+            ? tasks.GroupBy(task => (task.Slot, task.Slot == 0 ? task.NodeID : ""))
+                .Count(place => place.MaxBy(task => task.CreatedAt) is { Status: { State: TaskState.Complete, Err: "" } })
             : 0;
 
     private static StoredFile FileOf(string kind, string id, string name, Types.FileTarget? file) =>

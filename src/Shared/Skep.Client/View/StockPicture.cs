@@ -29,7 +29,10 @@ internal sealed class StockPicture : ClusterPicture
         Services = [.. lists.Services.Select(Row).OrderBy(service => service.Name, StringComparer.Ordinal)];
         Networks = [.. Rows(lists).OrderBy(network => network.Name, StringComparer.Ordinal)];
         Managers = [.. MakeManagers().OrderBy(manager => manager.Name, StringComparer.Ordinal)];
-        OddTasks = Gather(lists.Tasks.Where(task => task.ServiceID.Length > 0 && IsOdd(task)).Select(task => (task.ServiceID, task.Status.State, ErrorOf(task), TimeOf(task.Status.State is "new" or "pending" ? task.CreatedAt : task.Status.Timestamp), (task.Slot, task.Slot == 0 ? task.NodeID : ""), task)), Row);
+        OddTasks = Gather(lists.Tasks.Where(task => task.ServiceID.Length > 0 && IsOdd(task))
+            .Select(task => (task.ServiceID, task.Status.State.Name(), ErrorOf(task),
+            TimeOf(task.Status.State is TaskState.New or TaskState.Pending ? task.CreatedAt : task.Status.Timestamp),
+            (task.Slot, task.Slot == 0 ? task.NodeID : ""), task)), Row);
         var newest = lists.Nodes.Select(node => node.Version).Concat(lists.Services.Select(service => service.Version)).Concat(lists.Tasks.Select(task => task.Version))
             .Concat(lists.Configs.Concat(lists.Records).Select(config => config.Version)).Max(version => (ulong?)version.Index) ?? 0;
         // What is removed takes its version with it.
@@ -58,7 +61,8 @@ internal sealed class StockPicture : ClusterPicture
 
     protected override TaskSet TasksOfService(string serviceId, bool faults) => SetOf(_byService[serviceId], faults);
 
-    protected override IEnumerable<string> RunningImages(string serviceId) => _byService[serviceId].Where(task => task.Status.State == "running").Select(task => task.Spec.ContainerSpec?.Image ?? "");
+    protected override IEnumerable<string> RunningImages(string serviceId) => _byService[serviceId]
+        .Where(task => task.Status.State == TaskState.Running).Select(task => task.Spec.ContainerSpec?.Image ?? "");
 
     protected override TaskSet TasksOnNode(string nodeId, bool faults) => SetOf(_byNode[nodeId], faults);
 
@@ -93,7 +97,11 @@ internal sealed class StockPicture : ClusterPicture
 
     /// <summary>Stock managers do not say that a task waits for an address. But nothing else keeps a task new, and engines refuse those that came through without one.</summary>
     private string ErrorOf(Types.Task task) =>
-        (task.Status is { State: "new", Err: "" } || task.Status.Err.Contains("missing network attachments", StringComparison.Ordinal)) && _lists.Services.FirstOrDefault(service => service.ID == task.ServiceID) is { } service && Networks.FirstOrDefault(network => network.Size > 0 && network.Used >= network.Size && IsOn(service, network.Id)) is { } full
+        (task.Status is { State: TaskState.New, Err: "" }
+            || task.Status.Err.Contains("missing network attachments", StringComparison.Ordinal))
+            && _lists.Services.FirstOrDefault(service => service.ID == task.ServiceID) is { } service
+            && Networks.FirstOrDefault(network => network.Size > 0 && network.Used >= network.Size && IsOn(service, network.Id))
+            is { } full
             ? $"network {full.Name}: no free address"
             : task.Status.Err;
 
@@ -105,11 +113,8 @@ internal sealed class StockPicture : ClusterPicture
             .Select(Row));
     }
 
-    private bool IsOdd(Types.Task task) => task.Status.State is { Length: > 0 } state && TaskStates.IsOdd(state, IsWanted(task), TimeOf(task.Status.Timestamp), Time);
-
-    private static bool IsWanted(Types.Task task) => task.DesiredState is "running" or "ready" or "complete";
-
-    private static bool HasEnded(Types.Task task) => task.Status.State is "complete" or "shutdown" or "failed" or "rejected" or "orphaned" or "remove";
+    private bool IsOdd(Types.Task task) =>
+        TaskStates.IsOdd(task.Status.State.Name(), task.IsWanted(), TimeOf(task.Status.Timestamp), Time);
 
     private IEnumerable<ManagerRow> MakeManagers()
     {
@@ -129,11 +134,11 @@ internal sealed class StockPicture : ClusterPicture
 
     private NodeRow Row(Types.Node node)
     {
-        var tasks = _byNode[node.ID].Where(task => IsWanted(task) && !HasEnded(task)).ToList();
+        var tasks = _byNode[node.ID].Where(task => task.IsWanted() && !task.HasEnded()).ToList();
         return new(
             node.ID,
             _nodeNames[node.ID],
-            node.Status.State is { Length: > 0 } state ? state : "unknown",
+            node.Status.State.Name(),
             node.Spec.Availability is { Length: > 0 } availability ? availability : "active",
             RoleOf(node),
             node.Status.Addr,
@@ -153,11 +158,11 @@ internal sealed class StockPicture : ClusterPicture
     private ServiceRow Row(Types.Service service)
     {
         var spec = service.Spec;
-        var tasks = _byService[service.ID].Where(IsWanted).ToList();
-        var running = tasks.Where(task => task.Status.State == "running").ToList();
+        var tasks = _byService[service.ID].Where(task => task.IsWanted()).ToList();
+        var running = tasks.Where(task => task.Status.State == TaskState.Running).ToList();
         var image = spec.TaskTemplate.ContainerSpec?.Image ?? "";
         var wanted = spec.Mode.Replicated is { } replicated ? (long)(replicated.Replicas ?? 1)
-            : spec.Mode.Global is null ? tasks.Count(task => !HasEnded(task)) : tasks.DistinctBy(task => task.NodeID).Count();
+            : spec.Mode.Global is null ? tasks.Count(task => !task.HasEnded()) : tasks.DistinctBy(task => task.NodeID).Count();
         wanted -= (long)RegistryReplicas.Spare(service, _lists.Nodes);
         return new(
             service.ID,
@@ -191,11 +196,11 @@ internal sealed class StockPicture : ClusterPicture
             task.NodeID,
             _nodeNames.GetValueOrDefault(task.NodeID, ""),
             task.Spec.ContainerSpec?.Image ?? "",
-            task.Status.State,
-            task.DesiredState,
+            task.Status.State.Name(),
+            task.DesiredState.Name(),
             TimeOf(task.Status.Timestamp ?? task.CreatedAt),
             task.Status.Err,
-            container is not null && HasEnded(task) ? task.Status.ContainerStatus!.ExitCode : null,
+            container is not null && task.HasEnded() ? task.Status.ContainerStatus!.ExitCode : null,
             container)
         {
             Created = TimeOf(task.CreatedAt),
@@ -206,7 +211,7 @@ internal sealed class StockPicture : ClusterPicture
     private static IEnumerable<NetworkRow> Rows(StockLists lists)
     {
         var used = lists.Services.SelectMany(service => service.Endpoint.VirtualIPs ?? []).CountBy(ip => ip.NetworkID).ToDictionary();
-        foreach (var use in lists.Tasks.Where(task => !HasEnded(task))
+        foreach (var use in lists.Tasks.Where(task => !task.HasEnded())
             .SelectMany(task => (task.NetworksAttachments ?? []).Select(attachment => (Network: attachment.Network.ID, Node: task.NodeID)))
             .GroupBy(use => use.Network))
         {

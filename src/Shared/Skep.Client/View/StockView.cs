@@ -87,7 +87,7 @@ public sealed class StockView : IClusterView, IDisposable
 
     private async Task<ClusterPicture> TakeAsync(CancellationToken cancellation)
     {
-        var info = await _api.ReadAsync<Types.SystemInfo>("/info", cancellation);
+        var info = await _api.InfoAsync(cancellation);
         // The age of evidence must not depend on this machine's clock.
         var (swarm, now) = (info.Swarm, info.SystemTime?.ToDateTimeOffset() ?? _time.GetUtcNow());
         if (!swarm.ControlAvailable)
@@ -95,18 +95,20 @@ public sealed class StockView : IClusterView, IDisposable
                 "this node is not a swarm manager: connect to a manager with -H, or create a swarm with docker swarm init");
         try
         {
-            var services = await _api.ListAsync<Types.Service>("/services?status=true", cancellation);
+            var services = await _api.Services.ListWithStatusAsync(cancellation);
             _last = new StockLists(
                 swarm,
-                await _api.ListAsync<Types.Node>("/nodes", cancellation),
+                await _api.Nodes.ListAsync(cancellation),
                 services,
-                await _api.ListAsync<Types.Task>("/tasks", cancellation),
-                await _api.ListAsync<Types.NetworkResource>("/networks", cancellation, ("scope", "swarm")))
+                await _api.Tasks.ListAsync(cancellation),
+                await _api.Networks.ListAsync(cancellation, Filter.SwarmScope))
             {
                 At = now,
                 Configs = StockAddresses.HasEdges(services) ? await StockAddresses.ConfigsAsync(_api, cancellation) : [],
-                Records = await _api.ListAsync<Types.Config>("/configs", cancellation, ("label", Docker.RecordLabels.Kind)),
-                Backups = services.Any(service => service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Count > 0) ? await _api.ListAsync<Types.Secret>("/secrets", cancellation, ("label", Docker.VolumeLabels.Backup)) : [],
+                Records = await _api.Configs.ListAsync(cancellation, Filter.Label(Docker.RecordLabels.Kind)),
+                Backups = services.Any(service => service.Spec.TaskTemplate.ContainerSpec?.Mounts?.Count > 0)
+                    ? await _api.Secrets.ListAsync(cancellation, Filter.Label(Docker.VolumeLabels.Backup))
+                    : [],
             };
             return new StockPicture(_last, silence: "", now);
         }

@@ -30,6 +30,8 @@ public static class GoJson
                 new NullIsDefault<ulong>((ref r) => r.GetUInt64(), static (w, v) => w.WriteNumberValue(v)),
                 new NullIsDefault<float>((ref r) => r.GetSingle(), static (w, v) => w.WriteNumberValue(v)),
                 new NullStringIsEmpty(),
+                new StateConverter<TaskState>(StateNames.Name),
+                new StateConverter<NodeState>(StateNames.Name),
                 new Rfc3339TimestampConverter(),
             },
         };
@@ -71,6 +73,7 @@ public static class GoJson
         long number => number == 0,
         ulong number => number == 0,
         float number => number == 0,
+        TaskState state => state == TaskState.None,
         ICollection items => items.Count == 0,
         _ => false,
     };

@@ -8,6 +8,9 @@ public sealed class Node : StoredObject
 
     [OmitEmpty]
     public ManagerStatus? ManagerStatus { get; set; }
+
+    /// <summary>Whether the scheduler may place new tasks on it.</summary>
+    public bool TakesTasks() => Status.State == NodeState.Ready && Spec.Availability == "active";
 }
 
 [OmitEmpty]
@@ -64,7 +67,7 @@ public sealed class Topology
 [OmitEmpty]
 public sealed class NodeStatus
 {
-    public string State { get; set; } = "";
+    public NodeState State { get; set; }
     public string Message { get; set; } = "";
     public string Addr { get; set; } = "";
 }

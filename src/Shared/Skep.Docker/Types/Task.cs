@@ -22,7 +22,7 @@ public sealed class Task : StoredObject
     public TaskStatus Status { get; set; } = new();
 
     [OmitEmpty]
-    public string DesiredState { get; set; } = "";
+    public TaskState DesiredState { get; set; }
 
     [OmitEmpty]
     public List<NetworkAttachment>? NetworksAttachments { get; set; }
@@ -34,6 +34,20 @@ public sealed class Task : StoredObject
     public ObjectVersion? JobIteration { get; set; }
 
     public List<VolumeAttachment>? Volumes { get; set; }
+
+    public bool HasEnded() => Status.State >= TaskState.Complete;
+
+    public bool HasFailed() => Status.State is TaskState.Failed or TaskState.Rejected;
+
+    /// <summary>Whether its container runs, or has run.</summary>
+    public bool HasStarted() =>
+        Status.State is TaskState.Starting or TaskState.Running or TaskState.Complete or TaskState.Failed
+        || Status.ContainerStatus?.ContainerID is { Length: > 0 };
+
+    /// <summary>Whether the managers want it to run now.</summary>
+    public bool IsWanted() => DesiredState is TaskState.Ready or TaskState.Running or TaskState.Complete;
+
+    public bool IsRunning() => IsWanted() && Status.State == TaskState.Running;
 }
 
 public sealed class TaskSpec
@@ -132,7 +146,7 @@ public sealed class TaskStatus
     public Timestamp? Timestamp { get; set; }
 
     [OmitEmpty]
-    public string State { get; set; } = "";
+    public TaskState State { get; set; }
 
     [OmitEmpty]
     public string Message { get; set; } = "";

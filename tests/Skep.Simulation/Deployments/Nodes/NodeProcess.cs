@@ -5,7 +5,6 @@ using Skep.Planning.Nodes;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Users;
 using Skep.Stacks.Nodes;
-using Types = Skep.Docker.Types;
 
 namespace Skep.Simulation.Deployments.Nodes;
 
@@ -124,7 +123,7 @@ internal sealed class NodeProcess(SimulatedCluster cluster, InMemoryApi api, Pro
 
     private async Task<Observation> ObserveAsync(DockerApi docker, List<SimulatedHost> hosts)
     {
-        var nodes = (await docker.ListAsync<Types.Node>("/nodes", default)).Select(NodeFacts.From)
+        var nodes = (await docker.Nodes.ListAsync(default)).Select(NodeFacts.From)
             .Select(node => node.Id == cluster.Hosts[0].NodeId ? node with { Role = HostRole.Manager } : node).ToList();
         var facts = hosts.ToDictionary(host => SshTarget.Parse(host.Name), host => new HostFacts
         {

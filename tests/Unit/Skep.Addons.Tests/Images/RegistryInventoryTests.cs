@@ -1,4 +1,5 @@
 using Skep.Client;
+using Skep.Docker;
 using Skep.Images;
 using Skep.View;
 using Xunit;
@@ -19,7 +20,7 @@ public sealed class RegistryInventoryTests
             [Node("a"), Node("b"), Node("c"), Node("d", "drain"), Node("e")],
             [
                 Replica("a", address: "10.0.1.2"), Replica("b", address: "10.0.1.3"), Replica("c", address: "10.0.1.4"),
-                Replica("d", "shutdown", "10.0.1.3"), Replica("e", "rejected"), Replica("removed", "shutdown"),
+                Replica("d", TaskState.Shutdown, "10.0.1.3"), Replica("e", TaskState.Rejected), Replica("removed", TaskState.Shutdown),
             ],
             [new(["127.0.0.1", "10.0.1.2"], [Web, Db]), new(["10.0.1.3"], [Web, Db with { Digest = null }])]);
         Assert.Equal(
@@ -60,15 +61,16 @@ public sealed class RegistryInventoryTests
         ["b"],
         StoreTasks.NodesToRecover(
             [Node("m"), Node("a", "drain"), Node("b"), Node("c"), Node("d")],
-            [Replica("m", "shutdown"), Replica("a", "shutdown"), Replica("b", "shutdown"), Replica("c", "starting"), Replica("d", "rejected")],
+            [Replica("m", TaskState.Shutdown), Replica("a", TaskState.Shutdown), Replica("b", TaskState.Shutdown),
+                Replica("c", TaskState.Starting), Replica("d", TaskState.Rejected)],
             manager: "m"));
 
     [Theory]
-    [InlineData("drain", "ready", "docker node update --availability active a")]
-    [InlineData("active", "down", "a, which is down")]
-    public void A_repair_does_not_start_empty_while_the_only_copy_is_away(string availability, string state, string message)
+    [InlineData("drain", NodeState.Ready, "docker node update --availability active a")]
+    [InlineData("active", NodeState.Down, "a, which is down")]
+    public void A_repair_does_not_start_empty_while_the_only_copy_is_away(string availability, NodeState state, string message)
     {
-        Docker.Types.Task[] tasks = [Replica("a", "shutdown"), Replica("m", "starting")];
+        Docker.Types.Task[] tasks = [Replica("a", TaskState.Shutdown), Replica("m", TaskState.Starting)];
         var refusal = Assert.Throws<CommandException>(() => StoreTasks.NodesToRecover([Node("m"), Node("a", availability, state)], tasks, "m"));
         Assert.Contains(message, refusal.Message);
         Assert.Empty(StoreTasks.NodesToRecover([Node("m")], tasks, "m"));

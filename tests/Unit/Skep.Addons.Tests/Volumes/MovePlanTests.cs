@@ -64,14 +64,14 @@ public sealed class MovePlanTests
     {
         Add("db", "n1", [], Volume("data"));
         Add("two", "n1", [], Volume("twice"));
-        _tasks.Add(new() { ServiceID = "two", NodeID = "n2", DesiredState = "running" });
+        _tasks.Add(new() { ServiceID = "two", NodeID = "n2", DesiredState = TaskState.Running });
         Add("media", "n1", [], Volume("folder"), new Mount { Type = "bind", Source = "/srv/media", Target = "/media" });
         var far = Volume("nfs");
         far.VolumeOptions = new() { DriverConfig = new() { Name = "local", Options = new() { ["type"] = "nfs" } } };
         Add("far", "n1", [], far);
         Add("all", "n1", [], Volume("global"));
         _services[^1].Spec.Mode = new() { Global = new() };
-        _nodes[2].Status.State = volume == "data" ? "down" : "ready";
+        _nodes[2].Status.State = volume == "data" ? NodeState.Down : NodeState.Ready;
         Assert.Contains(why, Assert.Throws<CommandException>(() => Plan(volume, to)).Message, StringComparison.Ordinal);
     }
 
@@ -79,7 +79,7 @@ public sealed class MovePlanTests
     public void A_lost_node_is_not_needed_for_what_was_saved()
     {
         Add("db", "n1", ["node.id==n1"], Volume("data"));
-        _nodes[0].Status.State = "down";
+        _nodes[0].Status.State = NodeState.Down;
         Assert.Contains("skep node recover w1", Assert.Throws<CommandException>(() => Plan("data", "w2")).Message, StringComparison.Ordinal);
         Assert.True(MovePlan.Of("data", "w2", _services, _tasks, _nodes, isSaved: true).IsSourceLost);
         Assert.Throws<CommandException>(() => MovePlan.Of("data", null, _services, _tasks, _nodes, isSaved: true));
@@ -93,7 +93,7 @@ public sealed class MovePlanTests
     public void The_data_of_a_lost_node_is_found_without_its_tasks(string constraint, bool isRemoved, string name)
     {
         Add("db", "", [constraint], Volume("data"));
-        _nodes[0].Status.State = "down";
+        _nodes[0].Status.State = NodeState.Down;
         var plan = Assert.Single(NodePlan.Of(name, null, _services, _tasks, _nodes[(isRemoved ? 1 : 0)..], isSaved: true).Plans);
         Assert.True(plan.IsSourceLost);
         Assert.Equal(["node.id==n2"], plan.Services[0].After);
@@ -106,7 +106,7 @@ public sealed class MovePlanTests
         Add("skep-volumes_storage-n2", "", []);
         Add("skep-images_store", "n1", [], Volume("skep-images"));
         _services[^1].Spec.Labels = new() { [DockerLabels.Stack] = "skep-images" };
-        _tasks.Add(new() { ServiceID = "skep-images_store", NodeID = "n3", DesiredState = "running" });
+        _tasks.Add(new() { ServiceID = "skep-images_store", NodeID = "n3", DesiredState = TaskState.Running });
         var all = NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: false);
         Assert.Empty(all.Faults);
         Assert.Equal("n3", Assert.Single(all.Plans).To.ID);
@@ -213,7 +213,7 @@ public sealed class MovePlanTests
     {
         Add("db", "", ["node.id==n1"], Volume("data"));
         Add("web", "n4", ["node.hostname==w1"], Volume("data"));
-        _nodes[0].Status.State = "down";
+        _nodes[0].Status.State = NodeState.Down;
         _nodes.Add(Node("n4", "w1"));
         Assert.EndsWith("skep node recover w1", Assert.Throws<CommandException>(() => Plan("data", "w2")).Message, StringComparison.Ordinal);
         var all = NodePlan.Of("w1", null, _services, _tasks, _nodes, isSaved: true);
@@ -263,10 +263,16 @@ public sealed class MovePlanTests
     private void Add(string name, string node, List<string> constraints, params List<Mount> mounts)
     {
         _services.Add(new() { ID = name, Spec = new() { Name = name, Mode = new() { Replicated = new() { Replicas = 1 } }, TaskTemplate = new() { ContainerSpec = new() { Mounts = mounts }, Placement = new() { Constraints = constraints } } } });
-        _tasks.Add(new() { ServiceID = name, NodeID = node, DesiredState = "running" });
+        _tasks.Add(new() { ServiceID = name, NodeID = node, DesiredState = TaskState.Running });
     }
 
     private static Mount Volume(string name) => new() { Type = "volume", Source = name, Target = "/data" };
 
-    private static Node Node(string id, string name) => new() { ID = id, Description = new() { Hostname = name }, Status = new() { State = "ready" }, Spec = new() { Availability = "active" } };
+    private static Node Node(string id, string name) => new()
+    {
+        ID = id,
+        Description = new() { Hostname = name },
+        Spec = new() { Availability = "active" },
+        Status = new() { State = NodeState.Ready },
+    };
 }

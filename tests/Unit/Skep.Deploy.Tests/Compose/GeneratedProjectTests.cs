@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Skep.Compose;
 using Skep.Compose.Model;
+using Skep.Docker;
 using Skep.Docker.Types;
 using Skep.Planning;
 using Xunit;
@@ -89,7 +90,13 @@ public sealed class GeneratedProjectTests
     private static IEnumerable<string?> VersionsOf(Deployment deployment) => deployment.Services.Select(service => Labels.VersionOf(service.Spec));
 
     private static Node Worker(string name) =>
-        new() { ID = name, Description = new() { Hostname = name }, Spec = new() { Availability = "active" }, Status = new() { State = "ready" } };
+        new()
+        {
+            ID = name,
+            Description = new() { Hostname = name },
+            Spec = new() { Availability = "active" },
+            Status = new() { State = NodeState.Ready },
+        };
 
     private static Project Generate(Random random)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Skep.Compose;
 using Skep.Compose.Model;
+using Skep.Docker;
 using Skep.Docker.Json;
 using Skep.Docker.Types;
 using Skep.Planning;
@@ -62,8 +63,21 @@ public sealed class TakenStackTests : IProjectFiles
     {
         var same = Translation.Of(Project.Parse(Wanted), this);
         var present = new Docker.Types.Service { ID = "web", Spec = JsonSerializer.Deserialize(Made, GoJson.TypeOf<ServiceSpec>())! };
-        var task = new Docker.Types.Task { ServiceID = "web", NodeID = "w2", Spec = present.Spec.TaskTemplate, DesiredState = "running", Status = new() { State = "running" } };
-        static Node Worker(string name) => new() { ID = name, Description = new() { Hostname = name }, Spec = new() { Availability = "active" }, Status = new() { State = "ready" } };
+        var task = new Docker.Types.Task
+        {
+            ServiceID = "web",
+            NodeID = "w2",
+            Spec = present.Spec.TaskTemplate,
+            DesiredState = TaskState.Running,
+            Status = new() { State = TaskState.Running },
+        };
+        static Node Worker(string name) => new()
+        {
+            ID = name,
+            Description = new() { Hostname = name },
+            Spec = new() { Availability = "active" },
+            Status = new() { State = NodeState.Ready },
+        };
         var state = new ProjectState { Running = new Dictionary<string, ServiceSpec> { [present.Spec.Name] = present.Spec } };
         return Assert.Single(Planner.Plan(Translation.Of(Project.Parse(project), this, state), new()
         {

@@ -133,7 +133,7 @@ public sealed class DeployPlanTests : PlanFixture
         Deploy(s_job, server, web);
         Assert.Empty(Plan(WithVariable(s_job, "2"), server, web).RunningMigrations);
 
-        Tasks.ForEach(task => task.Status.State = "running");
+        Tasks.ForEach(task => task.Status.State = TaskState.Running);
         Assert.Equal("migrate", Assert.Single(Plan(WithVariable(s_job, "2"), WithVariable(server, "2"), web).RunningMigrations).ID);
         Assert.Equal("migrate", Assert.Single(Plan(Wanted("web")).RunningMigrations).ID);
         Assert.Empty(Plan(s_job, server, WithVariable(web, "2")).RunningMigrations);
@@ -162,12 +162,12 @@ public sealed class DeployPlanTests : PlanFixture
     public void A_failed_job_runs_again_and_a_running_one_stops_before_its_successor_starts()
     {
         Deploy(s_job);
-        Tasks[0].Status.State = "failed";
+        Tasks[0].Status.State = TaskState.Failed;
         Assert.Equal(ServiceAction.Retry, Plan(s_job).Services[0].Action);
         Tasks.Add(ServiceSpecs.Copy(Tasks[0]));
-        Tasks[1].Status = new() { State = "complete", Message = Docker.JobPlaceholder.Message };
+        Tasks[1].Status = new() { State = TaskState.Complete, Message = Docker.JobPlaceholder.Message };
         Assert.Equal(ServiceAction.Retry, Plan(s_job).Services[0].Action);
-        Tasks[0].Status.State = "running";
+        Tasks[0].Status.State = TaskState.Running;
         Assert.Equal(ServiceAction.Replace, Plan(WithVariable(s_job, "2")).Services[0].Action);
     }
 

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
@@ -32,7 +33,7 @@ public sealed class MountPlanTests : PlanFixture
         Assert.Equal("n2", Plan(Bound("postgres", "/srv/pg")).Services[0].Node?.Id);
         Assert.Equal("n2", PlanRollback(1).Services[0].Node?.Id);
 
-        Nodes[1].Status.State = "down";
+        Nodes[1].Status.State = NodeState.Down;
         Assert.EndsWith("--abandon-volume /srv/pg", Refusal(Plan(Bound("db", "/srv/pg"))), StringComparison.Ordinal);
         Abandoned.Add("/srv/pg");
         Assert.Equal("n1", Plan(Bound("db", "/srv/pg")).Services[0].Node?.Id);

@@ -39,7 +39,7 @@ public sealed class NodeCostTests
         Add("pinned", Volume("pinned"), "w1").Spec.TaskTemplate.Placement = new() { Constraints = ["node.id==w1"] };
         Add("agent", new() { Type = "bind", Source = "/srv/agent" }, "w1").Spec.Mode = new() { Global = new() };
         var moved = Add("moved", Volume("moved-on"), "w2");
-        _tasks.Add(TaskOf(moved, "w1", slot: 1, "shutdown", day: 1));
+        _tasks.Add(TaskOf(moved, "w1", slot: 1, TaskState.Shutdown, day: 1));
         _services.Remove(Add("removed", new() { Type = "bind", Source = "/srv" }, "w1"));
         Disk("unused", "moved-on", "skep-images");
         Assert.Equal(atRisk, AtRisk(action));
@@ -63,7 +63,7 @@ public sealed class NodeCostTests
         Assert.Equal("data", AtRisk(NodeAction.Remove));
 
         _records["data"] = new("data", "id", "w2", "w2");
-        _tasks.Add(TaskOf(Add("db", Volume("data")), "w1", slot: 1, "shutdown"));
+        _tasks.Add(TaskOf(Add("db", Volume("data")), "w1", slot: 1, TaskState.Shutdown));
         Assert.Equal("", AtRisk(NodeAction.Destroy));
         Disk();
         Assert.Equal("", AtRisk(NodeAction.Destroy));
@@ -191,11 +191,11 @@ public sealed class NodeCostTests
     {
         var service = new Service { ID = name, Spec = new() { Name = name, TaskTemplate = new() { ContainerSpec = new() { Mounts = [mount] } } } };
         _services.Add(service);
-        _tasks.AddRange(nodes.Select((node, index) => TaskOf(service, node, index + 1, "running")));
+        _tasks.AddRange(nodes.Select((node, index) => TaskOf(service, node, index + 1, TaskState.Running)));
         return service;
     }
 
-    private static SwarmTask TaskOf(Service service, string node, int slot, string state, int day = 2)
+    private static SwarmTask TaskOf(Service service, string node, int slot, TaskState state, int day = 2)
     {
         var task = DockerObject.List<SwarmTask>($$"""[{"CreatedAt":"2026-12-0{{day}}T00:00:00Z"}]""").Single();
         (task.ServiceID, task.NodeID, task.Slot, task.Spec) = (service.ID, node, slot, service.Spec.TaskTemplate);
@@ -206,5 +206,11 @@ public sealed class NodeCostTests
     private static Mount Volume(string name) => new() { Type = "volume", Source = name, Target = "/data" };
 
     private static Node NodeOf(string name) =>
-        new() { ID = name, Spec = new() { Availability = "active" }, Description = new() { Hostname = name }, Status = new() { State = "ready" } };
+        new()
+        {
+            ID = name,
+            Description = new() { Hostname = name },
+            Spec = new() { Availability = "active" },
+            Status = new() { State = NodeState.Ready },
+        };
 }

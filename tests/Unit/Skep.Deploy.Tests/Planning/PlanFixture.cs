@@ -79,7 +79,7 @@ public abstract class PlanFixture
         ID = id,
         Description = new() { Hostname = hostname },
         Spec = new() { Role = "worker", Availability = "active", Labels = labels.ToDictionary() },
-        Status = new() { State = "ready" },
+        Status = new() { State = NodeState.Ready },
     };
 
     protected static string Refusal(DeployPlan plan) => Xunit.Assert.Single(plan.Refusals).Text;
@@ -96,7 +96,7 @@ public abstract class PlanFixture
     {
         Remove(spec.Name);
         var service = new Service { ID = spec.Name, Spec = ServiceSpecs.Copy(spec) };
-        var state = spec.IsJob() ? "complete" : "running";
+        var state = spec.IsJob() ? TaskState.Complete : TaskState.Running;
         Services.Add(service);
         Tasks.Add(new() { ID = $"{spec.Name}.1", ServiceID = spec.Name, Slot = 1, NodeID = node, Spec = ServiceSpecs.Copy(spec.TaskTemplate), DesiredState = state, Status = new() { State = state } });
         return service;

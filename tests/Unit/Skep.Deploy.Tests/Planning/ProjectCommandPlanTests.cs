@@ -14,7 +14,14 @@ public sealed class ProjectCommandPlanTests : PlanFixture
     public void Ps_hides_companions_and_replaced_tasks_and_shows_a_completed_service()
     {
         Run(Wanted("web").Spec);
-        Tasks.Add(new() { ID = "old", ServiceID = "web", Slot = 1, DesiredState = "shutdown", Status = new() { State = "shutdown" } });
+        Tasks.Add(new()
+        {
+            ID = "old",
+            ServiceID = "web",
+            Slot = 1,
+            DesiredState = TaskState.Shutdown,
+            Status = new() { State = TaskState.Shutdown },
+        });
         Run(Labelled(Wanted("files"), VolumeLabels.FilesFor, "web").Spec);
         Run(Scaled(Labelled(Wanted("seed"), Labels.Completed, "true"), 0).Spec);
         Run(Scaled(Wanted("idle"), 0).Spec);
@@ -55,7 +62,7 @@ public sealed class ProjectCommandPlanTests : PlanFixture
     public void A_one_off_container_runs_where_the_data_is()
     {
         var service = Run(Wanted("db", "data").Spec, "n1");
-        (Tasks[0].DesiredState, Tasks[0].Status.State) = ("shutdown", "complete");
+        (Tasks[0].DesiredState, Tasks[0].Status.State) = (TaskState.Shutdown, TaskState.Complete);
         Assert.Equal("n1", OneOff.NodeFor(service.Spec, Tasks, Records, preferred: "n3"));
 
         Records["data"] = new("data", "id", "n2", "w2");
@@ -82,7 +89,7 @@ public sealed class ProjectCommandPlanTests : PlanFixture
         Assert.Equal(["db", "web"], RestartPlan.Of("shop", [], Cluster).Services.Select(step => step.Name));
         Assert.Contains("scaled to 0", Refusal(RestartPlan.Of("shop", ["idle"], Cluster)), StringComparison.Ordinal);
 
-        Nodes[0].Status.State = "down";
+        Nodes[0].Status.State = NodeState.Down;
         Assert.Contains("its node w1 is down", Refusal(RestartPlan.Of("shop", [], Cluster)), StringComparison.Ordinal);
     }
 

@@ -59,7 +59,7 @@ public sealed class ReleaseTests : PlanFixture
             "Rolled back to release 1. The job migrate is not rolled back, and what it has changed stays",
             UndoResult.Of("shop", before, Cluster).Text);
 
-        Tasks[^1].Status.State = "running";
+        Tasks[^1].Status.State = TaskState.Running;
         Run(WithVariable(Wanted("web"), "2").Spec);
         var result = UndoResult.Of("shop", before, Cluster);
         Assert.Contains("differ from release 1: web. The job migrate is still running", result.Text, StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public sealed class ReleaseTests : PlanFixture
         Deploy(Wanted("db", "data"));
         var (before, rename) = (Cluster, Plan(Wanted("pg", "data")));
         Services.Clear();
-        Nodes[0].Status.State = "down";
+        Nodes[0].Status.State = NodeState.Down;
         Assert.EndsWith("db (missing)", UndoResult.Of("shop", before, Cluster).Text, StringComparison.Ordinal);
 
         var step = Assert.Single(Planner.PlanUndo(rename, before, new HashSet<string> { "db" }, Cluster).Services);

@@ -162,7 +162,7 @@ public sealed class VolumePlanTests : PlanFixture
     public void A_node_that_is_down_blocks_only_its_own_services()
     {
         DeployOnW2();
-        Nodes[1].Status.State = "down";
+        Nodes[1].Status.State = NodeState.Down;
         var plan = Plan(s_db, Wanted("web"));
         Assert.Equal("its data is on w2, which is down, so db does not run",
             Assert.Single(plan.Findings, finding => !finding.IsRefusal).Text);
@@ -206,7 +206,7 @@ public sealed class VolumePlanTests : PlanFixture
     public void A_volume_whose_first_task_is_about_to_start_is_not_new()
     {
         DeployOnW2();
-        Tasks[0].Status.State = "assigned";
+        Tasks[0].Status.State = TaskState.Assigned;
         Answer("data", found: [], "n1", "n2");
         Assert.Equal(VolumeState.Existing, Assert.Single(Plan(Wanted("renamed", "data")).Volumes).State);
     }

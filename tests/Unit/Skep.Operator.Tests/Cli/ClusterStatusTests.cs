@@ -21,7 +21,11 @@ public sealed class ClusterStatusTests
         var nodes = states.Split(' ').Select(state => new Node
         {
             Description = new() { Hostname = "h" },
-            Status = new() { State = state, Message = Skep.Docker.SilentNodes.MessagePrefix },
+            Status = new()
+            {
+                State = Enum.Parse<Docker.NodeState>(state, ignoreCase: true),
+                Message = Docker.SilentNodes.MessagePrefix,
+            },
         });
         Assert.Equal(silent, new ClusterStatus(nodes, [], [], Addresses.None) { HasStockManagers = isStock }.Silent.Count);
     }

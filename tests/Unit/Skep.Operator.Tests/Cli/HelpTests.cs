@@ -126,10 +126,6 @@ public sealed partial class HelpTests
         "web: name conflicts",
         Skep.Client.CommandException.WithoutRpcPrefix("web: rpc error: code = AlreadyExists desc = name conflicts"));
 
-    [Fact]
-    public void A_stock_managers_name_conflict_counts_as_a_taken_name() =>
-        Assert.True(new Skep.Client.CommandException("name conflicts with an existing object").IsNameTaken);
-
     [GeneratedRegex(@"\b(leads? to|processors?|errands?|figures|patience|image store|the authority|troubles)\b", RegexOptions.IgnoreCase)]
     private static partial Regex Jargon();
 

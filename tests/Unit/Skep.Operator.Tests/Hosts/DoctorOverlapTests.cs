@@ -1,4 +1,5 @@
 using Skep.Client;
+using Skep.Docker;
 using Skep.Hosts;
 using Skep.Hosts.Doctor;
 using Xunit;
@@ -62,9 +63,9 @@ public sealed class DoctorOverlapTests
     public void A_service_with_data_is_tied_to_its_node_before_it_restarts()
     {
         _web.Spec.TaskTemplate.ContainerSpec!.Mounts = [new() { Type = "volume", Source = "rows" }];
-        _tasks.Add(new() { ServiceID = "web", NodeID = "h1", Status = new() { State = "running" } });
+        _tasks.Add(new() { ServiceID = "web", NodeID = "h1", Status = new() { State = TaskState.Running } });
         Assert.Contains("update --force --constraint-add node.id==h1 --publish-rm", Assert.Single(Find("10.0.0.1")).Remedy);
-        _tasks.Add(new() { ServiceID = "web", NodeID = "h2", Status = new() { State = "running" } });
+        _tasks.Add(new() { ServiceID = "web", NodeID = "h2", Status = new() { State = TaskState.Running } });
         Assert.StartsWith("first constrain web to the nodes that have the data.", Assert.Single(Find("10.0.0.1")).Remedy);
     }
 

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Hosts.Doctor;
 using Skep.View;
 using Xunit;
@@ -17,7 +18,7 @@ public sealed class DoctorRegistryTests
     {
         var copies = new RegistryCopies([new("a", "a", true, [Web])], [Web]);
         Assert.Empty(RegistryChecks.Find(Seen([Node("a")], 1, copies)));
-        var finding = Assert.Single(RegistryChecks.Find(Seen([Node("a"), Node("b", state: "down")], 2, copies)));
+        var finding = Assert.Single(RegistryChecks.Find(Seen([Node("a"), Node("b", state: NodeState.Down)], 2, copies)));
         Assert.Equal(("a", "it has the built-in registry's only copy of shop/web:1"), (finding.Where, finding.Problem));
         Assert.Empty(RegistryChecks.Find(Seen([Node("a"), Node("b")], 2, copies with { Copies = [.. copies.Copies, new("b", "b", true, [Web])] })));
         Assert.Empty(RegistryChecks.Find(Seen([Node("a"), Node("b")], 2, copies with { Error = "the replica on b does not answer" })));
@@ -49,11 +50,12 @@ public sealed class DoctorRegistryTests
     }
 
     [Theory]
-    [InlineData("ready", 0)]
-    [InlineData("down", 1)]
-    public void A_spare_replica_is_no_pending_task_but_that_of_a_lost_node_is(string second, int pending)
+    [InlineData(NodeState.Ready, 0)]
+    [InlineData(NodeState.Down, 1)]
+    public void A_spare_replica_is_no_pending_task_but_that_of_a_lost_node_is(NodeState second, int pending)
     {
-        Types.Task[] tasks = [Replica("a"), second == "ready" ? Replica("b") : Replica("", "pending"), Replica("", "pending")];
+        Types.Task[] tasks =
+            [Replica("a"), second == NodeState.Ready ? Replica("b") : Replica("", TaskState.Pending), Replica("", TaskState.Pending)];
         var facts = ClusterFacts.From([Node("a"), Node("b", state: second)], [Service(3)], tasks, [], null);
         Assert.Equal(pending, facts.Tasks.Count(task => task.State == "pending"));
     }

@@ -26,7 +26,7 @@ public sealed class MaintenanceTests
             Assert.Equal("drain", (await api.ReadAsync<Docker.Types.Node>($"/nodes/{Given.Node1}", End)).Spec.Availability);
         }, End);
         await colleague;
-        Assert.Empty(await api.ListAsync<Docker.Types.Config>("/configs", End));
+        Assert.Empty(await api.Configs.ListAsync(End));
     }
 
     [Theory]

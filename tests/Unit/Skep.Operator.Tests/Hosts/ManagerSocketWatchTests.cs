@@ -7,8 +7,8 @@ namespace Skep.UnitTests.Hosts;
 
 public sealed class ManagerSocketWatchTests
 {
-    private static readonly CommandException Worker = new("This node is not a swarm manager.") { HttpStatus = 503 };
-    private static readonly CommandException NoLeader = new("The swarm does not have a leader.") { HttpStatus = 503 };
+    private static readonly DockerException Worker = new(503, "This node is not a swarm manager.");
+    private static readonly DockerException NoLeader = new(503, "The swarm does not have a leader.");
 
     private readonly FakeTimeProvider _time = new();
     private readonly ManagerSocketWatch _watch;
@@ -39,9 +39,10 @@ public sealed class ManagerSocketWatchTests
         socket.Bind(new UnixDomainSocketEndPoint(path));
         using var api = DockerApi.Connect($"unix://{path}");
 
-        var failure = await Assert.ThrowsAsync<CommandException>(() => api.GetAsync("/services", TestContext.Current.CancellationToken));
+        var failure = await Assert.ThrowsAsync<DockerConnectionException>(() => api.Services.ListAsync(default));
 
-        Assert.True(failure.IsNoManager);
+        Fail(failure, times: 2);
+        Assert.Throws<CommandException>(() => Fail(failure, times: 1));
     }
 
     private void Fail(CommandException failure, int times)

@@ -1,4 +1,5 @@
 using Skep.Cli.Hosts;
+using Skep.Docker;
 using Skep.Hosts;
 using Xunit;
 
@@ -42,7 +43,12 @@ public sealed class NodeScalerTests
     {
         _machines.AddRange(["w2", "w3", "w4"]);
         _tasks[0] = TaskOn("w2");
-        _tasks.Add(new() { NodeID = "w3", Status = new() { State = "shutdown" }, Spec = new() { ContainerSpec = new() { Mounts = [new() { Type = "volume", Source = "data" }] } } });
+        _tasks.Add(new()
+        {
+            NodeID = "w3",
+            Status = new() { State = TaskState.Shutdown },
+            Spec = new() { ContainerSpec = new() { Mounts = [new() { Type = "volume", Source = "data" }] } },
+        });
         _services.Add(new() { ID = "tied", Spec = new() { TaskTemplate = new() { Placement = new() { Constraints = ["node.id == w4"] } } } });
         Assert.Null(At(0) ?? At(60));
     }
@@ -95,7 +101,9 @@ public sealed class NodeScalerTests
     {
         ID = $"{Guid.NewGuid()}",
         NodeID = node,
-        Status = node.Length > 0 ? new() { State = "running" } : new() { State = "pending", Err = "no suitable node (insufficient resources on 1 node)" },
+        Status = node.Length > 0
+            ? new() { State = TaskState.Running }
+            : new() { State = TaskState.Pending, Err = "no suitable node (insufficient resources on 1 node)" },
         Spec = new() { Resources = new() { Reservations = new() { NanoCPUs = cpus * 1_000_000_000L } }, Placement = new() { Constraints = [constraint] } },
     };
 
@@ -103,7 +111,7 @@ public sealed class NodeScalerTests
     {
         ID = name,
         Spec = new() { Availability = "active" },
-        Status = new() { State = _down.Contains(name) ? "down" : "ready" },
+        Status = new() { State = _down.Contains(name) ? NodeState.Down : NodeState.Ready },
         Description = new() { Hostname = name, Resources = new() { NanoCPUs = 2_000_000_000, MemoryBytes = 1 << 30 } },
     })], _services, _tasks)
     { Records = _records }, _machines, TimeSpan.FromMinutes(minute));

@@ -14,7 +14,7 @@ internal static class NodeConversion
         Description = node.Description is { } description ? ToApi(description) : new Types.NodeDescription(),
         Status = new Types.NodeStatus
         {
-            State = Words.NodeState.Of(node.Status?.State ?? default),
+            State = (node.Status?.State ?? default).ToApi(),
             Message = node.Status?.Message ?? "",
             Addr = node.Status?.Addr ?? "",
         },

@@ -26,7 +26,7 @@ internal sealed class TaskConversion(IReadOnlyDictionary<string, Wire.Network> n
         Slot = (long)task.ShownSlot,
         NodeID = task.NodeId,
         Status = ToApi(task.Status.ToWire()),
-        DesiredState = Words.TaskState.Of(task.DesiredState),
+        DesiredState = task.DesiredState.ToApi(),
         NetworksAttachments = task.Attachments.Count == 0
             ? null
             : [.. task.Attachments.Select(a => new Types.NetworkAttachment { Network = NetworkOf(a.NetworkId), Addresses = a.Addresses.ToApi() })],
@@ -37,7 +37,7 @@ internal sealed class TaskConversion(IReadOnlyDictionary<string, Wire.Network> n
     private static Types.TaskStatus ToApi(Wire.TaskStatus status) => new()
     {
         Timestamp = status.Timestamp,
-        State = Words.TaskState.Of(status.State),
+        State = status.State.ToApi(),
         Message = status.Message,
         Err = status.Err,
         ContainerStatus = status.Container is { } container

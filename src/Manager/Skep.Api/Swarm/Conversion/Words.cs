@@ -36,11 +36,8 @@ internal sealed class Words<T>
 /// <summary>The words of all enums in the API.</summary>
 internal static class Words
 {
-    public static readonly Words<Wire.TaskState> TaskState = new(
-        (Wire.TaskState.New, "new"), (Wire.TaskState.Pending, "pending"), (Wire.TaskState.Assigned, "assigned"), (Wire.TaskState.Accepted, "accepted"),
-        (Wire.TaskState.Preparing, "preparing"), (Wire.TaskState.Ready, "ready"), (Wire.TaskState.Starting, "starting"), (Wire.TaskState.Running, "running"),
-        (Wire.TaskState.Complete, "complete"), (Wire.TaskState.Shutdown, "shutdown"), (Wire.TaskState.Failed, "failed"), (Wire.TaskState.Rejected, "rejected"),
-        (Wire.TaskState.Remove, "remove"), (Wire.TaskState.Orphaned, "orphaned"));
+    public static readonly Words<Wire.TaskState> TaskState =
+        new([.. Enum.GetValues<Wire.TaskState>().Select(state => (state, state.ToApi().Name()))]);
 
     public static readonly Words<Wire.NodeRole> Role = new((Wire.NodeRole.Worker, "worker"), (Wire.NodeRole.Manager, "manager"));
 
@@ -50,9 +47,8 @@ internal static class Words
     public static readonly Words<Wire.NodeSpec.Types.Membership> Membership = new(
         (Wire.NodeSpec.Types.Membership.Pending, "pending"), (Wire.NodeSpec.Types.Membership.Accepted, "accepted"));
 
-    public static readonly Words<Wire.NodeStatus.Types.State> NodeState = new(
-        (Wire.NodeStatus.Types.State.Unknown, "unknown"), (Wire.NodeStatus.Types.State.Down, "down"), (Wire.NodeStatus.Types.State.Ready, "ready"),
-        (Wire.NodeStatus.Types.State.Disconnected, "disconnected"));
+    public static readonly Words<Wire.NodeStatus.Types.State> NodeState =
+        new([.. Enum.GetValues<Wire.NodeStatus.Types.State>().Select(state => (state, state.ToApi().Name()))]);
 
     public static readonly Words<Wire.PortConfig.Types.Protocol> Protocol = new(
         (Wire.PortConfig.Types.Protocol.Tcp, "tcp"), (Wire.PortConfig.Types.Protocol.Udp, "udp"), (Wire.PortConfig.Types.Protocol.Sctp, "sctp"));

@@ -149,7 +149,7 @@ public sealed class RecordAccessTests : IAsyncLifetime
     }
 
     private static async Task<JsonArray> ListAsync(SwarmHost host, string kind) =>
-        (await host.GetAsync($"/configs?{ListFilters.Of([("label", $"{RecordLabels.Kind}={kind}")])}")).AsArray();
+        (await host.GetAsync($$"""/configs?filters={"label":["{{RecordLabels.Kind}}={{kind}}"]}""")).AsArray();
 
     private static string Spec(string kind, string note) => new JsonObject
     {

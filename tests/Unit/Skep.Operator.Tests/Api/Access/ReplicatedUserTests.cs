@@ -119,9 +119,10 @@ public sealed class ReplicatedUserTests : IAsyncLifetime, IManager
     [Fact]
     public async Task Nobody_removes_the_list_and_only_admins_change_it()
     {
-        Assert.Contains("in use", (await Assert.ThrowsAsync<CommandException>(() => _admin.DeleteAsync($"/configs/{UserList.ConfigName}", CancellationToken.None))).Message);
+        Assert.Contains("in use", (await Assert.ThrowsAsync<DockerException>(() => _admin.DeleteAsync($"/configs/{UserList.ConfigName}", CancellationToken.None))).Message);
         using var api = DockerApi.Connect($"unix://{_swarm.SocketPath}", permit: Permit.Parse("operator"));
-        Assert.Equal(403, (await Assert.ThrowsAsync<CommandException>(() => new ClusterUsers(api).RevokeAsync("fred", CancellationToken.None))).HttpStatus);
+        Assert.Equal(403, (await Assert.ThrowsAsync<DockerException>(
+            () => new ClusterUsers(api).RevokeAsync("fred", CancellationToken.None))).Status);
         var credential = Credential.Issue(new("fred", Permit.All, HasToken: false, Days: 1), DateTimeOffset.UtcNow);
         await Assert.ThrowsAsync<CommandException>(() => Users.GrantAsync("fred", credential, former: null, CancellationToken.None));
     }

@@ -1,0 +1,65 @@
+namespace Skep.Client;
+
+/// <summary>The causes of errors that the HTTP status does not tell apart.</summary>
+public enum DockerError
+{
+    Other,
+
+    /// <summary>The object has changed since it was read.</summary>
+    OutOfSequence,
+
+    NameTaken,
+
+    /// <summary>A service refers to the network, config or secret.</summary>
+    InUseByService,
+
+    /// <summary>A task or a container still uses the object.</summary>
+    InUse,
+
+    /// <summary>The node cannot be removed until its demotion is complete.</summary>
+    StillManager,
+
+    /// <summary>The host is a worker, or in no swarm. A manager that has no leader is still a manager.</summary>
+    NotManager,
+
+    /// <summary>The server does not have the endpoint: it is a stock manager, or an older skepd.</summary>
+    UnknownRoute,
+}
+
+/// <summary>The API has answered with an error. This is the only class that reads Docker's error messages.</summary>
+public sealed class DockerException(int status, string message) : CommandException(message)
+{
+    /// <summary>The HTTP status.</summary>
+    public int Status => status;
+
+    public DockerError Error { get; } = Classify(status, message);
+
+    public bool IsNotFound => status == 404;
+
+    public bool IsForbidden => status == 403;
+
+    /// <summary>The host is no manager, or has no quorum.</summary>
+    public bool IsUnavailable => status == 503;
+
+    public bool IsInUse => Error is DockerError.InUse or DockerError.InUseByService;
+
+    /// <summary>Whether the request refers to this network, and it does not exist.</summary>
+    public bool IsMissingNetwork(string name) => Message.Contains($"network {name} not found", StringComparison.Ordinal);
+
+    /// <remarks>The status of one cause differs between Docker's versions, and is often 500.</remarks>
+    private static DockerError Classify(int status, string message)
+    {
+        bool Says(string phrase) => message.Contains(phrase, StringComparison.Ordinal);
+        return status switch
+        {
+            404 when message == "page not found" => DockerError.UnknownRoute,
+            503 when Says("not a swarm manager") => DockerError.NotManager,
+            _ when Says("out of sequence") => DockerError.OutOfSequence,
+            _ when Says("must be demoted") => DockerError.StillManager,
+            _ when Says("is in use by service") || Says("is in use by the following service") => DockerError.InUseByService,
+            _ when Says("is in use") || Says("has active endpoints") => DockerError.InUse,
+            _ when Says("already exists") || Says("name conflicts") => DockerError.NameTaken,
+            _ => DockerError.Other,
+        };
+    }
+}
