@@ -124,7 +124,8 @@ public sealed class ReplicatedUserTests : IAsyncLifetime, IManager
         Assert.Equal(403, (await Assert.ThrowsAsync<DockerException>(
             () => new ClusterUsers(api).RevokeAsync("fred", CancellationToken.None))).Status);
         var credential = Credential.Issue(new("fred", Permit.All, HasToken: false, Days: 1), DateTimeOffset.UtcNow);
-        await Assert.ThrowsAsync<CommandException>(() => Users.GrantAsync("fred", credential, former: null, CancellationToken.None));
+        await Assert.ThrowsAsync<AccessChangedException>(
+            () => Users.GrantAsync("fred", credential, former: null, CancellationToken.None));
     }
 
     private string In(string name) => Path.Combine(_work.FullName, name);
