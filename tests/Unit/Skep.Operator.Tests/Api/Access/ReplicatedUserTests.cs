@@ -119,7 +119,8 @@ public sealed class ReplicatedUserTests : IAsyncLifetime, IManager
     [Fact]
     public async Task Nobody_removes_the_list_and_only_admins_change_it()
     {
-        Assert.Contains("in use", (await Assert.ThrowsAsync<DockerException>(() => _admin.DeleteAsync($"/configs/{UserList.ConfigName}", CancellationToken.None))).Message);
+        Assert.Contains("in use", (await Assert.ThrowsAsync<DockerException>(
+            () => _admin.Configs.DeleteAsync(UserList.ConfigName, CancellationToken.None))).Message);
         using var api = DockerApi.Connect($"unix://{_swarm.SocketPath}", permit: Permit.Parse("operator"));
         Assert.Equal(403, (await Assert.ThrowsAsync<DockerException>(
             () => new ClusterUsers(api).RevokeAsync("fred", CancellationToken.None))).Status);
