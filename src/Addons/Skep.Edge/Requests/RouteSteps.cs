@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.ResponseCompression;
 using Skep.Routes;
 
@@ -82,8 +81,8 @@ internal sealed class RouteSteps(IResponseCompressionProvider compression, Login
             case BodyLimit limit when request.ContentLength > limit.Bytes:
                 return await RefuseAsync(response, StatusCodes.Status413PayloadTooLarge,
                     $"The request body exceeds {limit.Bytes} bytes.");
-            case BodyLimit limit when http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size:
-                size.MaxRequestBodySize = limit.Bytes;
+            case BodyLimit limit when request.ContentLength is null:
+                request.Body = new LimitedBody(request.Body, limit.Bytes);
                 return true;
             case FixedResponse own:
                 await response.SendAsync(own.Status, own.Body);

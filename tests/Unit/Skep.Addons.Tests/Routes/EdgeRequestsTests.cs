@@ -81,7 +81,8 @@ public sealed class EdgeRequestsTests : IAsyncDisposable
     public async Task Large_bodies_are_refused(bool isChunked)
     {
         var edge = await StartAsync("skep.ports", "a.example:PORT/http", "skep.edge.max-body", "1k");
-        Assert.Equal((int[])[200, 413], await Task.WhenAll(((int[])[1000, 200_000]).Select(async size =>
+        // The largest one exceeds the sockets' buffers, so the client still sends when it is refused.
+        Assert.Equal((int[])[200, 413, 413], await Task.WhenAll(((int[])[1000, 200_000, 20_000_000]).Select(async size =>
         {
             using var answer = await edge.SendAsync("/", request =>
             {
