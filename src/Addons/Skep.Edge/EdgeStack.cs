@@ -112,7 +112,7 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
 
     /// <param name="space">Empty for the common nodes.</param>
     /// <exception cref="CommandException">That namespace cannot have a reverse proxy.</exception>
-    public async Task RequireNodesAsync(string space, CancellationToken cancellation)
+    private async Task RequireNodesAsync(string space, CancellationToken cancellation)
     {
         if (space.Length > 0 && !(await api.ReadAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation)).Spec.OwnNodes)
             throw new CommandException(
@@ -127,9 +127,20 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         var space = await api.NamespaceAsync(cancellation);
         return space.Length == 0 || (cluster is not null && (await cluster.NamespaceAsync(cancellation)).Length == 0)
             ? space
-            : throw new CommandException(
-                $"only an admin can start or stop a namespace's reverse proxy: SKEP_NAMESPACE={space} skep edge up");
+            : throw NoAdmin(space);
     }
+
+    /// <summary>Refuses, without changing anything, if this user cannot start the reverse proxy.</summary>
+    public async Task RequireAdminAsync(CancellationToken cancellation)
+    {
+        await RequireNodesAsync(await api.NamespaceAsync(cancellation), cancellation);
+        var space = await NamespaceAsync(cancellation);
+        if ((await api.PermitAsync(cancellation)).Role != Docker.Access.Role.Admin)
+            throw NoAdmin(space);
+    }
+
+    private static CommandException NoAdmin(string space) =>
+        new($"only an admin can start the reverse proxy: {(space.Length > 0 ? $"SKEP_NAMESPACE={space} " : "")}skep edge up");
 
     private static Types.ServiceSpec ControlSpec(
         ServiceImage image, EdgeOptions options, string space, Types.ConfigReference? roots)

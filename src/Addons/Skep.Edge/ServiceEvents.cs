@@ -15,7 +15,7 @@ internal sealed class ServiceEvents(DockerApi api)
 
     public async Task FollowAsync(CancellationToken cancellation)
     {
-        for (; ; await Task.Delay(Pause, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = Pause }; ; await poller.NextAsync(cancellation))
         {
             try
             {

@@ -75,12 +75,12 @@ public sealed class ServiceNetworks(DockerApi api)
             await api.Networks.CreateAsync(
                 new() { Name = name, Driver = "overlay", CheckDuplicate = true, IPAM = subnet }, cancellation);
         }
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(s_poll / 5, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = s_poll / 5 }; ; await poller.NextAsync(cancellation))
         {
             var network = await api.Networks.GetAsync(name, cancellation);
             if (network.Options?.ContainsKey(AllocatedOption) == true)
                 return network.Id;
-            if (TimeProvider.System.GetElapsedTime(began) < s_allocationTimeout)
+            if (poller.Elapsed < s_allocationTimeout)
                 continue;
             await api.Networks.EnsureDeletedAsync(network.Id, cancellation);
             return null;

@@ -148,7 +148,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         {
             var lacksImage = SystemImage.TagOf(spec.TaskTemplate.ContainerSpec!.Image) is not null
                 && (await api.Tasks.ListAsync(cancellation, Filter.Stack(StoreService.Stack)))
-                    .Any(task => task.Status.Err.Contains("No such image", StringComparison.Ordinal));
+                    .Any(task => task.Error() == TaskError.NoSuchImage);
             var message = lacksImage
                 ? $"{e.Message}. If a node lacks the system image, add it to cluster.yaml and run 'skep apply', or run: skep monitor image | ssh NODE docker load"
                 : e.Message;
@@ -168,7 +168,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
     /// <exception cref="CommandException">The registry's port does not answer on the manager's node.</exception>
     private async Task<StoreClient> ConnectAsync(StoreKey key, string image, CancellationToken cancellation)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(PollInterval, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
         {
             var store = await registry.OpenAsync(key, image, cancellation);
             try
@@ -179,7 +179,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
             catch (CommandException e)
             {
                 store.Dispose();
-                if (TimeProvider.System.GetElapsedTime(began) > PortTimeout)
+                if (poller.Elapsed > PortTimeout)
                 {
                     throw new CommandException($"port {StoreService.Port} of the manager's node does not reach the built-in registry. "
                         + $"If the kernel has no IPVS: skep image up --every-node. {e.Message}");

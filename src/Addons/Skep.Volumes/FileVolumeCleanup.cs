@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Skep.Stacks;
 
 namespace Skep.Volumes;
 
@@ -15,23 +16,10 @@ public static class FileVolumeCleanup
     {
         ArgumentNullException.ThrowIfNull(program);
         ArgumentNullException.ThrowIfNull(api);
-        var (objects, name) = (VolumeProgram.Objects(api), $"prune-{Guid.NewGuid():N}");
         var spec = program.Once(["volume", "prune-files", project], [program.SocketMount], new() { GlobalJob = new() });
-        try
-        {
-            await objects.PutServiceAsync(name, spec, cancellation, program.Credentials);
-            for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Timeout;)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(300), cancellation);
-                var tasks = await api.Tasks.ListAsync(cancellation, Filter.Service(spec.Name));
-                if (tasks.Count > 0 && tasks.All(task => task.HasEnded()))
-                    return;
-            }
-        }
-        finally
-        {
-            await api.Services.EnsureDeletedAsync(objects.FullName(name), CancellationToken.None);
-        }
+        await using var job = await NodeJob.StartAsync(api, VolumeLabels.Stack, $"prune-{Guid.NewGuid():N}", spec,
+            program.Credentials, cancellation);
+        await job.WaitAsync(_ => true, new(TimeProvider.System, Timeout), cancellation);
     }
 
     /// <param name="engine">That of this node.</param>

@@ -95,11 +95,11 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
         spec.TaskTemplate.ForceUpdate = (ulong)Random.Shared.Next();
         await objects.PutServiceAsync(name, spec, cancellation, Credentials);
         var id = (await api.Services.GetAsync(spec.Name, cancellation)).ID;
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = Pause }; ; await poller.NextAsync(cancellation))
         {
             var tasks = (await api.Tasks.ListAsync(cancellation, Filter.Service(id)))
                 .Where(task => task.Spec.ForceUpdate == spec.TaskTemplate.ForceUpdate);
-            var (first, waited) = (tasks.MinBy(task => task.CreatedAt), TimeProvider.System.GetElapsedTime(began));
+            var (first, waited) = (tasks.MinBy(task => task.CreatedAt), poller.Elapsed);
             if (first?.Status.State == TaskState.Running)
                 return;
             if (first?.Status.State is not (TaskState.Failed or TaskState.Rejected or TaskState.Complete)

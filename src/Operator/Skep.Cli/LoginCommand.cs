@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Operations.Clusters;
 using Skep.View;
 
 namespace Skep.Cli;
@@ -41,21 +42,7 @@ internal static class LoginCommand
 
     private static async Task RunAsync(DockerApi api, RegistryCredentials credentials, bool asJson, CancellationToken cancellation)
     {
-        await api.SendAsync("/auth", credentials.Message, cancellation);
-        var isStock = !await api.IsSkepAsync(cancellation);
-        var services = (await api.Services.ListAsync(cancellation))
-            .Where(service => ImageName.RegistryOf(service.Spec.TaskTemplate.ContainerSpec?.Image ?? "") == credentials.Registry);
-        var (renewed, left) = (new List<string>(), new List<(string Name, string Reason)>());
-        foreach (var service in services)
-        {
-            if (isStock && WhyNot(service) is { } reason)
-            {
-                left.Add((service.Spec.Name, reason));
-                continue;
-            }
-            await api.Services.UpdateAsync(service.ID, _ => { }, cancellation, credentials);
-            renewed.Add(service.Spec.Name);
-        }
+        var (renewed, left) = await RegistryLogin.RunAsync(api, credentials, cancellation);
         if (asJson)
         {
             Console.WriteLine(new JsonObject
@@ -72,12 +59,4 @@ internal static class LoginCommand
         foreach (var (name, reason) in left)
             Console.WriteLine($"{name} was not updated: {reason}");
     }
-
-    /// <summary>Why an update by a stock manager would do more than renew credentials; null if it does not.</summary>
-    private static string? WhyNot(Types.Service service) =>
-        service.JobStatus is not null
-            ? "stock managers would run the job again. Update it with --with-registry-auth instead"
-        : service.UpdateStatus?.State is "updating" or "paused" or "rollback_started" or "rollback_paused"
-            ? "an update is in progress. Run this command again afterwards"
-        : null;
 }

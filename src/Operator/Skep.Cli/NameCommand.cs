@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Operations;
 using Skep.View;
 
 namespace Skep.Cli;
@@ -33,11 +34,7 @@ internal static class NameCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             if (arguments.GetValue(name) is { } text)
-                await api.Swarm.UpdateAsync(spec =>
-                {
-                    (spec.Labels ??= [])[ClusterName.TextLabel] = text;
-                    spec.Labels[ClusterName.ColourLabel] = arguments.GetValue(colour) ?? "";
-                }, cancellation);
+                await ClusterSettings.SetNameAsync(api, text, arguments.GetValue(colour) ?? "", cancellation);
             else if (arguments.GetValue(colour) is not null)
                 throw new CommandException("a color needs a name too, such as: skep cluster name production --color red");
             var present = ClusterName.Of((await api.Swarm.GetAsync(cancellation)).Spec.Labels);

@@ -44,15 +44,15 @@ internal static class SkepCommand
         (string Heading, IReadOnlyList<Command> Commands)[] groups =
         [
             ("Applications", [
-                DeployCommand.Create(host), PsCommand.Create(host), LogsCommand.Create(host), ExecCommand.Create(host),
-                RunCommand.Create(host), RestartCommand.Create(host), RollbackCommand.Create(host),
-                ReleasesCommand.Create(host), DownCommand.Create(host), Service(host)]),
+                DeployCommand.Create(), PsCommand.Create(host), LogsCommand.Create(host), ExecCommand.Create(),
+                RunCommand.Create(), RestartCommand.Create(host), RollbackCommand.Create(),
+                ReleasesCommand.Create(host), DownCommand.Create(), Service(host)]),
             ("Inspect", [
                 StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),
                 DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),
             ("Cluster", [
                 UpCommand.Create(), ApplyCommand.Create(), UpgradeCommand.Create(host), Cluster(host),
-                NodeCommand.Create(host), Machine(), Access.AccessCommand.Create(host), NamespaceCommand.Create(host),
+                NodeCommand.Create(host), Machine(), Access.AccessCommand.Create(), NamespaceCommand.Create(host),
                 UninstallCommand.Create(host)]),
             ("Add-ons", [
                 EdgeCommand.Create(host), ImageCommand.Create(host), VolumeCommand.Create(host),
@@ -99,7 +99,7 @@ internal static class SkepCommand
           skep service port-forward db 5432
         """)
     {
-        ScaleCommand.Create(host), StatsCommand.Create(host), CopyCommand.Create(host), PortForwardCommand.Create(host),
+        ScaleCommand.Create(host), StatsCommand.Create(), CopyCommand.Create(), PortForwardCommand.Create(),
     };
 
     private static Command Cluster(Option<string?> host)
@@ -113,7 +113,7 @@ internal static class SkepCommand
             """)
         {
             NameCommand.Create(host), BackupCommand.Create(host), RestoreCommand.Create(), RecoverCommand.Create(host),
-            ExchangeCommands.Adopt(host), ExchangeCommands.Return(host),
+            ExchangeCommands.Adopt(), ExchangeCommands.Return(),
             RebalanceCommand.Create(host), PauseCommands.Pause(host), PauseCommands.Resume(host),
             NetworksCommand.Create(host), PlanCommand.Create(),
         };

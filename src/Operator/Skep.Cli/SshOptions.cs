@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Skep.Client;
 
 namespace Skep.Cli;
 
@@ -24,11 +23,4 @@ internal sealed class SshOptions(params string[] identityAliases)
     }
 
     public IEnumerable<Option> All => [_identity, _acceptNewHosts];
-
-    /// <summary>The file with the private key; null for ssh's own choice.</summary>
-    public string? IdentityOf(ParseResult arguments) => arguments.GetValue(_identity);
-
-    /// <param name="identity">The private key, where the user names none.</param>
-    /// <param name="acceptsNewHosts">Whether hosts that ssh does not know are trusted, even if the user does not say so.</param>
-    public Ssh Connect(ParseResult arguments, string? identity = null, bool acceptsNewHosts = false) => new(IdentityOf(arguments) ?? identity, acceptsNewHosts || arguments.GetValue(_acceptNewHosts));
 }

@@ -1,10 +1,11 @@
 using System.CommandLine;
-using Skep.Cli.Automation;
 using Skep.Cli.Machines;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Docker;
-using Skep.Leader.Errands;
+using Skep.Operations;
+using Skep.Operations.Monitoring;
+using Skep.Operations.Provisioning;
 using Skep.View;
 using Skep.View.Health;
 using Spectre.Console;
@@ -46,11 +47,13 @@ internal static class StatusCommand
                 throw new CommandException("--wait cannot be used with a project");
             if (ClusterHome.Here.Active is not null && address is null && arguments.GetValue(project) is null)
             {
-                using var fleet = Fleet.Open();
+                using var fleet = Fleet.Open(arguments.Context());
                 if (await MachineStatus.ShowAsync(fleet, awaited, TimeSpan.FromSeconds(arguments.GetValue(limit)), isJson, Console.Out, cancellation))
                     return;
                 // The docker command may lead to a manager that is switched off just now. Any other one will do.
-                Show(await fleet.AskManagersAsync(link => ReadAsync(link.Api, cancellation), cancellation) ?? throw new CommandException($"no manager of {fleet.Cluster} responds. Check that their machines are running: skep machine ls"), isJson);
+                Show(await fleet.AskManagersAsync(link => ClusterStatus.ReadAsync(link.Api, cancellation), cancellation)
+                    ?? throw new CommandException(
+                    $"no manager of {fleet.Cluster} responds. Check that their machines are running: skep machine ls"), isJson);
                 return;
             }
             if (awaited is not null)
@@ -68,7 +71,7 @@ internal static class StatusCommand
     {
         try
         {
-            Show(await ReadAsync(api, cancellation), isJson);
+            Show(await ClusterStatus.ReadAsync(api, cancellation), isJson);
         }
         catch (DockerException e) when (e.Status is 503 or 500)
         {
@@ -99,40 +102,10 @@ internal static class StatusCommand
         node.Status.State != NodeState.Ready || node.ManagerStatus?.Reachability == "unreachable"
         || (node.Spec.Availability != "active" && node.ManagerStatus is null);
 
-    private static async Task<ClusterStatus> ReadAsync(DockerApi api, CancellationToken cancellation)
-    {
-        var services = await api.Services.ListWithStatusAsync(cancellation);
-        var (view, swarm) = (await ClusterViews.OpenAsync(api, cancellation, isFresh: true), await api.Swarm.GetAsync(cancellation));
-        var verdict = await view.OverviewAsync(null, cancellation);
-        return new(await api.Nodes.ListAsync(cancellation), services, await ErrandsAsync(api, cancellation),
-            StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
-        {
-            Verdict = verdict,
-            Short = verdict.Services.Whole == verdict.Services.Total ? []
-                : (await view.ServicesAsync(new(Filter: "global", Faults: true, Take: RowQuery.MaxTake), cancellation)).Rows,
-            IsDrill = swarm.Spec.Labels?.GetValueOrDefault(Docker.VolumeLabels.Recovery) == Docker.VolumeLabels.Drill,
-            Followed = await Follow.FollowOptions.ObserveAsync(api, services, cancellation),
-            HasStockManagers = !await api.IsSkepAsync(cancellation),
-            IsPaused = SkepManagers.ArePaused(swarm),
-        };
-    }
-
-    private static async Task<IReadOnlyList<ErrandStatus>> ErrandsAsync(DockerApi api, CancellationToken cancellation)
-    {
-        try
-        {
-            return await api.ReadAsync("/skep/errands", ErrandJson.Default.IReadOnlyListErrandStatus, cancellation);
-        }
-        catch (CommandException)
-        {
-            return []; // stock managers have none
-        }
-    }
-
     private static void Show(ClusterStatus status, bool isJson)
     {
         if (isJson)
-            Console.WriteLine(status.ToJson().ToJsonString());
+            Console.WriteLine(StatusJson.Of(status).ToJsonString());
         else
             Show(status);
     }
@@ -159,8 +132,8 @@ internal static class StatusCommand
         }
         else if (status.IsPaused)
         {
-            var paused = status.HasStockManagers ? PauseCommands.PausedOnStockUntil : PauseCommands.PausedUntil;
-            AnsiConsole.MarkupLine($"  [yellow]{paused}[/]\n    {PauseCommands.ResumeCommand}");
+            var paused = status.HasStockManagers ? ClusterSettings.PausedOnStockUntil : ClusterSettings.PausedUntil;
+            AnsiConsole.MarkupLine($"  [yellow]{paused}[/]\n    {ClusterSettings.ResumeCommand}");
         }
         foreach (var followed in status.Followed)
             Console.WriteLine($"  {status.Describe(followed)}");

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
-using Skep.Cli.Containers;
 using Skep.Client;
 using Skep.Client.View;
+using Skep.Operations.Containers;
 using Skep.View;
 
 namespace Skep.Cli;

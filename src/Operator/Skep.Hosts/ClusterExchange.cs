@@ -64,7 +64,8 @@ public sealed class ClusterExchange(
             if (!CanExchange(await skepd.LookAsync(cancellation), isAdoption: true, isTrial))
                 return;
             await DemoteAsync(stock, others, cancellation);
-            await HostLoop.UntilAsync("timed out waiting for the demoted managers to get worker certificates", async () => (await skepd.LookAsync(cancellation)).OtherManagers.Count == 0, cancellation);
+            await HostLoop.UntilAsync(TimeProvider.System, "timed out waiting for the demoted managers to get worker certificates",
+                async () => (await skepd.LookAsync(cancellation)).OtherManagers.Count == 0, cancellation);
             Tell(manager, await skepd.ExchangeAsync(cancellation), "skepd");
         }
         else
@@ -138,7 +139,8 @@ public sealed class ClusterExchange(
     private async Task LookAsync(CancellationToken cancellation)
     {
         var failures = new ConcurrentDictionary<SshTarget, string>();
-        await HostLoop.AskAsync(hosts, host => host, async (host, stop) => _facts[host] = HostFacts.Parse(await ssh.RunAsync(host, HostFacts.Script, cancellation: stop)), (host, reason) => failures[host] = reason, cancellation);
+        await HostLoop.AskAsync(TimeProvider.System, hosts, host => host, async (host, stop) => _facts[host] = HostFacts.Parse(
+            await ssh.RunAsync(host, HostFacts.Script, cancellation: stop)), (host, reason) => failures[host] = reason, cancellation);
         if (!failures.IsEmpty)
             throw new CommandException(
                 "cannot inspect all hosts, so nothing was changed: "
@@ -174,7 +176,7 @@ public sealed class ClusterExchange(
         tell($"{host}: skepd is {(isTrial ? "not installed yet, so the dry run cannot check the migration" : "installed")}");
         if (isTrial)
             return;
-        await using var package = await packages.ForAsync(_facts[host], cancellation);
+        await using var package = packages.For(_facts[host]);
         await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
     }
 
@@ -201,7 +203,9 @@ public sealed class ClusterExchange(
                 if ((spec.Labels ??= []).TryAdd(ExchangeLabel, spec.Availability) && spec.Availability == "active")
                     spec.Availability = "pause";
             }, cancellation);
-            await HostLoop.UntilAsync($"timed out waiting for {node.Hostname} to be demoted", async () => (await managers.NodesAsync(cancellation)).Any(other => other.Id == node.Id && other.Reachability is null), cancellation);
+            await HostLoop.UntilAsync(TimeProvider.System, $"timed out waiting for {node.Hostname} to be "
+                + "demoted", async () => (await managers.NodesAsync(cancellation))
+                .Any(other => other.Id == node.Id && other.Reachability is null), cancellation);
             tell($"{node.Hostname}: temporarily demoted");
         }
     }
@@ -237,7 +241,8 @@ public sealed class ClusterExchange(
         using var api = DockerApi.Connect(ssh, host, HostFacts.SkepSocket);
         var skepd = new ExchangedManager(api, "/skep/return", askUnlockKey);
         // Only managers name their cluster. This one hears of its demotion a moment later than the others.
-        await HostLoop.UntilAsync($"timed out waiting for {host} to be demoted", async () => (await skepd.LookAsync(cancellation)).ClusterID.Length == 0, cancellation);
+        await HostLoop.UntilAsync(TimeProvider.System, $"timed out waiting for {host} to be demoted", async () =>
+            (await skepd.LookAsync(cancellation)).ClusterID.Length == 0, cancellation);
         await skepd.ExchangeAsync(cancellation);
     }
 
@@ -247,6 +252,7 @@ public sealed class ClusterExchange(
         {
             await managers.UpdateAsync(id, spec => spec.Role = "manager", cancellation);
             await HostLoop.UntilAsync(
+                TimeProvider.System,
                 $"timed out waiting for {hosts.First(host => _facts[host].Engine.NodeId == id)} to become a manager",
                 () => IsManagerAsync(id), cancellation);
             await managers.UpdateAsync(id, spec =>

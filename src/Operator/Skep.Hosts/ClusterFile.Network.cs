@@ -39,10 +39,13 @@ public static partial class ClusterFile
     private static IPNetwork RangeOf(YamlNode node, Reader reader)
     {
         var text = reader.Text(node);
-        // .NET would read 10.1 as 10.0.0.1.
-        var isWhole = text.Contains(':', StringComparison.Ordinal) || text.Split('.').Length == 4;
-        var range = text.Contains('/', StringComparison.Ordinal) ? text : $"{text}/{(text.Contains(':', StringComparison.Ordinal) ? 128 : 32)}";
-        return isWhole && IPNetwork.TryParse(range, out var network) ? network
-            : throw reader.Wrong(node, $"'{text}' is no address or range, such as 192.0.2.7 or 192.0.2.0/24");
+        try
+        {
+            return Routes.AddressRange.Parse(text);
+        }
+        catch (FormatException)
+        {
+            throw reader.Wrong(node, $"'{text}' is no address or range, such as 192.0.2.7 or 192.0.2.0/24");
+        }
     }
 }

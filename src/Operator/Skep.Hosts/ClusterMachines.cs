@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Skep.Hosts.Nodes;
 using Skep.Machines;
 using Skep.Planning.Nodes;
+using Skep.Stacks;
 using Skep.Stacks.Nodes;
 
 namespace Skep.Hosts;
@@ -21,7 +21,8 @@ public sealed class ClusterMachines : IDisposable
     private readonly string _tag;
     private readonly bool _usesPrivateNetwork;
     private readonly List<(MachineGroup Group, IMachineDriver Driver)> _groups;
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly TimeProvider _clock;
+    private readonly long _began;
     private readonly HashSet<string> _ordered = [];
     private readonly ConcurrentDictionary<string, string> _refused = new();
     private Task _order = Task.CompletedTask;
@@ -32,12 +33,12 @@ public sealed class ClusterMachines : IDisposable
     private bool _isSeen;
 
     /// <exception cref="CommandException">A group's driver or its settings are wrong.</exception>
-    public ClusterMachines(ClusterSpec spec, Func<string, MachineTemplate, IMachineDriver>? open = null)
+    public ClusterMachines(ClusterSpec spec, TimeProvider clock, Func<string, MachineTemplate, IMachineDriver> open)
     {
-        ArgumentNullException.ThrowIfNull(spec);
+        (_clock, _began) = (clock, clock.GetTimestamp());
         _tag = spec.MachineTag ?? throw new InvalidOperationException("Machines without a tag could not be told from others.");
         _usesPrivateNetwork = spec.UsesPrivateNetwork == true;
-        _groups = [.. spec.Groups.Select(group => (group, (open ?? MachineDrivers.Open)(group.Driver, group.Settings)))];
+        _groups = [.. spec.Groups.Select(group => (group, open(group.Driver, group.Settings)))];
     }
 
     /// <summary>Whether the machines of a new cluster are at one provider and in one region, where they can share a private network.</summary>
@@ -117,10 +118,10 @@ public sealed class ClusterMachines : IDisposable
         _strays = [.. machines.ExceptBy(Names, pair => pair.Machine.Name)];
         // What was there before this run says nothing about how long machines take.
         if (_isSeen && Active.Count() > before)
-            _lastNews = _clock.Elapsed;
+            _lastNews = _clock.GetElapsedTime(_began);
         _isSeen = true;
         var patience = _lastNews is { } last ? last + (last > LeastPatience ? last : LeastPatience) : FirstPatience;
-        IsComplete = isOrdered && (!IsAwaited || _clock.Elapsed > patience);
+        IsComplete = isOrdered && (!IsAwaited || _clock.GetElapsedTime(_began) > patience);
     }
 
     /// <summary>Decides which machines go from groups that are too large: the empty ones first.</summary>
@@ -223,13 +224,16 @@ public sealed class ClusterMachines : IDisposable
 
     /// <summary>Destroys the machines that are wanted no more and that have left the cluster.</summary>
     /// <returns>The names of the destroyed machines.</returns>
-    public async Task<IReadOnlyList<string>> DestroySurplusAsync(IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
+    public async Task<IReadOnlyList<string>> DestroySurplusAsync(IReadOnlyList<NodeFacts> nodes, ISsh ssh,
+        CancellationToken cancellation)
     {
         var members = nodes.Select(node => node.Machine).ToHashSet();
-        return await DestroyAsync(_machines.FindAll(pair => _surplus.Contains(pair.Machine.Name) && !members.Contains(pair.Machine.Name)), cancellation);
+        return await DestroyAsync(_machines.FindAll(pair =>
+            _surplus.Contains(pair.Machine.Name) && !members.Contains(pair.Machine.Name)), ssh, cancellation);
     }
 
-    public Task DestroyAsync(string name, CancellationToken cancellation) => DestroyAsync(_machines.FindAll(pair => pair.Machine.Name == name), cancellation);
+    public Task DestroyAsync(string name, ISsh ssh, CancellationToken cancellation) =>
+        DestroyAsync(_machines.FindAll(pair => pair.Machine.Name == name), ssh, cancellation);
 
     internal static decimal? CostIn(string? price) => decimal.TryParse(price?.Trim('$', '€', '£', ' '), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var cost) ? cost : null;
 
@@ -239,17 +243,19 @@ public sealed class ClusterMachines : IDisposable
         return (size, size.Length > 0 ? await _groups.First(pair => pair.Group == group).Driver.PriceAsync(size, cancellation) : null);
     }
 
-    private async Task<IReadOnlyList<string>> DestroyAsync(List<(MachineGroup Group, Machine Machine)> surplus, CancellationToken cancellation)
+    private async Task<IReadOnlyList<string>> DestroyAsync(
+        List<(MachineGroup Group, Machine Machine)> surplus, ISsh ssh, CancellationToken cancellation)
     {
-        await Parallel.ForEachAsync(surplus, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellation }, async (pair, stop) =>
-            await _groups.First(group => group.Group == pair.Group).Driver.DestroyAsync(pair.Machine, stop));
-        await Ssh.ForgetAsync(surplus.Where(pair => pair.Machine.Address is not null).Select(pair => TargetOf(pair.Group, pair.Machine)), cancellation);
+        await Concurrently.ForEachAsync(surplus, 8, (pair, stop) =>
+            DriverOf(pair.Group).DestroyAsync(pair.Machine, stop), cancellation);
+        await ssh.ForgetAsync(
+            surplus.Where(pair => pair.Machine.Address is not null).Select(pair => TargetOf(pair.Group, pair.Machine)), cancellation);
         return [.. surplus.Select(pair => pair.Machine.Name)];
     }
 
     private IMachineDriver DriverOf(MachineGroup group) => _groups.First(pair => pair.Group == group).Driver;
 
-    private static bool IsNew(Machine machine) => machine.State != MachineState.Off && DateTimeOffset.UtcNow - machine.Created < FirstPatience;
+    private bool IsNew(Machine machine) => machine.State != MachineState.Off && _clock.GetUtcNow() - machine.Created < FirstPatience;
 
     private SshTarget TargetOf(MachineGroup group, Machine machine)
     {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Skep.Hosts.Access;
 using Skep.Hosts.Namespaces;
 using Skep.Hosts.Nodes;
@@ -16,7 +15,9 @@ namespace Skep.Hosts;
 /// <param name="guard">Keeps the changes from costing data.</param>
 /// <param name="tell">Gets what was done on a host, or what will be done on many.</param>
 /// <param name="machines">Machines that providers make for the cluster; null for none. They join as they come up.</param>
-public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packages, NodeGuard guard, Action<SshTarget?, string> tell, ClusterMachines? machines = null) : IDisposable
+public sealed class ClusterMaker(
+    ClusterSpec spec, ISsh ssh, TimeProvider clock, PackageFolder? packages, NodeGuard guard, Action<SshTarget?, string> tell,
+    ClusterMachines? machines = null) : IDisposable
 {
     /// <summary>How long sshd may take on a machine that was made a moment ago and counts as up.</summary>
     private static readonly TimeSpan BootLimit = TimeSpan.FromMinutes(2);
@@ -36,7 +37,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     private readonly ConcurrentDictionary<SshTarget, HostFacts> _facts = new();
     private readonly ConcurrentDictionary<SshTarget, string> _failures = new();
     private readonly Dictionary<(SshTarget, Type, string), int> _made = [];
-    private readonly Dictionary<SshTarget, Stopwatch> _booting = spec.Hosts.Where(host => host.IsNew).ToDictionary(host => host.Target, _ => Stopwatch.StartNew());
+    private readonly Dictionary<SshTarget, long> _booting =
+        spec.Hosts.Where(host => host.IsNew).ToDictionary(host => host.Target, _ => clock.GetTimestamp());
     /// <summary>Hosts that are no longer what <see cref="_facts"/> says.</summary>
     private readonly ConcurrentDictionary<SshTarget, bool> _changed = new();
     private readonly HashSet<SshTarget> _wanted = [.. spec.Hosts.Select(host => host.Target)];
@@ -45,9 +47,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     private readonly HashSet<string> _agreed = [];
     private readonly HashSet<string> _noted = [];
     /// <summary>See <see cref="NodeDrain.Turn"/>.</summary>
-    private readonly SemaphoreSlim _moveTurn = new(1);
+    private readonly AsyncLock _moveTurn = new();
     /// <summary>A service can wait for one of its nodes at a time.</summary>
-    private readonly SemaphoreSlim _dataTurn = new(1);
+    private readonly AsyncLock _dataTurn = new();
     private volatile bool _isStopped;
     private bool _hasSeenAll;
     private ManagerLink? _managers;
@@ -100,8 +102,9 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         // skepd would reject settings that name certificates which the run has yet to install.
         var uncertified = changes.OfType<HostChange.CertifySkepd>().Select(change => change.Host.Target).Where(host => _facts[host].SkepdTls is null);
         var settings = changes.Where(change => change is HostChange.Configure && _facts[change.Host.Target].SkepVersion is not null);
-        await HostLoop.AskAsync(settings.ExceptBy(uncertified, change => change.Host.Target), change => change.Host.Target,
-            (change, stop) => new HostWork(spec, ssh, packages).CheckSettingsAsync(change.Host, _facts[change.Host.Target], stop), Fail, cancellation);
+        await HostLoop.AskAsync(clock, settings.ExceptBy(uncertified, change => change.Host.Target), change => change.Host.Target,
+            (change, stop) => new HostWork(spec, ssh, clock, packages)
+                .CheckSettingsAsync(change.Host, _facts[change.Host.Target], stop), Fail, cancellation);
         return [.. changes.Concat(later).Where(change => !_failures.ContainsKey(change.Host.Target))];
     }
 
@@ -129,13 +132,25 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             var isComplete = await TakeInMachinesAsync(cancellation);
             if (!isComplete && !spec.Managers.Any(host => _facts.ContainsKey(host.Target)))
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
                 continue;
             }
             var seen = await SeeClusterAsync(isDryRun: false, cancellation);
             // The reasons why the managers failed say more than that there is none.
             if (ClusterId is null && spec.Managers.Any() && spec.Managers.All(host => _failures.ContainsKey(host.Target)))
                 return [];
+            // A manager that does not answer may hold the cluster of an interrupted run, so none is created without it.
+            if ((ClusterId ?? spec.ClusterId) is null
+                && spec.Managers.FirstOrDefault(host => !_facts.ContainsKey(host.Target)) is { } silent)
+            {
+                if (_failures.ContainsKey(silent.Target))
+                {
+                    tell(null, $"note: no cluster is created without the manager {silent.Target}. Repair that host, or leave it out");
+                    return [];
+                }
+                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
+                continue;
+            }
             (seen, var plan, var later, _, _) = await AssessAsync(seen, scope, cancellation);
             // All hosts must hear of one that comes or goes, whatever the scope.
             if (scope is not null && !_hasSeenAll && plan.Any(ConcernsAll))
@@ -169,7 +184,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             }
             if (changes.Count == 0)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
                 continue;
             }
             await MakeAsync([.. changes.TakeWhile(change => change.Phase == changes[0].Phase)], seen, cancellation);
@@ -202,7 +217,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             await machines.LookAsync(cancellation);
         var arrived = machines.Hosts.Where(host => !_wanted.Contains(host.Target)).ToList();
         foreach (var host in arrived.Where(host => host.IsNew))
-            _booting[host.Target] = Stopwatch.StartNew();
+            _booting[host.Target] = clock.GetTimestamp();
         spec = spec with { Hosts = [.. spec.Hosts, .. arrived] };
         _wanted.UnionWith(arrived.Select(host => host.Target));
         await LookAsync(arrived.Select(host => host.Target).Union(_booting.Keys).ToList(), cancellation);
@@ -237,8 +252,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         var upgrades = changes.OfType<HostChange.UpgradeEngine>().Where(upgrade => !_failures.ContainsKey(upgrade.Host.Target) && _prepared.Add(upgrade.Host.Target)).ToList();
         if (upgrades.Count > 0)
             tell(null, $"{(isDryRun ? "looking up" : "downloading")} Docker Engine {upgrades[0].To} on {Amounts.Say((upgrades.Count, "host"))}");
-        var work = new HostWork(spec, ssh, packages);
-        await HostLoop.AskAsync(upgrades, upgrade => upgrade.Host.Target, (upgrade, stop) => work.PrepareAsync(upgrade, isDryRun, stop), (host, reason) =>
+        var work = new HostWork(spec, ssh, clock, packages);
+        await HostLoop.AskAsync(clock, upgrades, upgrade => upgrade.Host.Target, (upgrade, stop) => work.PrepareAsync(upgrade, isDryRun, stop), (host, reason) =>
         {
             _isStopped = true;
             Fail(host, reason);
@@ -256,23 +271,17 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         }
         else if (changes.Where(change => change.Text.Length > 0).ToList() is { Count: > 1 } told)
             tell(null, $"{told.Count} hosts: {told.CountBy(change => change.Text).MaxBy(text => text.Value).Key}");
-        var clock = Stopwatch.StartNew();
+        var began = clock.GetTimestamp();
         // The tasks of these workers move to the others, so at most a tenth of the workers is drained at a time.
         var atOnce = phase is Phase.Worker or Phase.WorkerRemoval ? Math.Max(1, seen.Nodes.Count(node => node.Role == HostRole.Worker) / 10) : HostLoop.AtOnce;
-        await Parallel.ForEachAsync(changes, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation }, async (change, stop) =>
+        await Concurrently.ForEachAsync(changes, atOnce, (change, stop) =>
         {
-            var turn = Planner.CostOf(change) is { Action: NodeAction.Maintenance } cost && cost.Data.Any(data => data.IsUnpinned) ? _dataTurn : null;
-            await (turn?.WaitAsync(stop) ?? Task.CompletedTask);
-            try
-            {
-                await MakeAsync(change, seen, changes.Count == 1 ? FirstNews : LaterNews, stop);
-            }
-            finally
-            {
-                turn?.Release();
-            }
-        });
-        Times[phase] = Times.GetValueOrDefault(phase) + clock.Elapsed;
+            Task ChangeAsync() => MakeAsync(change, seen, changes.Count == 1 ? FirstNews : LaterNews, stop);
+            var hasWaitingData = Planner.CostOf(change) is { Action: NodeAction.Maintenance } cost
+                && cost.Data.Any(data => data.IsUnpinned);
+            return hasWaitingData ? _dataTurn.RunAsync(ChangeAsync) : ChangeAsync();
+        }, cancellation);
+        Times[phase] = Times.GetValueOrDefault(phase) + clock.GetElapsedTime(began);
         foreach (var change in changes)
         {
             var key = (change.Host.Target, change.GetType(), change.Goal);
@@ -281,7 +290,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                     "this step keeps repeating without effect: "
                     + $"{(change.Text.Length > 0 ? change.Text : "label the node with its host")}");
         }
-        await LookAsync(_changed.Keys.Where(host => _wanted.Contains(host) && !_failures.ContainsKey(host)), cancellation);
+        await LookAsync(_wanted.Where(host => _changed.ContainsKey(host) && !_failures.ContainsKey(host)), cancellation);
         _changed.Clear();
     }
 
@@ -296,30 +305,34 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     }
 
     /// <param name="news">After so long the user is told what takes its time.</param>
-    private async ValueTask MakeAsync(HostChange change, Observation seen, TimeSpan news, CancellationToken cancellation)
+    private async Task MakeAsync(HostChange change, Observation seen, TimeSpan news, CancellationToken cancellation)
     {
         // Another host of the same batch has failed.
         if (_isStopped && change.Disturbs)
             return;
         var host = change.Host.Target;
-        var clock = Stopwatch.StartNew();
+        var began = clock.GetTimestamp();
         try
         {
             if (ClusterPlan.Danger(spec, change, seen.Nodes) is { } danger)
                 throw new CommandException(danger);
             var managers = spec.Managers.Where(manager => seen.NodeOf(manager.Target) is { Role: HostRole.Manager } && _facts.ContainsKey(manager.Target))
                 .Select(manager => HostWork.AdvertisedBy(spec, manager, _facts[manager.Target])).ToList();
-            var drain = _managers is null ? null : new NodeDrain(_managers.Api, guard, TimeProvider.System, text => tell(host, text)) { Turn = _moveTurn };
-            var work = new HostWork(spec, ssh, packages) { Drain = drain, AllHosts = _facts.Select(host => host.Value) }
+            var drain = _managers is null
+                ? null
+                : new NodeDrain(_managers.Api, guard, clock, text => tell(host, text)) { Turn = _moveTurn };
+            var work = new HostWork(spec, ssh, clock, packages) { Drain = drain, AllHosts = _facts.Select(host => host.Value) }
                 .DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
-            for (var pause = news; await Task.WhenAny(work, Task.Delay(pause, CancellationToken.None)) != work && change.Text.Length > 0; pause = LaterNews)
+            for (var pause = news; await Task.WhenAny(work, Task.Delay(pause, clock, CancellationToken.None)) != work
+                && change.Text.Length > 0; pause = LaterNews)
                 tell(host, change.Text + " …");
             if (await work is { } facts)
                 _facts[host] = facts;
             else
                 _changed[host] = true;
             if (change.Text.Length > 0)
-                tell(host, string.Create(CultureInfo.InvariantCulture, $"{change.Text}: done in {clock.Elapsed.TotalSeconds:0.0} s"));
+                tell(host, string.Create(CultureInfo.InvariantCulture,
+                    $"{change.Text}: done in {clock.GetElapsedTime(began).TotalSeconds:0.0} s"));
         }
         catch (CommandException e)
         {
@@ -329,7 +342,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     }
 
     /// <summary>Lets a host leave its swarm, unless it is another node by now.</summary>
-    public static Task LeaveAsync(Ssh ssh, SshTarget host, string nodeId, CancellationToken cancellation) => ssh.RunAsync(host, HostScripts.Leave, [nodeId], cancellation: cancellation);
+    public static Task LeaveAsync(ISsh ssh, SshTarget host, string nodeId, CancellationToken cancellation) =>
+        ssh.RunAsync(host, HostScripts.Leave, [nodeId], cancellation: cancellation);
 
     /// <summary>Lets docker contexts of the form ssh://USER@HOST reach the managers through each of them.</summary>
     /// <param name="nodes">The cluster's nodes.</param>
@@ -341,7 +355,8 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         var seen = new Observation(_facts, nodes, ClusterId);
         List<SshTarget> managers = [first, .. spec.Managers.Select(host => host.Target).Where(host => host != first && seen.NodeOf(host)?.Role == HostRole.Manager)];
         // Those that do not answer now are told at the next run.
-        await HostLoop.AskAsync(managers.Where(_facts.ContainsKey), host => host, (host, stop) => ssh.RunAsync(host, HostScripts.ShowManagers, [spec.ManagerSocket], cancellation: stop), (_, _) => { }, cancellation);
+        await HostLoop.AskAsync(clock, managers.Where(_facts.ContainsKey), host => host, (host, stop) =>
+            ssh.RunAsync(host, HostScripts.ShowManagers, [spec.ManagerSocket], cancellation: stop), (_, _) => { }, cancellation);
         return managers;
     }
 
@@ -354,12 +369,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
             && File.Exists(BootId) && facts.BootId == File.ReadAllText(BootId).Trim();
     }
 
-    public void Dispose()
-    {
-        _managers?.Dispose();
-        _moveTurn.Dispose();
-        _dataTurn.Dispose();
-    }
+    public void Dispose() => _managers?.Dispose();
 
     /// <summary>Asks hosts for their facts. A host that is just joining a swarm, perhaps because of an interrupted run, is asked again until it has joined.</summary>
     private async Task LookAsync(IEnumerable<SshTarget> hosts, CancellationToken cancellation)
@@ -368,13 +378,13 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
         for (var tries = 0; asked.Count > 0 && tries < MostTries; tries++)
         {
             if (tries > 0)
-                await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
             await LookOnceAsync(asked, cancellation);
             asked = [.. asked.Where(host => _facts.TryGetValue(host, out var facts) && (facts.Engine.State == "pending" || facts.Skepd.State == "pending"))];
         }
     }
 
-    private Task LookOnceAsync(IEnumerable<SshTarget> hosts, CancellationToken cancellation) => HostLoop.AskAsync(hosts, host => host, async (host, stop) =>
+    private Task LookOnceAsync(IEnumerable<SshTarget> hosts, CancellationToken cancellation) => HostLoop.AskAsync(clock, hosts, host => host, async (host, stop) =>
     {
         var isNew = !_facts.ContainsKey(host);
         var facts = HostFacts.Parse(await ssh.RunAsync(host, HostFacts.Script, cancellation: stop));
@@ -391,7 +401,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
     {
         lock (_booting)
         {
-            if (_booting.TryGetValue(host, out var clock) && clock.Elapsed < BootLimit)
+            if (_booting.TryGetValue(host, out var began) && clock.GetElapsedTime(began) < BootLimit)
                 return;
             _booting.Remove(host);
         }
@@ -418,7 +428,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
                 // This manager is gone or restarting. Another one may answer, or this one a moment later.
                 _managers?.Dispose();
                 _managers = null;
-                await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
             }
         }
     }
@@ -436,7 +446,7 @@ public sealed class ClusterMaker(ClusterSpec spec, Ssh ssh, PackageFolder? packa
 
     private void Fail(SshTarget host, string reason)
     {
-        // The plan goes on without the host. Another one may take its place as the first manager.
+        // The plan goes on without the host.
         _facts.TryRemove(host, out _);
         if (_failures.TryAdd(host, reason))
             tell(host, "FAILED: " + reason);

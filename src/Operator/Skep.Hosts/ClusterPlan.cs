@@ -210,7 +210,6 @@ public static class ClusterPlan
             throw new CommandException(
                 $"no manager of cluster {id} is responding. Start its managers. If they are permanently lost, restore "
                 + "a backup, or remove the line 'cluster:' to create a new cluster");
-        // A manager that does not answer may hold a cluster already, and a second one must not be made beside it.
         return spec.Managers.FirstOrDefault(host => seen.Hosts.ContainsKey(host.Target)) is { } first
             ? [new HostChange.Init(first)]
             : throw new CommandException($"no manager is reachable: {string.Join(", ", away)}");

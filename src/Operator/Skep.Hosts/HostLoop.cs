@@ -1,3 +1,5 @@
+using Skep.Stacks;
+
 namespace Skep.Hosts;
 
 /// <summary>Does something on many hosts at the same time, and waits for what takes a while.</summary>
@@ -15,20 +17,22 @@ internal static class HostLoop
     /// <summary>Looks again and again until something is so.</summary>
     /// <param name="otherwise">What is wrong if it never is.</param>
     /// <exception cref="CommandException">It took too long.</exception>
-    public static async Task UntilAsync(string otherwise, Func<Task<bool>> isSo, CancellationToken cancellation)
+    public static async Task UntilAsync(TimeProvider clock, string otherwise, Func<Task<bool>> isSo, CancellationToken cancellation)
     {
-        if (!await new Stacks.Nodes.Poller(TimeProvider.System, Patience).UntilAsync(isSo, cancellation))
+        if (!await new Poller(clock, Patience).UntilAsync(isSo, cancellation))
             throw new CommandException(otherwise);
     }
 
     /// <summary>Asks each host something that is answered within seconds.</summary>
     /// <param name="failed">Gets a host that did not answer, and why.</param>
     /// <param name="limit">The time that a host has to answer; null for the usual one.</param>
-    public static Task AskAsync<T>(IEnumerable<T> hosts, Func<T, SshTarget> target, Func<T, CancellationToken, Task> ask, Action<SshTarget, string> failed, CancellationToken cancellation, TimeSpan? limit = null) =>
-        Parallel.ForEachAsync(hosts, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, async (host, stop) =>
+    public static Task AskAsync<T>(
+        TimeProvider clock, IEnumerable<T> hosts, Func<T, SshTarget> target, Func<T, CancellationToken, Task> ask,
+        Action<SshTarget, string> failed, CancellationToken cancellation, TimeSpan? limit = null) =>
+        Concurrently.ForEachAsync(hosts, AtOnce, async (host, stop) =>
         {
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            end.CancelAfter(limit ?? AnswerLimit);
+            using var timeout = new CancellationTokenSource(limit ?? AnswerLimit, clock);
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
             try
             {
                 await ask(host, end.Token);
@@ -41,5 +45,5 @@ internal static class HostLoop
             {
                 failed(target(host), $"no response within {(limit ?? AnswerLimit).TotalSeconds} s");
             }
-        });
+        }, cancellation);
 }

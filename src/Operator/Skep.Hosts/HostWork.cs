@@ -9,7 +9,7 @@ using Skep.Stacks.Nodes;
 namespace Skep.Hosts;
 
 /// <summary>Makes single changes on hosts. Each of them may be cut off at any moment and be made again.</summary>
-internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? packages)
+internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, PackageFolder? packages)
 {
     public const int ClusterPort = 2377;
 
@@ -92,9 +92,9 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
 
     private async Task InstallSkepdAsync(SshTarget host, HostFacts facts, CancellationToken cancellation)
     {
-        await using var package = await (packages ?? throw new CommandException(
+        await using var package = (packages ?? throw new CommandException(
             "no skepd packages were found on this machine. Pass --packages with an unpacked release archive or the "
-            + "folder that ./package made")).ForAsync(facts, cancellation);
+            + "folder that ./package made")).For(facts);
         await ssh.RunAsync(host, HostScripts.InstallSkepd, input: package, cancellation: cancellation);
     }
 
@@ -162,7 +162,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
 
     private async Task InitAsync(HostSpec host, HostFacts facts, CancellationToken cancellation)
     {
-        using var api = DockerApi.Connect(ssh, host.Target, spec.ManagerSocket);
+        using var api = ssh.Connect(host.Target, spec.ManagerSocket);
         var request = new Types.InitRequest { ListenAddr = $"0.0.0.0:{ClusterPort}", AdvertiseAddr = AdvertisedBy(spec, host, facts) };
         // The ingress network is created with the cluster.
         if (NetworkPlan.LabelsOf(spec, spec.Mesh is null ? null : facts.Network.Mtu) is { Count: > 0 } labels)
@@ -177,7 +177,7 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
     private async Task<SwarmPart> JoinAsync(HostSpec host, string socket, HostRole role, HostFacts facts, ManagerLink managers, IReadOnlyList<string> managerAddresses, CancellationToken cancellation)
     {
         // The token goes through the API, since whoever lists a host's processes sees their arguments.
-        using var api = DockerApi.Connect(ssh, host.Target, socket);
+        using var api = ssh.Connect(host.Target, socket);
         if (spec.Mesh is not null && managerAddresses.Count > 0)
             await ssh.RunAsync(host.Target, MeshScripts.Reach, [$"{Mesh.Port}", .. managerAddresses], cancellation: cancellation);
         await api.Swarm.JoinAsync(new Types.JoinRequest
@@ -200,15 +200,15 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
 
     private async Task<bool> StandsByAsync(HostSpec host, CancellationToken cancellation)
     {
-        using var api = DockerApi.Connect(ssh, host.Target, spec.ManagerSocket);
+        using var api = ssh.Connect(host.Target, spec.ManagerSocket);
         return await api.HasPartAsync(cancellation);
     }
 
-    private static async Task ChangeRoleAsync(HostChange.ChangeRole change, ManagerLink managers, CancellationToken cancellation)
+    private async Task ChangeRoleAsync(HostChange.ChangeRole change, ManagerLink managers, CancellationToken cancellation)
     {
         var isPromotion = change.Host.Role == HostRole.Manager;
         await managers.UpdateAsync(change.Node.Id, node => node.Role = isPromotion ? "manager" : "worker", cancellation);
-        await HostLoop.UntilAsync(isPromotion ? "timed out waiting for the node to become a manager"
+        await HostLoop.UntilAsync(clock, isPromotion ? "timed out waiting for the node to become a manager"
             : "timed out waiting for the node to be demoted", async () =>
             (await managers.NodesAsync(cancellation)).FirstOrDefault(node => node.Id == change.Node.Id) is { } node && node.Reachability == (isPromotion ? "reachable" : null), cancellation);
     }
@@ -240,7 +240,8 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
                     $"the --between command exited with code {between.ExitCode}. This manager is still demoted; 'skep "
                     + "apply' promotes it again");
         }
-        await HostLoop.UntilAsync("timed out waiting for the host to come back", async () => await ssh.RunAsync(host, "true", cancellation: cancellation) is not null, cancellation);
+        await HostLoop.UntilAsync(clock, "timed out waiting for the host to come back", async () =>
+            await ssh.RunAsync(host, "true", cancellation: cancellation) is not null, cancellation);
         await InstallSkepdAsync(host, facts, cancellation);
         await ChangeRoleAsync(new HostChange.ChangeRole(upgrade.Host, upgrade.Node), managers, cancellation);
     }
@@ -283,7 +284,8 @@ internal sealed class HostWork(ClusterSpec spec, Ssh ssh, PackageFolder? package
         }
     }
 
-    private static Task ManagersWorkAsync(ManagerLink managers, CancellationToken cancellation) => HostLoop.UntilAsync(
+    private Task ManagersWorkAsync(ManagerLink managers, CancellationToken cancellation) => HostLoop.UntilAsync(
+        clock,
         "timed out waiting for all managers to become reachable. See: docker node ls", async () =>
     {
         var nodes = await managers.NodesAsync(cancellation);

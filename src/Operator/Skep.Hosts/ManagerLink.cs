@@ -13,16 +13,19 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
 
     /// <summary>Finds a manager that answers; null if there is none among the hosts.</summary>
     /// <exception cref="CommandException">The hosts are managers of different clusters.</exception>
-    public static async Task<(ManagerLink Link, string ClusterId)?> FindAsync(ClusterSpec spec, Ssh ssh, IReadOnlyDictionary<SshTarget, HostFacts> hosts, CancellationToken cancellation)
+    public static async Task<(ManagerLink Link, string ClusterId)?> FindAsync(ClusterSpec spec, ISsh ssh,
+        IReadOnlyDictionary<SshTarget, HostFacts> hosts, CancellationToken cancellation)
     {
-        var managers = hosts.Select(host => (Target: host.Key, Swarm: spec.HasStockManagers ? host.Value.Engine : host.Value.Skepd)).Where(host => host.Swarm is { IsActive: true, IsManager: true }).ToList();
+        var managers = hosts.Select(host => (Target: host.Key, Swarm: spec.HasStockManagers ? host.Value.Engine : host.Value.Skepd))
+            .Where(host => host.Swarm is { IsActive: true, IsManager: true })
+            .OrderBy(host => host.Target.ToString(), StringComparer.Ordinal).ToList();
         if (managers.DistinctBy(host => host.Swarm.ClusterId).ToList() is [var one, var other, ..])
             throw new CommandException(
                 $"{one.Target} and {other.Target} are managers of different clusters. Remove one of them from its "
                 + "cluster: docker swarm leave --force");
         foreach (var (target, swarm) in managers)
         {
-            var link = new ManagerLink(DockerApi.Connect(ssh, target, spec.ManagerSocket), target);
+            var link = new ManagerLink(ssh.Connect(target, spec.ManagerSocket), target);
             try
             {
                 await link.NodesAsync(cancellation);
@@ -38,12 +41,12 @@ public sealed class ManagerLink(DockerApi api, SshTarget? host = null) : IDispos
 
     /// <summary>The first manager of the file that answers for its cluster.</summary>
     /// <exception cref="CommandException">None does.</exception>
-    public static async Task<ManagerLink> AnyAsync(ClusterSpec spec, Ssh ssh, CancellationToken cancellation)
+    public static async Task<ManagerLink> AnyAsync(ClusterSpec spec, ISsh ssh, CancellationToken cancellation)
     {
         var (reason, hasAnswer) = ("", false);
         foreach (var manager in spec.Managers)
         {
-            var link = new ManagerLink(DockerApi.Connect(ssh, manager.Target, spec.ManagerSocket), manager.Target);
+            var link = new ManagerLink(ssh.Connect(manager.Target, spec.ManagerSocket), manager.Target);
             try
             {
                 if ((await link.Api.Swarm.GetAsync(cancellation)).ID == spec.ClusterId)

@@ -62,23 +62,23 @@ public sealed class PackageFolder
 
     /// <summary>A tar archive with skepd and skep for a host, the checksums, and the script that installs them.</summary>
     /// <exception cref="CommandException">There is no package for the host.</exception>
-    public async Task<Stream> ForAsync(HostFacts host, CancellationToken cancellation)
+    public Stream For(HostFacts host)
     {
         var files = FilesFor(host);
         var archive = new MemoryStream();
-        await using (var tar = new TarWriter(archive, leaveOpen: true))
+        using (var tar = new TarWriter(archive, leaveOpen: true))
         {
-            await tar.WriteEntryAsync(PathOf(Installer), Installer, cancellation);
+            tar.WriteEntry(PathOf(Installer), Installer);
             if (_repacked?.Value is { } repacked)
             {
                 var checksum = $"{Convert.ToHexStringLower(SHA256.HashData(repacked))}  {files[0]}\n";
-                await tar.WriteEntryAsync(Entry(Checksums, Encoding.ASCII.GetBytes(checksum)), cancellation);
-                await tar.WriteEntryAsync(Entry(files[0], repacked), cancellation);
+                tar.WriteEntry(Entry(Checksums, Encoding.ASCII.GetBytes(checksum)));
+                tar.WriteEntry(Entry(files[0], repacked));
             }
             else
             {
                 foreach (var file in files.Prepend(Checksums))
-                    await tar.WriteEntryAsync(PathOf(file), file, cancellation);
+                    tar.WriteEntry(PathOf(file), file);
             }
         }
         archive.Position = 0;

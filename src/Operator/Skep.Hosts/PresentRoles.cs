@@ -7,19 +7,22 @@ public static class PresentRoles
 {
     /// <summary>Asks the hosts what they are. Those that do not answer count as new; the run that follows reports them.</summary>
     /// <param name="hosts">With the roles that they would have in a new cluster.</param>
-    public static async Task<List<HostSpec>> KeepAsync(List<HostSpec> hosts, Ssh ssh, CancellationToken cancellation)
+    public static async Task<List<HostSpec>> KeepAsync(List<HostSpec> hosts, ISsh ssh, TimeProvider clock,
+        CancellationToken cancellation)
     {
-        var facts = await AskAsync(hosts.Where(host => host.Role == HostRole.Manager), ssh, cancellation);
+        var facts = await AskAsync(hosts.Where(host => host.Role == HostRole.Manager), ssh, clock, cancellation);
         // The thousands of workers of a new cluster need not be asked twice.
         var workers = facts.Values.Any(host => host.Engine.IsActive) ? hosts.Where(host => host.Role == HostRole.Worker) : [];
-        return Keep(hosts, facts.Concat(await AskAsync(workers, ssh, cancellation)).ToDictionary());
+        return Keep(hosts, facts.Concat(await AskAsync(workers, ssh, clock, cancellation)).ToDictionary());
     }
 
     /// <returns>The facts of those that answer.</returns>
-    internal static async Task<IReadOnlyDictionary<SshTarget, HostFacts>> AskAsync(IEnumerable<HostSpec> hosts, Ssh ssh, CancellationToken cancellation)
+    internal static async Task<IReadOnlyDictionary<SshTarget,
+        HostFacts>> AskAsync(IEnumerable<HostSpec> hosts, ISsh ssh, TimeProvider clock, CancellationToken cancellation)
     {
         var facts = new ConcurrentDictionary<SshTarget, HostFacts>();
         await HostLoop.AskAsync(
+            clock,
             hosts,
             host => host.Target,
             async (host, stop) => facts[host.Target] = HostFacts.Parse(await ssh.RunAsync(host.Target, HostFacts.Script, cancellation: stop)),

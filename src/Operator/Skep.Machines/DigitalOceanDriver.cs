@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
@@ -76,7 +75,7 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
 
     public async Task DestroyAsync(Machine machine, CancellationToken cancellation)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(_pause * 2, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = _pause * 2 }; ; await poller.NextAsync(cancellation))
         {
             try
             {
@@ -85,11 +84,11 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
                 if (machine.State != MachineState.New || await IsGoneAsync(machine, cancellation))
                     break;
             }
-            catch (RefusalException e) when (IsBusy(e) && clock.Elapsed < _pause * 600)
+            catch (RefusalException e) when (IsBusy(e) && poller.Elapsed < _pause * 600)
             {
                 // Something else is going on with it.
             }
-            if (clock.Elapsed >= _pause * 600)
+            if (poller.Elapsed >= _pause * 600)
                 throw new CommandException(
                     $"{machine.Name} could not be destroyed, and is still billed. See "
                     + $"https://cloud.digitalocean.com/droplets/{machine.Id}");
@@ -142,14 +141,16 @@ internal sealed partial class DigitalOceanDriver : IMachineDriver
     private async Task ReachAsync(Machine machine, string goal, Func<Droplet, bool> isReached, Func<TimeSpan, JsonObject> action, CancellationToken cancellation)
     {
         var failures = 0;
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < _pause * 600 && failures < MostFailures; await Task.Delay(_pause, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = _pause }; poller.Elapsed < _pause * 600
+            && failures < MostFailures; await poller.NextAsync(cancellation))
         {
             if (isReached((await _api.GetAsync($"v2/droplets/{machine.Id}", DigitalOceanJson.Default.DropletAnswer, cancellation)).Droplet))
                 return;
             try
             {
-                var begun = (await _api.PostAsync($"v2/droplets/{machine.Id}/actions", action(clock.Elapsed), DigitalOceanJson.Default.ActionAnswer, cancellation)).Action;
-                while (begun.Status == "in-progress" && clock.Elapsed < _pause * 600)
+                var begun = (await _api.PostAsync($"v2/droplets/{machine.Id}/actions", action(poller.Elapsed),
+                    DigitalOceanJson.Default.ActionAnswer, cancellation)).Action;
+                while (begun.Status == "in-progress" && poller.Elapsed < _pause * 600)
                 {
                     await Task.Delay(_pause * 3, cancellation);
                     begun = (await _api.GetAsync($"v2/actions/{begun.Id}", DigitalOceanJson.Default.ActionAnswer, cancellation)).Action;

@@ -12,4 +12,8 @@ public static class Amounts
     /// <summary>What a cluster has.</summary>
     public static string OfCluster(long services, long tasks, long nodes, long secrets, long configs, long networks) =>
         Say((services, "service"), (tasks, "task"), (nodes, "node"), (secrets, "secret"), (configs, "config"), (networks, "network"));
+
+    /// <summary>The first names, and how many more there are.</summary>
+    public static string Shorten(IReadOnlyCollection<string> names, int limit = 10) =>
+        string.Join(", ", names.Take(limit)) + (names.Count > limit ? $" and {names.Count - limit} more" : "");
 }

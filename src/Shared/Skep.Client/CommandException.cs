@@ -32,7 +32,7 @@ public partial class CommandException(string message) : Exception(message)
             await Console.Error.WriteLineAsync("skep: the command was interrupted before it finished");
             return 1;
         }
-        catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException || isExpected?.Invoke(e) == true)
+        catch (Exception e) when (IsExpected(e) || isExpected?.Invoke(e) == true)
         {
             await Console.Error.WriteLineAsync("skep: " + WithoutRpcPrefix(e.Message).ReplaceLineEndings(" "));
             foreach (var line in (e as CommandException)?.Details ?? [])
@@ -40,6 +40,10 @@ public partial class CommandException(string message) : Exception(message)
             return 1;
         }
     }
+
+    /// <summary>Whether a failure has a message for the user, and is no bug.</summary>
+    public static bool IsExpected(Exception failure) =>
+        failure is CommandException or InvalidDataException or IOException or UnauthorizedAccessException;
 
     /// <summary>Managers prefix their errors with a gRPC status, which tells the user nothing.</summary>
     public static string WithoutRpcPrefix(string message) => RpcPrefix().Replace(message, "");

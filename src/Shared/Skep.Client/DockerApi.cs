@@ -37,6 +37,7 @@ public sealed class DockerApi : IDisposable
     private readonly HttpClient _uploads;
     private readonly string _host;
     private readonly Ssh? _ssh;
+    private Types.SystemVersion? _pinnedVersion;
 
     private DockerApi(HttpMessageHandler connections, string host, Uri? address = null, Ssh? ssh = null, Dictionary<string, string>? headers = null)
     {
@@ -64,13 +65,15 @@ public sealed class DockerApi : IDisposable
     /// <param name="host">The address, like docker's -H; null for what the docker command would use (see <see cref="DockerEndpoint.Find(string?)"/>).</param>
     /// <param name="connections">The connections for an ssh:// address, which the caller disposes; null to open new ones.</param>
     /// <param name="permit">What an admin limits this connection to; null for what the user's settings say.</param>
-    /// <param name="leavesNamespace">Whether the namespace that an admin has chosen does not count.</param>
+    /// <param name="space">The namespace that an admin works in: empty for none, and null for what the user's settings say.</param>
     /// <exception cref="CommandException">The address has an unknown form.</exception>
-    public static DockerApi Connect(string? host, Ssh? connections = null, Permit? permit = null, bool leavesNamespace = false)
+    public static DockerApi Connect(string? host, Ssh? connections = null, Permit? permit = null, string? space = null)
     {
         var headers = permit is null ? CallerHeaders.OfUser() : CallerHeaders.Of(permit);
-        if (leavesNamespace)
+        if (space is "")
             headers.Remove(Permit.NamespaceHeader);
+        else if (space is not null)
+            headers[Permit.NamespaceHeader] = space;
         var endpoint = DockerEndpoint.Find(host);
         var managers = endpoint.Managers();
         var ssh = connections ?? (managers.Any(manager => manager.StartsWith("ssh://", StringComparison.Ordinal)) ? new Ssh() : null);
@@ -121,7 +124,10 @@ public sealed class DockerApi : IDisposable
         ReadAsync<Types.SystemInfo>("/info", cancellation);
 
     public Task<Types.SystemVersion> VersionAsync(CancellationToken cancellation) =>
-        ReadAsync<Types.SystemVersion>("/version", cancellation);
+        _pinnedVersion is null ? ReadAsync<Types.SystemVersion>("/version", cancellation) : Task.FromResult(_pinnedVersion);
+
+    /// <summary>Reads the version once for all later questions about skepd and this user. It is for short operations.</summary>
+    public async Task PinVersionAsync(CancellationToken cancellation) => _pinnedVersion = await VersionAsync(cancellation);
 
     /// <summary>Reads an answer that is sent back later, and so must keep what skep does not know.</summary>
     public Task<JsonNode> GetAsync(string path, CancellationToken cancellation) => ReadAsync<JsonNode>(path, cancellation);

@@ -10,7 +10,7 @@ namespace Skep.Client;
 /// </summary>
 /// <param name="identity">The file with the private key; null for ssh's own choice.</param>
 /// <param name="acceptsNewHosts">Whether hosts that ssh does not know yet are trusted at the first connection.</param>
-public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) : IDisposable
+public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) : ISsh
 {
     /// <summary>Two threads for each of the hosts that are worked on at the same time, and some for the work itself.</summary>
     private const int Threads = 256;
@@ -30,10 +30,6 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         ThreadPool.SetMinThreads(Math.Max(workers, Threads), others);
     }
 
-    /// <summary>Runs a script with root's rights. What it prints is the result.</summary>
-    /// <param name="arguments">The script's $1, $2 and so on.</param>
-    /// <param name="input">The script's standard input; null for none.</param>
-    /// <exception cref="SshException">The host cannot be reached, or the script failed. The message says why, and what to do where that is known.</exception>
     public async Task<string> RunAsync(SshTarget target, string script, IReadOnlyList<string>? arguments = null, Stream? input = null, CancellationToken cancellation = default)
     {
         var start = input is { CanSeek: true } ? input.Position : 0;
@@ -92,8 +88,11 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     internal ProcessStream OpenScript(SshTarget target, string script, IReadOnlyList<string> arguments) =>
         Open(target, AsRoot(script, arguments));
 
-    /// <summary>Forgets the host keys of machines that are gone. Providers give their addresses to other machines, which ssh would take for impostors.</summary>
-    public static async Task ForgetAsync(IEnumerable<SshTarget> machines, CancellationToken cancellation)
+    public DockerApi Connect(SshTarget target, string socket) => DockerApi.Connect(this, target, socket);
+
+    public ISshTunnel Forward(SshTarget target, string socket) => new SshTunnel(this, target, socket);
+
+    public async Task ForgetAsync(IEnumerable<SshTarget> machines, CancellationToken cancellation)
     {
         // One by one, since each writes the whole file.
         foreach (var machine in machines)

@@ -17,7 +17,8 @@ public sealed class OperatorCertificates(DockerApi api)
     {
         ArgumentNullException.ThrowIfNull(certificate);
         var letter = await _store.PostAsync(certificate, cancellation);
-        for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Patience; await Task.Delay(Pause, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = Pause }; poller.Elapsed < Patience; await poller.NextAsync(
+            cancellation))
         {
             if ((await _store.ReadAsync(cancellation)).Letters.All(other => other.ID != letter))
                 return true;

@@ -1,4 +1,3 @@
-using System.Text;
 using Skep.Docker;
 using Skep.Stacks;
 using Skep.Stacks.Records;
@@ -18,8 +17,6 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
-    private readonly StackObjects _objects = new(api, BuiltInRegistry.Stack);
-
     /// <returns>Empty if no node has the label.</returns>
     public async Task<IReadOnlyList<PrunedNode>> RunAsync(bool isDryRun, CancellationToken cancellation)
     {
@@ -32,18 +29,14 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
         var spec = SpecOf(await new SystemImageLoader(api, SystemImage.Find(), report).NameAsync(cancellation), retention, isDryRun);
         report($"checking the images of {Amounts.Say((nodes.Count, "node"))}");
         // That of a killed run would not start again.
-        await _objects.RemoveServiceAsync(Name, cancellation);
-        try
-        {
-            await _objects.PutServiceAsync(Name, spec, cancellation, await registry.CredentialsAsync(cancellation));
-            var ended = await WaitAsync(spec.Name, nodes, cancellation);
-            var removed = await ReadLogAsync(spec.Name, cancellation);
-            return [.. nodes.Select(node => new PrunedNode(node.Description.Hostname, [.. removed[node.ID]], ErrorOf(ended[node.ID])))];
-        }
-        finally
-        {
-            await _objects.RemoveServiceAsync(Name, CancellationToken.None);
-        }
+        await new StackObjects(api, BuiltInRegistry.Stack).RemoveServiceAsync(Name, cancellation);
+        var credentials = await registry.CredentialsAsync(cancellation);
+        await using var job = await NodeJob.StartAsync(api, BuiltInRegistry.Stack, Name, spec, credentials, cancellation);
+        var ids = nodes.Select(node => node.ID).ToHashSet();
+        var poller = new Poller(TimeProvider.System, Timeout) { Interval = TimeSpan.FromSeconds(2) };
+        var ended = await job.WaitAsync(node => ids.Contains(node.ID), poller, cancellation);
+        var removed = await job.ReadOutputAsync(reason => report($"note: the list of images is incomplete: {reason}"), cancellation);
+        return [.. nodes.Select(node => new PrunedNode(node.Description.Hostname, [.. removed[node.ID]], ErrorOf(ended[node.ID])))];
     }
 
     private static string? ErrorOf(IEnumerable<Types.Task> ended) =>
@@ -68,7 +61,6 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
                 CapabilityDrop = ["ALL"],
                 Mounts = [new() { Type = "bind", Source = Socket, Target = Socket }],
             },
-            RestartPolicy = new() { Condition = "none" },
             Placement = new() { Constraints = [$"node.labels.{DockerLabels.PruneImages}==true"] },
             // Logs of other drivers could not be read.
             LogDriver = new() { Name = "json-file" },
@@ -76,34 +68,4 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
         Mode = new() { GlobalJob = new() },
         EndpointSpec = new() { Mode = "dnsrr" },
     };
-
-    /// <returns>The tasks that have ended, by node.</returns>
-    private async Task<ILookup<string, Types.Task>> WaitAsync(string service, List<Types.Node> nodes, CancellationToken cancellation)
-    {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(2), cancellation))
-        {
-            var tasks = await api.Tasks.ListAsync(cancellation, Filter.Service(service));
-            var ended = tasks.Where(task => task.HasEnded()).ToLookup(task => task.NodeID);
-            // A node may have gone down meanwhile.
-            var open = (await api.Nodes.ListAsync(cancellation)).Where(node => node.TakesTasks()).Select(node => node.ID).ToHashSet();
-            if (nodes.TrueForAll(node => ended.Contains(node.ID) || !open.Contains(node.ID)) || TimeProvider.System.GetElapsedTime(began) > Timeout)
-                return ended;
-        }
-    }
-
-    private async Task<ILookup<string, string>> ReadLogAsync(string service, CancellationToken cancellation)
-    {
-        var lines = new List<(string Node, string Image)>();
-        await using var log = await api.FollowAsync($"/services/{service}/logs?stdout=1&details=1", cancellation);
-        try
-        {
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: false, cancellation))
-                lines.Add((line.NodeId, Encoding.UTF8.GetString(line.Text.Span).TrimEnd()));
-        }
-        catch (CommandException e)
-        {
-            report($"note: the list of images is incomplete: {e.Message}");
-        }
-        return lines.ToLookup(line => line.Node, line => line.Image);
-    }
 }

@@ -29,7 +29,7 @@ public static class HelperSockets
     /// <summary>Connects to a helper that has just started, for as long as it waits for its command.</summary>
     public static async Task<Stream> ReachAsync(string name, CancellationToken cancellation)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(RetryInterval, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = RetryInterval }; ; await poller.NextAsync(cancellation))
         {
             var client = Watched(new TcpClient());
             try
@@ -41,7 +41,7 @@ public static class HelperSockets
             {
                 // It has no address yet, or does not listen.
                 client.Dispose();
-                if (TimeProvider.System.GetElapsedTime(began) > StartTimeout)
+                if (poller.Elapsed > StartTimeout)
                     throw new CommandException($"{name} has ended, or is not reached over the cluster's network ({e.Message}). See: skep doctor");
             }
         }

@@ -1,3 +1,4 @@
+using Skep.Stacks;
 using Skep.View;
 using Skep.Volumes.Helpers;
 
@@ -20,29 +21,20 @@ public sealed class NodeRefusalException(string reason, string? remedy = null)
 /// </summary>
 internal sealed class ImageTrial(VolumeContext context)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
-
     /// <summary>A node with enough room is found at once.</summary>
     private static readonly TimeSpan SchedulingTimeout = TimeSpan.FromSeconds(5);
 
     /// <exception cref="NodeRefusalException">The node does not take a service, or cannot pull its image.</exception>
     public async Task RunAsync(MovePlan plan, CancellationToken cancellation)
     {
-        var objects = VolumeProgram.Objects(context.Api);
         foreach (var service in plan.Services)
         {
             var name = $"try-{context.Deploy.NewId()}";
             var registry = ImageName.RegistryOf(service.Service.Spec.TaskTemplate.ContainerSpec!.Image);
-            try
-            {
-                await objects.PutServiceAsync(name, SpecOf(service, plan), cancellation,
-                    await context.Deploy.FindCredentials(registry, cancellation));
-                await WaitAsync(objects.FullName(name), service.Name, plan.To.Description.Hostname, cancellation);
-            }
-            finally
-            {
-                await objects.RemoveServiceAsync(name, CancellationToken.None);
-            }
+            var credentials = await context.Deploy.FindCredentials(registry, cancellation);
+            await using var job = await NodeJob.StartAsync(context.Api, VolumeLabels.Stack, name, SpecOf(service, plan),
+                credentials, cancellation);
+            await WaitAsync(job, service.Name, plan.To.Description.Hostname, cancellation);
         }
     }
 
@@ -57,7 +49,6 @@ internal sealed class ImageTrial(VolumeContext context)
                 // A folder is no program.
                 ContainerSpec = new() { Image = task.ContainerSpec!.Image, Command = ["/"], Mounts = task.ContainerSpec.Mounts?.FindAll(mount => mount.Type == "bind") },
                 Resources = task.Resources,
-                RestartPolicy = new() { Condition = "none" },
                 Placement = new() { Constraints = [.. service.After], Platforms = task.Placement?.Platforms },
             },
             Mode = new() { Replicated = new() { Replicas = 1 } },
@@ -65,23 +56,19 @@ internal sealed class ImageTrial(VolumeContext context)
         };
     }
 
-    private async Task WaitAsync(string trial, string service, string node, CancellationToken cancellation)
+    private async Task WaitAsync(NodeJob trial, string service, string node, CancellationToken cancellation)
     {
-        var id = (await context.Api.Services.GetAsync(trial, cancellation)).ID;
-        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
+        for (var poller = new Poller(context.Clock, SchedulingTimeout); ; await poller.NextAsync(cancellation))
         {
-            if (await context.Api.Tasks.ListAsync(cancellation, Filter.Service(id))
-                is not [{ Status: var status, DesiredState: var wanted }, ..])
-            {
-                // This fails if another command has removed it.
-                await context.Api.Services.GetAsync(id, cancellation);
+            if (await trial.TasksAsync(cancellation) is not [{ Status: var status, DesiredState: var wanted } task, ..])
                 continue;
-            }
             switch (status.State)
             {
                 case TaskState.Rejected:
-                    throw new NodeRefusalException($"{node} cannot run {service}: {status.Err}") { LacksImage = MissingImageException.IsCause(status.Err) };
-                case TaskState.Pending when context.Clock.GetElapsedTime(began) > SchedulingTimeout:
+                    throw new NodeRefusalException(
+                        $"{node} cannot run {service}: {status.Err}")
+                    { LacksImage = task.Error() == TaskError.NoSuchImage };
+                case TaskState.Pending when poller.HasTimedOut:
                     throw new NodeRefusalException($"{node} does not take {service}: {status.Err}");
                 case TaskState.Preparing:
                     context.Show($"{node} pulls the image of {service}");

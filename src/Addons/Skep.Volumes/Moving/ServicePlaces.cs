@@ -3,10 +3,7 @@ using System.Collections.Concurrent;
 namespace Skep.Volumes.Moving;
 
 /// <summary>A node cannot pull a service's image, so no task has touched the data.</summary>
-internal sealed class MissingImageException(string message) : CommandException(message)
-{
-    public static bool IsCause(string error) => error.Contains("No such image", StringComparison.OrdinalIgnoreCase);
-}
+internal sealed class MissingImageException(string message) : CommandException(message);
 
 internal sealed class StopTimeoutException(string message) : CommandException(message);
 
@@ -38,14 +35,14 @@ internal sealed class ServicePlaces(VolumeContext context)
     /// <exception cref="StopTimeoutException">It does not stop in time.</exception>
     public async Task WaitUntilStoppedAsync(string service, string name, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
+        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
         {
             var tasks = await TasksAsync(service, cancellation);
             foreach (var task in tasks)
                 _former[task.ID] = true;
             if (!await AnyRunsAsync(tasks, cancellation))
                 return;
-            if (context.Clock.GetElapsedTime(began) > context.Timeout)
+            if (poller.Elapsed > context.Timeout)
                 throw new StopTimeoutException($"{name} does not stop within {context.Timeout.TotalSeconds:0} s");
         }
     }
@@ -129,7 +126,7 @@ internal sealed class ServicePlaces(VolumeContext context)
 
             var failed = tasks.Where(task => !_former.ContainsKey(task.ID) && task.HasEnded() && task.Status.State != TaskState.Shutdown)
                 .OrderByDescending(task => task.CreatedAt).ToList();
-            if (failed.Count > 0 && failed.TrueForAll(task => MissingImageException.IsCause(task.Status.Err)))
+            if (failed.Count > 0 && failed.TrueForAll(task => TaskErrors.Classify(task.Status.Err) == TaskError.NoSuchImage))
                 throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
             if (failed.Count >= MaxFailures || clock.GetElapsedTime(began) > context.Timeout)
             {

@@ -34,7 +34,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         var socket = new ManagerSocketWatch(context.Clock);
         try
         {
-            for (; ; await Task.Delay(PollInterval, context.Clock, cancellation))
+            for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
             {
                 await TryAsync(() => new PauseRecovery(context).RunAsync(volumes: null, cancellation));
                 try

@@ -54,8 +54,11 @@ public sealed record DeployOptions
     /// <summary>How many successful releases to keep from now on; null leaves that as it is.</summary>
     public int? KeepReleases { get; init; }
 
-    /// <summary>The IDs of networks that <see cref="Approve"/> removes. The plan does not see them.</summary>
+    /// <summary>The IDs of networks that a preparation removes. The plan does not see them.</summary>
     public IReadOnlySet<string> ReplacedNetworks { get; init; } = new HashSet<string>();
+
+    /// <summary>They run in this order once the plan is approved, and are undone in reverse.</summary>
+    public IReadOnlyList<IPreparation> Preparations { get; init; } = [];
 
     /// <summary>Called once for each plan that is about to be applied, before any change. It throws to decline.</summary>
     public Func<DeployPlan, CancellationToken, Task> Approve { get; init; } = (_, _) => Task.CompletedTask;

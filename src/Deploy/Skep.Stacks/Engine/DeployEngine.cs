@@ -68,6 +68,23 @@ public sealed class DeployEngine(DeployContext context)
         string project, string activity, DeployOptions options, Func<PlanLoop, Task<(DeployPlan, ClusterFacts)>> planAsync,
         CancellationToken cancellation)
     {
+        List<IPreparation> begun = [];
+        try
+        {
+            return await PlanAndApplyAsync(project, activity, options, planAsync, begun, cancellation);
+        }
+        catch (Exception e) when (e is not DeployFailedException { IsDeployed: true })
+        {
+            foreach (var preparation in begun.Distinct().Reverse())
+                await preparation.UndoAsync();
+            throw;
+        }
+    }
+
+    private async Task<DeployPlan> PlanAndApplyAsync(
+        string project, string activity, DeployOptions options, Func<PlanLoop, Task<(DeployPlan, ClusterFacts)>> planAsync,
+        List<IPreparation> begun, CancellationToken cancellation)
+    {
         await using var leases = new Leases(context, activity);
         var registries = new Registries(context);
         var loop = new PlanLoop(context, project, options, leases, registries);
@@ -87,12 +104,15 @@ public sealed class DeployEngine(DeployContext context)
             {
                 if (approved is not null)
                     context.Progress.Report($"{project} has changed meanwhile. The new plan:");
-                context.Progress.Planned(plan);
-                if (plan.Refusals.Any())
-                    throw new DeployRefusedException(plan);
+                await ShowAsync(plan, options.Preparations, cancellation);
                 if (options.IsDryRun)
                     return plan;
                 await options.Approve(plan, cancellation);
+                foreach (var preparation in options.Preparations)
+                {
+                    begun.Add(preparation);
+                    await preparation.RunAsync(plan, cancellation);
+                }
                 if (plan is { IsEmpty: true, HasRecords: false }
                     && (options.KeepReleases ?? cluster.Releases.Latest?.Keep) == cluster.Releases.Latest?.Keep)
                     return plan with { Number = cluster.Releases.Current?.Number ?? 0 };
@@ -105,6 +125,18 @@ public sealed class DeployEngine(DeployContext context)
                 return plan with { Number = await run.RunAsync(cancellation) };
             }
         }
+    }
+
+    /// <exception cref="CommandException">The plan or a preparation is refused.</exception>
+    private async Task ShowAsync(DeployPlan plan, IReadOnlyList<IPreparation> preparations, CancellationToken cancellation)
+    {
+        List<string> lines = [];
+        foreach (var preparation in plan.Refusals.Any() ? [] : preparations)
+            lines.AddRange(await preparation.PlanAsync(plan, cancellation));
+        context.Progress.Planned(plan);
+        if (plan.Refusals.Any())
+            throw new DeployRefusedException(plan);
+        lines.ForEach(context.Progress.Report);
     }
 
     /// <returns>Whether a lease was not held before, so that the cluster may have changed.</returns>

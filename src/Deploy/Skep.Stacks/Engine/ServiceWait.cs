@@ -134,14 +134,14 @@ internal sealed class ServiceWait(
     private async Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> ReadAsync(
         HashSet<string> names, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(1), context.Clock, cancellation))
+        for (var poller = new Poller(context.Clock) { Interval = TimeSpan.FromSeconds(1) }; ; await poller.NextAsync(cancellation))
         {
             try
             {
                 return await _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
             }
             catch (CommandException e) when (e is not DockerException { Status: < 500 }
-                && context.Clock.GetElapsedTime(began) < OutageTimeout)
+                && poller.Elapsed < OutageTimeout)
             {
                 context.Progress.Waiting($"retrying: {e.Message}");
             }

@@ -13,7 +13,8 @@ namespace Skep.Stacks.Engine;
 public sealed class VolumeProbe(DeployContext context, Leases leases)
 {
     private const string DefaultDataRoot = "/var/lib/docker";
-    private const string MissingPath = "bind source path does not exist: ";
+
+    private static readonly string Name = VolumeLabels.ProbePrefix[$"{VolumeLabels.Stack}_".Length..];
 
     /// <summary>Engines do not try to pull an image ID.</summary>
     private static readonly string s_noImage = $"sha256:{new string('0', 64)}";
@@ -102,54 +103,54 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
     private async Task ProbeAsync(
         string root, Dictionary<string, Dictionary<string, bool>> answers, List<string> nodes, long began, CancellationToken cancellation)
     {
-        var volumes = new Dictionary<string, string>();
+        var jobs = new Dictionary<string, NodeJob>();
         try
         {
             foreach (var volume in answers.Keys)
-                volumes[await _api.Services.CreateAsync(SpecOf(root, volume), cancellation)] = volume;
+                jobs[volume] = await NodeJob.StartAsync(_api, VolumeLabels.Stack, Name + context.NewId(), SpecOf(root, volume),
+                    null, cancellation);
+            var open = jobs.Keys.ToList();
             do
             {
                 context.Progress.Waiting($"asking the nodes for {string.Join(", ", answers.Keys)}");
                 await leases.PauseAsync(cancellation);
-                var ended = (await _api.Tasks.ListAnyAsync(Filter.Service, volumes.Keys, cancellation))
-                    .Where(task => task.HasFailed()).ToList();
-                foreach (var task in ended)
+                foreach (var volume in open.ToList())
                 {
-                    if (AnswerOf(task.Status.Err, volumes[task.ServiceID]) is { } hasVolume)
-                        answers[volumes[task.ServiceID]].TryAdd(task.NodeID, hasVolume);
+                    var rejected = (await jobs[volume].TasksAsync(cancellation)).Where(task => task.HasFailed()).ToList();
+                    foreach (var task in rejected)
+                    {
+                        if (AnswerOf(task, volume) is { } hasVolume)
+                            answers[volume].TryAdd(task.NodeID, hasVolume);
+                    }
+                    if (!nodes.Except(answers[volume].Keys).Except(rejected.Select(task => task.NodeID)).Any())
+                        open.Remove(volume);
                 }
-                var heard = ended.Select(task => (task.ServiceID, task.NodeID)).ToHashSet();
-                if (volumes.All(probe => nodes.TrueForAll(node => heard.Contains((probe.Key, node))
-                    || answers[probe.Value].ContainsKey(node))))
-                    return;
             }
-            while (context.Clock.GetElapsedTime(began) < Timeout);
+            while (open.Count > 0 && context.Clock.GetElapsedTime(began) < Timeout);
         }
         finally
         {
-            foreach (var service in volumes.Keys)
-                await _api.Services.EnsureDeletedAsync(service, CancellationToken.None);
+            foreach (var job in jobs.Values)
+                await job.DisposeAsync();
         }
     }
 
     /// <returns>Null if the node has another data root.</returns>
-    private static bool? AnswerOf(string error, string volume)
+    private static bool? AnswerOf(Types.Task task, string volume) => task.Error() switch
     {
-        if (error.Contains(MissingPath, StringComparison.Ordinal))
-            return error.TrimEnd().EndsWith($"/volumes/{volume}", StringComparison.Ordinal) ? false : null;
-        return error.Contains("No such image", StringComparison.OrdinalIgnoreCase) ? true : null;
-    }
+        TaskError.NoSuchImage => true,
+        // The error ends with the path that is missing.
+        TaskError.MissingBindSource when task.Status.Err.TrimEnd().EndsWith($"/volumes/{volume}", StringComparison.Ordinal) => false,
+        _ => null,
+    };
 
-    private Types.ServiceSpec SpecOf(string root, string volume) => new()
+    private static Types.ServiceSpec SpecOf(string root, string volume) => new()
     {
-        Name = VolumeLabels.ProbePrefix + context.NewId(),
-        Labels = new() { [DockerLabels.Stack] = VolumeLabels.Stack },
         Mode = new() { GlobalJob = new() },
         TaskTemplate = new()
         {
             ContainerSpec =
                 new() { Image = s_noImage, Mounts = [MountOf($"{root}/volumes", "/all"), MountOf($"{root}/volumes/{volume}", "/one")] },
-            RestartPolicy = new() { Condition = "none" },
         },
     };
 

@@ -31,7 +31,7 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
     /// Shared by drains that run at the same time. A service that is changed during a rolling update stops its old
     /// task at once, so they move tasks in turn.
     /// </summary>
-    public SemaphoreSlim? Turn { get; init; }
+    public AsyncLock Turn { get; init; } = new();
 
     /// <summary>Drains a node, does work that restarts it, and gives it its former availability when it is back.</summary>
     public Task MaintainAsync(string nodeId, Func<Task> work, CancellationToken cancellation) => LockedAsync(nodeId, async () =>
@@ -172,19 +172,12 @@ public sealed class NodeDrain(DockerApi api, NodeGuard guard, TimeProvider clock
         return (node, plan);
     }
 
-    private async Task MoveStartFirstAsync(Types.Node node, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
-    {
-        await (Turn?.WaitAsync(cancellation) ?? Task.CompletedTask);
-        try
+    private Task MoveStartFirstAsync(Types.Node node, IReadOnlyList<Types.Service> services, CancellationToken cancellation) =>
+        Turn.RunAsync(async () =>
         {
             await _placements.StartElsewhereAsync(node, services, cancellation);
             await _placements.RemoveAvoidanceAsync(node, cancellation);
-        }
-        finally
-        {
-            Turn?.Release();
-        }
-    }
+        });
 
     private async Task WaitForJobsAsync(Types.Node node, IReadOnlyList<Types.Service> jobs, CancellationToken cancellation)
     {

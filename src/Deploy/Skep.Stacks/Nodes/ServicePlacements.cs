@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
 
@@ -35,7 +36,7 @@ internal sealed class ServicePlacements(DockerApi api, Poller poller, Action<str
                 var tasks = await WantedTasksAsync(service, cancellation);
                 if (tasks.TrueForAll(task => task.NodeID != node.ID))
                     return true;
-                var blocked = tasks.Find(task => task.Status.Err.StartsWith("no suitable node", StringComparison.Ordinal) && task.NodeID.Length == 0);
+                var blocked = tasks.Find(task => task.Error() == TaskError.NoSuitableNode && task.NodeID.Length == 0);
                 blockedSince = blocked is null ? null : blockedSince ?? poller.Clock.GetTimestamp();
                 if (blockedSince is null || poller.Clock.GetElapsedTime(blockedSince.Value) < SchedulingTime)
                     return false;

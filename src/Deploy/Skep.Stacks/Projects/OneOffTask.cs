@@ -3,7 +3,6 @@ using Skep.Planning;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
-using Skep.Stacks.Nodes;
 using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Projects;
@@ -57,7 +56,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             }
         }
 
-        for (var began = context.Clock.GetTimestamp(); ; await Task.Delay(PollInterval, context.Clock, cancellation))
+        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
         {
             var task = (await _api.Tasks.ListAsync(cancellation, Filter.Service(_name)))
                 .MinBy(task => task.CreatedAt);
@@ -65,7 +64,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             if (task is not null && (task.IsRunning() || task.HasEnded()))
                 return task;
             var state = task is { Status.Err: [_, ..] error } ? error : $"its task is {task?.Status.State.Name() ?? "missing"}";
-            if (context.Clock.GetElapsedTime(began) > (task?.Status.State == TaskState.Pending ? SchedulingTimeout : timeout))
+            if (poller.Elapsed > (task?.Status.State == TaskState.Pending ? SchedulingTimeout : timeout))
                 throw new CommandException($"cannot start a container of {present.Spec.Name}: {state}");
         }
     }
@@ -73,7 +72,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     /// <exception cref="CommandException">Its service was removed, or its node was lost.</exception>
     public async Task<Types.Task> UntilEndedAsync(CancellationToken cancellation)
     {
-        for (; ; await Task.Delay(PollInterval, context.Clock, cancellation))
+        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
         {
             var task = await _api.Tasks.FindAsync(_task!, cancellation);
             if (task?.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected)

@@ -3,7 +3,6 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Projects;
 using Skep.Stacks.Engine;
-using Skep.Stacks.Nodes;
 using Skep.Stacks.Records;
 using Skep.Stacks.Takeover;
 

@@ -2,12 +2,11 @@ using Skep.Planning;
 using Skep.Planning.Projects;
 using Skep.Planning.Takeover;
 using Skep.Stacks.Engine;
-using Skep.Stacks.Nodes;
 
 namespace Skep.Stacks.Takeover;
 
 /// <summary>Takes a project over from docker compose during a deployment, and gives it back if that fails.</summary>
-public sealed class ComposeTakeover
+public sealed class ComposeTakeover : IPreparation
 {
     private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(90);
 
@@ -28,8 +27,16 @@ public sealed class ComposeTakeover
         return new(context, await search.RunAsync(cancellation), search.Engines);
     }
 
-    /// <summary>Frees the project's volumes, ports and network names. A second call does nothing.</summary>
-    public async Task StopAsync(DeployPlan plan, CancellationToken cancellation)
+    public Task<IEnumerable<string>> PlanAsync(DeployPlan plan, CancellationToken cancellation)
+    {
+        var findings = Plan.Check(plan).ToList();
+        return findings.Exists(finding => finding.IsRefusal)
+            ? throw new DeployRefusedException(plan with { Findings = findings })
+            : Task.FromResult(Plan.Lines().Concat(findings.Select(finding => $"warning: {finding.Place}: {finding.Text}")));
+    }
+
+    /// <summary>Frees the project's volumes, ports and network names.</summary>
+    public async Task RunAsync(DeployPlan plan, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(plan);
         var startOrder = plan.Services.Select(step => step.Wanted.Key).ToList();
@@ -50,28 +57,20 @@ public sealed class ComposeTakeover
         }
     }
 
-    /// <summary>Runs a deployment whose approval calls <see cref="StopAsync"/>.</summary>
-    /// <returns>Its plan, with the takeover's findings.</returns>
-    public async Task<DeployPlan> DuringAsync(Func<Task<DeployPlan>> deploy)
+    public Task UndoAsync() => Changed().Any() ? GiveBackAsync() : Task.CompletedTask;
+
+    /// <summary>Reports what Compose has left, after the deployment has succeeded.</summary>
+    /// <returns>The plan, with the takeover's findings.</returns>
+    public DeployPlan Finish(DeployPlan plan)
     {
-        ArgumentNullException.ThrowIfNull(deploy);
-        try
+        foreach (var node in Changed().Where(node => node.Containers.Count > 0))
         {
-            var plan = await deploy();
-            foreach (var node in Changed().Where(node => node.Containers.Count > 0))
-            {
-                var names = node.Containers.Select(container => container.Name).Order(StringComparer.Ordinal);
-                _context.Progress.Report(
-                    $"Compose's stopped containers are still on {node.Node.Hostname}. To remove them there: "
-                    + $"docker rm {string.Join(' ', names)}");
-            }
-            return plan with { Findings = [.. plan.Findings, .. Plan.Check(plan)] };
+            var names = node.Containers.Select(container => container.Name).Order(StringComparer.Ordinal);
+            _context.Progress.Report(
+                $"Compose's stopped containers are still on {node.Node.Hostname}. To remove them there: "
+                + $"docker rm {string.Join(' ', names)}");
         }
-        catch (Exception e) when (Changed().Any() && e is not DeployFailedException { IsDeployed: true })
-        {
-            await GiveBackAsync();
-            throw;
-        }
+        return plan with { Findings = [.. plan.Findings, .. Plan.Check(plan)] };
     }
 
     private IEnumerable<ComposeNode> Changed() => Plan.Nodes.Where(node => _engines[node.Node.Id].IsChanged);

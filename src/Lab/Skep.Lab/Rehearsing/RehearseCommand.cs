@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Cli;
+using Skep.Operations.Recovery;
 
 namespace Skep.Lab.Rehearsing;
 
@@ -19,7 +20,7 @@ internal static class RehearseCommand
 
     private static async Task RunAsync(string folder, bool asJson, CancellationToken cancellation)
     {
-        var cluster = RestoreCommand.ReadStock(folder);
+        var cluster = StateRestore.ReadStock(new() { AskUnlockKey = UnlockKeyInput.Ask }, folder);
         StockReport.Warn(cluster);
         if (!asJson)
             Console.WriteLine($"Starting skepd with {cluster.Nodes} simulated engines. This takes about 15 s ...");

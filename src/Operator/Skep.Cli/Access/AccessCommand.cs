@@ -2,15 +2,15 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Skep.Cli.Hosts;
-using Skep.Client;
 using Skep.Docker.Access;
+using Skep.Operations.Users;
 
 namespace Skep.Cli.Access;
 
 /// <summary>skep access lists, grants and revokes the users of the Docker API over TLS.</summary>
 internal static class AccessCommand
 {
-    public static Command Create(Option<string?> host) => new("access", """
+    public static Command Create() => new("access", """
         Manage users and their roles (RBAC). The managers then serve the Docker API over TLS on port 2376. The cluster
         stores the users, so any admin can change them. Only the first grant needs cluster.yaml and ssh.
 
@@ -19,9 +19,9 @@ internal static class AccessCommand
           skep access grant bob --namespace team-a
           skep access ls                           who has access, and until when
           skep access revoke alice                 also ends connections that are open
-        """) { GrantCommand.Create(host), List(host), Revoke(host) };
+        """) { GrantCommand.Create(), List(), Revoke() };
 
-    private static Command Revoke(Option<string?> host)
+    private static Command Revoke()
     {
         var name = new Argument<string>("NAME") { Description = "User name" };
         var options = new HostOptions();
@@ -35,40 +35,19 @@ internal static class AccessCommand
         options.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            var (user, isDryRun) = (arguments.GetValue(name)!, arguments.GetValue(options.DryRun));
-            using var session = await AccessSession.OpenAsync(arguments, options, arguments.GetValue(host), cancellation);
-            var users = await session.ReadAsync(migrates: !isDryRun, cancellation);
-            var unknown = new CommandException($"no such user: '{user}'. Users with access: {string.Join(", ", users.Credentials.Keys.Order(StringComparer.Ordinal).DefaultIfEmpty("none"))}");
-            var isListed = users.Credentials.ContainsKey(user);
-            if (isDryRun)
-            {
-                session.ReportDryRun(isListed ? $"The access of {user} would be revoked." : throw unknown);
-                return;
-            }
-            // Admins who revoke themselves lose this connection.
-            var summary = await session.SummaryAsync(cancellation);
-            if (isListed)
-                await session.Users.RevokeAsync(user, cancellation);
-            // A revocation that missed a host is finished by repeating it.
-            var hosts = await session.UpdateHostsAsync(users, cancellation);
-            if (!isListed && !hosts.WereChanged && hosts.Failures.Count == 0)
-                throw unknown;
-            session.Report(summary, new() { ["name"] = user }, hosts);
-            hosts.ThrowIfFailed($"{user} is not in the cluster's list now, but these hosts may still accept that user", $"skep access revoke {user}");
-            session.Output.WriteLine($"Revoked the access of {user}.");
-            if (users.Users.Where(other => other.Permit == Permit.All).Select(other => other.Name).SequenceEqual([user]))
-                Console.Error.WriteLine("warning: that was the last admin with TLS access. The next grant needs ssh and cluster.yaml");
+            using var session = await OpenAsync(arguments, options, cancellation);
+            Finish(arguments, await AccessOperations.RevokeAsync(session, arguments.GetValue(name)!, cancellation));
         });
     }
 
-    private static Command List(Option<string?> host)
+    private static Command List()
     {
         var options = new HostOptions();
         var command = new Command("ls", "List users, their roles and expiry dates. Example: skep access ls --json") { options.File, options.Json };
         options.Ssh.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            using var session = await AccessSession.OpenAsync(arguments, options, arguments.GetValue(host), cancellation);
+            using var session = await OpenAsync(arguments, options, cancellation);
             var users = (await session.ReadAsync(migrates: false, cancellation)).Users;
             if (arguments.GetValue(options.Json))
                 Console.WriteLine(new JsonArray([.. users.Select(ToJson)]).ToJsonString());
@@ -91,5 +70,29 @@ internal static class AccessCommand
         ["project"] = user.Permit.Project,
         ["token"] = user.HasToken,
         ["ends"] = user.Expires.ToUniversalTime().ToString("O", CultureInfo.InvariantCulture),
+    };
+
+    public static Task<AccessSession> OpenAsync(ParseResult arguments, HostOptions options, CancellationToken cancellation) =>
+        AccessSession.OpenAsync(arguments.Context(), options.RequestOf(arguments), needsFile: arguments.IsGiven(options.File),
+            cancellation);
+
+    public static void Finish(ParseResult arguments, AccessResult result)
+    {
+        if (result.Change is not null && !arguments.IsJson())
+            Console.WriteLine(result.Change);
+        arguments.Finish(() => ToJson(result));
+        result.ThrowIfFailed();
+    }
+
+    /// <summary>It has the fields that all commands on hosts have.</summary>
+    internal static JsonObject ToJson(AccessResult result) => result.Change is not null ? Json.Changes([result.Change]) : new()
+    {
+        ["cluster"] = result.Cluster.Cluster?.ID,
+        ["managers"] = result.Cluster.Managers,
+        ["workers"] = result.Cluster.Nodes - result.Cluster.Managers,
+        ["differences"] = new JsonArray(),
+        ["seconds"] = Json.Seconds(result.Elapsed),
+        ["failures"] = Json.Object(result.Hosts.Failures),
+        ["user"] = result.User is { } user ? ToJson(user) : new JsonObject { ["name"] = result.Name },
     };
 }

@@ -1,14 +1,14 @@
 using System.CommandLine;
-using System.Globalization;
 using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Docker.Access;
 using Skep.Hosts.Access;
+using Skep.Operations.Users;
 
 namespace Skep.Cli.Access;
 
 /// <summary>skep access grant issues a user's credential. Options that are left out keep their values.</summary>
-internal sealed class GrantCommand(Option<string?> host)
+internal sealed class GrantCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "User name" };
     private readonly Option<int> _days = CommonOptions.Days("--days", "Days until the credential expires. A renewal keeps the former number", GrantRequest.DefaultDays);
@@ -35,9 +35,9 @@ internal sealed class GrantCommand(Option<string?> host)
     private readonly Option<bool> _token = new("--token") { Description = "Issue a token instead of a certificate, for the team dashboard and for scripts" };
     private readonly HostOptions _options = new();
 
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
-        var grant = new GrantCommand(host);
+        var grant = new GrantCommand();
         var command = new Command("grant", """
             Grant a user access, change their role, or renew it. Options that you leave out keep their values. The user
             gets a new credential, and the former one stops working.
@@ -55,41 +55,10 @@ internal sealed class GrantCommand(Option<string?> host)
     private async Task RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var request = RequestOf(arguments);
-        using var session = await AccessSession.OpenAsync(arguments, _options, arguments.GetValue(host), cancellation);
-        var grant = request.Resolve(await session.ReadAsync(migrates: false, cancellation));
-        await CheckAsync(grant, session, cancellation);
-        if (arguments.GetValue(_options.DryRun))
-        {
-            var enablesTls = session.ServesTls ? "" : $", and the managers would be restarted one at a time to serve TLS on port {HostAccess.Port}";
-            session.ReportDryRun($"{grant.Name} would get access as {grant.Permit} for {Amounts.Say((grant.Days, "day"))}{enablesTls}.");
-            return;
-        }
-        var (authority, users) = await session.EnableTlsAsync(cancellation);
-        grant = request.Resolve(users);
-        var credential = Credential.Issue(grant, DateTimeOffset.UtcNow);
-        var managers = await session.ManagersAsync(cancellation);
-        if (arguments.GetValue(_address) is { } given)
-            managers = [given, .. managers.Where(manager => manager != given)];
-        var files = new CredentialFiles(grant.Name, credential, authority, session.Name, managers, arguments.GetValue(_pem));
-        // Admins who renew themselves lose this connection, so all else is read before.
-        var summary = await session.SummaryAsync(cancellation);
-        await files.ReplaceAsync(() => session.Users.GrantAsync(grant.Name, credential, users.Credentials.GetValueOrDefault(grant.Name), cancellation));
-
-        var user = new ApiUser(grant.Name, PersonCertificate.ReadAll(credential.Certificate)[0]);
-        var former = users.Find(grant.Name);
-        if (former is null && request is { Role: null } && grant.Permit == Permit.All)
-            Console.Error.WriteLine($"warning: {grant.Name} is a new user without --role, and so is an admin, with root access to all hosts. If that was a typo: skep access revoke {grant.Name}");
-        if (former is null && request.Namespace is null && Environment.GetEnvironmentVariable("SKEP_NAMESPACE") is [_, ..] current)
-        {
-            Console.Error.WriteLine($"warning: SKEP_NAMESPACE does not apply here, so {grant.Name} has the whole cluster. "
-                + $"To limit that user, repeat this with: --namespace {current}");
-        }
-        session.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{grant.Name} is {grant.Permit} until {user.Expires:yyyy-MM-dd}")
-            + (former is null ? "." : $"{(former.Permit == grant.Permit ? "" : $", and was {former.Permit}")}. The former {(former.HasToken ? "token" : "certificate")} no longer works."));
-        session.Output.WriteLine(files.Usage);
-        var hosts = await session.UpdateHostsAsync(users, cancellation);
-        session.Report(summary, AccessCommand.ToJson(user), hosts);
-        hosts.ThrowIfFailed("these hosts do not know of the change yet", "skep apply");
+        using var session = await AccessCommand.OpenAsync(arguments, _options, cancellation);
+        AccessCommand.Finish(
+            arguments, await AccessOperations.GrantAsync(session, request, arguments.GetValue(_address), arguments.GetValue(_pem),
+                cancellation));
     }
 
     private GrantRequest RequestOf(ParseResult arguments)
@@ -103,14 +72,5 @@ internal sealed class GrantCommand(Option<string?> host)
             HasToken = arguments.IsGiven(_token) || hasPem ? arguments.GetValue(_token) : null,
             Days = arguments.IsGiven(_days) ? arguments.GetValue(_days) : null,
         };
-    }
-
-    private static async Task CheckAsync(Grant grant, AccessSession session, CancellationToken cancellation)
-    {
-        if ((grant.Permit != Permit.All || grant.HasToken) && !await session.Api.IsSkepAsync(cancellation))
-            throw new CommandException("stock managers do not support roles, namespaces or tokens. To migrate to Skep's managers: skep cluster adopt");
-        if (grant.Permit.Namespace is [_, ..] space && session.Spec?.Namespaces.Any(listed => listed.Name == space) != true
-            && await session.Api.FindAsync<Types.ClusterNamespace>($"/skep/namespaces/{space}", cancellation) is null)
-            Console.Error.WriteLine($"warning: there is no namespace {space}, so {grant.Name} can do nothing yet. To create it: skep namespace create {space}");
     }
 }

@@ -1,16 +1,12 @@
 using System.CommandLine;
 using Skep.Client;
+using Skep.Operations;
 
 namespace Skep.Cli.Automation;
 
 /// <summary>skep pause and skep resume: the one switch for all that the cluster does by itself.</summary>
 internal static class PauseCommands
 {
-    public const string PausedUntil = "Rebalancing, cron jobs, autoscaling and GitOps are paused until you run:";
-    public const string PausedOnStockUntil = "Node autoscaling is paused until you run:";
-    public const string ResumeCommand = "skep cluster resume";
-    public const string Paused = $"{PausedUntil} {ResumeCommand}";
-
     public static Command Pause(Option<string?> host) => Switch(host, isPaused: true, new("pause", """
         Pause rebalancing, cron jobs, autoscaling and GitOps. Failed tasks are still replaced, and your own commands
         still work. Skipped cron runs are recorded in the history.
@@ -29,13 +25,14 @@ internal static class PauseCommands
     private static Command Switch(Option<string?> host, bool isPaused, Command command) => command.Does(async (arguments, cancellation) =>
     {
         using var api = DockerApi.Connect(arguments.GetValue(host));
-        await SkepManagers.SetAsync(api, Wire.AutomationLabels.Paused, isPaused, cancellation);
+        await ClusterSettings.SetAsync(api, Wire.AutomationLabels.Paused, isPaused, cancellation);
         if (await api.IsSkepAsync(cancellation))
         {
-            Console.WriteLine(isPaused ? Paused : "Rebalancing, cron jobs, autoscaling and GitOps are resumed.");
+            Console.WriteLine(isPaused ? ClusterSettings.Paused : "Rebalancing, cron jobs, autoscaling and GitOps are resumed.");
             return;
         }
-        Console.WriteLine(isPaused ? $"{PausedOnStockUntil} {ResumeCommand}" : "Node autoscaling is resumed.");
+        Console.WriteLine(isPaused ? $"{ClusterSettings.PausedOnStockUntil} {ClusterSettings.ResumeCommand}"
+            : "Node autoscaling is resumed.");
         Console.WriteLine("Stock managers have no rebalancing, cron jobs, service autoscaling or GitOps. "
             + "The setting applies to those after: skep cluster adopt");
     });

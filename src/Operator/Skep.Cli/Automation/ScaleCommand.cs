@@ -2,15 +2,13 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Skep.Client;
-using Skep.Leader.Scaling;
+using Skep.Operations.Autoscaling;
 
 namespace Skep.Cli.Automation;
 
 /// <summary>skep scale sets the labels by which replicas follow the load, or tries them on the past.</summary>
 internal static class ScaleCommand
 {
-    private const string Prefix = $"{Wire.AutomationLabels.Scale}.";
-
     public static Command Create(Option<string?> host)
     {
         var name = new Argument<string>("SERVICE") { Description = "A replicated service" };
@@ -42,25 +40,22 @@ internal static class ScaleCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var service = await api.Services.GetAsync(arguments.GetRequiredValue(name), cancellation);
-            var (given, isOff) = (arguments.GetValue(settings) ?? [], arguments.GetValue(off));
-            Set(service.Spec, given, isOff);
-            var policy = PolicyOf(service.Spec);
+            var scaling = new ServiceAutoscaling(api, service, arguments.GetValue(settings) ?? [], arguments.GetValue(off));
             if (arguments.GetValue(dryRun))
             {
-                var past = new PastLoads(api, service.Spec.Name, AddressOf(arguments.GetValue(prometheus)), DateTimeOffset.UtcNow - SpanOf(arguments.GetRequiredValue(since)));
-                await ReplayAsync(policy ?? throw new CommandException("specify the settings to try, such as: min=2 max=8 cpu=70%"), past, arguments.GetValue(json), cancellation);
+                var start = DateTimeOffset.UtcNow - SpanOf(arguments.GetRequiredValue(since));
+                Print(await scaling.ReplayAsync(AddressOf(arguments.GetValue(prometheus)), start, cancellation),
+                    arguments.GetValue(json));
                 return;
             }
-            await SkepManagers.RequireAsync(api, cancellation);
-            if (given.Length > 0 || isOff)
-                await api.Services.UpdateAsync(service.ID, spec => Set(spec, given, isOff), cancellation);
-            var present = service.Spec.Labels!.Where(label => IsSetting(label.Key)).Select(label => KeyValuePair.Create(label.Key[Prefix.Length..], (JsonNode?)label.Value));
-            Console.WriteLine(arguments.GetValue(json) ? new JsonObject(present).ToJsonString() : policy is null ? $"Autoscaling is off for {service.Spec.Name}."
-                : $"{service.Spec.Name} autoscales: {string.Join(' ', present.Select(label => $"{label.Key}={label.Value}"))}");
+            await scaling.ApplyAsync(cancellation);
+            var present = scaling.Settings.Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value));
+            Console.WriteLine(arguments.GetValue(json) ? new JsonObject(present).ToJsonString()
+                : scaling.IsOn
+                    ? $"{service.Spec.Name} autoscales: {string.Join(' ', present.Select(label => $"{label.Key}={label.Value}"))}"
+                : $"Autoscaling is off for {service.Spec.Name}.");
         });
     }
-
-    private static bool IsSetting(string label) => label.StartsWith(Prefix, StringComparison.Ordinal);
 
     private static Uri? AddressOf(string? text) => text is null ? null
         : Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" ? address : throw new CommandException(
@@ -71,51 +66,9 @@ internal static class ScaleCommand
             ? span
             : throw new CommandException($"invalid duration '{text}' for --since: use a value up to 7d, such as 24h");
 
-    private static void Set(Types.ServiceSpec spec, string[] settings, bool isOff)
+    private static void Print(ScaleReplay replay, bool isJson)
     {
-        spec.Labels = (spec.Labels ?? []).Where(label => !(isOff && IsSetting(label.Key))).ToDictionary();
-        foreach (var setting in settings)
-        {
-            if (setting.Split('=', 2) is not [var key, var value])
-                throw new CommandException(
-                    $"invalid setting '{setting}': use KEY=VALUE, such as max=8. For a fixed replica count: docker "
-                    + $"service scale {spec.Name}=N");
-            if (value.Length == 0)
-                spec.Labels.Remove(Prefix + key);
-            else
-                spec.Labels[Prefix + key] = value;
-        }
-    }
-
-    private static ScalePolicy? PolicyOf(Types.ServiceSpec spec)
-    {
-        var (reserved, limit) = (spec.TaskTemplate.Resources?.Reservations ?? new(), spec.TaskTemplate.Resources?.Limits ?? new());
-        try
-        {
-            return ScalePolicy.Of(new()
-            {
-                Annotations = new() { Name = spec.Name, Labels = { spec.Labels! } },
-                Replicated = spec.Mode.Replicated is null ? null : new(),
-                Task = new() { Resources = new() { Reservations = new() { NanoCpus = reserved.NanoCPUs, MemoryBytes = reserved.MemoryBytes }, Limits = new() { NanoCpus = limit.NanoCPUs, MemoryBytes = limit.MemoryBytes } } },
-            });
-        }
-        catch (FormatException e)
-        {
-            throw new CommandException(e.Message);
-        }
-    }
-
-    private static async Task ReplayAsync(ScalePolicy policy, PastLoads source, bool isJson, CancellationToken cancellation)
-    {
-        var pasts = await Task.WhenAll(policy.Targets.Select(target => source.ReadAsync(target, cancellation)));
-        var (minutes, scaler, replicas, sum) = (pasts.SelectMany(past => past.Keys).Distinct().Order().ToList(), new Scaler(), policy.Least, 0.0);
-        var steps = new List<(DateTimeOffset At, int Replicas, string Why)> { (minutes[0], replicas, "first metrics") };
-        foreach (var minute in minutes)
-        {
-            if (scaler.Decide(policy, replicas, [.. policy.Targets.Zip(pasts, (target, past) => new LoadReading(target, past.GetValueOrDefault(minute), past.ContainsKey(minute)))], minute - minutes[0]) is var (wanted, why))
-                steps.Add((minute, replicas = wanted, why));
-            sum += replicas;
-        }
+        var steps = replay.Steps;
         if (isJson)
         {
             Console.WriteLine(new JsonArray([.. steps.Select(step => (JsonNode)new JsonObject { ["at"] = step.At, ["replicas"] = step.Replicas, ["why"] = step.Why })]).ToJsonString());
@@ -123,6 +76,6 @@ internal static class ScaleCommand
         }
         TextTable.Write(["TIME", "REPLICAS", "WHY"], steps.Select(step => new[] { step.At.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture), $"{step.Replicas}", step.Why }));
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{sum / minutes.Count:0.#} replicas on average over {minutes.Count} min. Nothing was changed."));
+            $"{replay.AverageReplicas:0.#} replicas on average over {replay.Minutes} min. Nothing was changed."));
     }
 }

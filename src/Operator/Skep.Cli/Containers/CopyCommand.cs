@@ -1,12 +1,13 @@
 using System.CommandLine;
 using Skep.Client;
+using Skep.Operations.Containers;
 
 namespace Skep.Cli.Containers;
 
 /// <summary>skep cp copies files between this machine and a container of a service, whatever node it is on.</summary>
 internal static class CopyCommand
 {
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
         var archive = new Option<bool>("--archive", "-a") { Description = "Keep file owners" };
         var follow = new Option<bool>("--follow-link", "-L") { Description = "Follow symbolic links in SOURCE" };
@@ -18,7 +19,7 @@ internal static class CopyCommand
         {
             Description = "Local path, SERVICE:PATH or TASK:PATH; - writes a tar archive to stdout",
         };
-        var container = new ContainerOptions(host);
+        var container = new ContainerOptions();
         var command = new Command("cp", """
             Copy files to or from a service's container, on any node.
 
@@ -33,7 +34,7 @@ internal static class CopyCommand
             if (from.Task is null == to.Task is null)
                 throw new CommandException(
                     "exactly one of SOURCE and DESTINATION must be in a container, such as web:/etc/hosts");
-            var name = await container.ExpandAsync(arguments, from.Task ?? to.Task!, cancellation);
+            var name = await container.Finder(arguments).ExpandAsync(from.Task ?? to.Task!, cancellation);
             using var found = await container.FindAsync(arguments, name, isInteractive: false, cancellation);
             string Place((string? Task, string Path) side) => side.Task is null ? side.Path : $"{found.Id}:{side.Path}";
             return await NodeDocker.RunAsync(found, ["cp", .. arguments.GetValue(archive) ? ["--archive"] : Array.Empty<string>(), .. arguments.GetValue(follow) ? ["--follow-link"] : Array.Empty<string>(), "--", Place(from), Place(to)], cancellation);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Skep.Cli.Projects;
 using Skep.Client;
+using Skep.Operations.Containers;
 
 namespace Skep.Cli.Containers;
 
@@ -26,7 +27,7 @@ internal static class ExecCommand
         HelpName = "name=value",
     };
 
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
         var tty = new Option<bool>("--tty", "-t") { Description = "Allocate a pseudo-TTY" };
         var index = new Option<int?>("--index")
@@ -35,7 +36,7 @@ internal static class ExecCommand
             HelpName = "slot",
         };
         var task = ContainerOptions.Task();
-        var container = new ContainerOptions(host);
+        var container = new ContainerOptions();
         var command = new Command(Name, """
             Run a command in a service's container, on any node. skep exits with the command's exit code. Options for
             skep go before the service name. With a name from the Compose file, -i and -t are the default, as in Compose.
@@ -60,7 +61,7 @@ internal static class ExecCommand
         container.AddTo(command);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
-            var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
+            var name = await container.Finder(arguments).ExpandAsync(arguments.GetValue(task)!, cancellation);
             var flags = FlagsOf(arguments, isShortName: name != arguments.GetValue(task), IsTerminal);
             using var found = await container.FindAsync(
                 arguments, InSlot(name, arguments.GetValue(index)), isInteractive: flags.Contains("--tty"), cancellation, onlyExecs: true);

@@ -1,22 +1,15 @@
-using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
-using System.Threading.Channels;
 using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Docker;
+using Skep.Operations.Containers;
 
 namespace Skep.Cli.Containers;
 
 /// <summary>skep logs prints what the tasks of a service have printed. The managers collect the logs, so skep needs no connection to the nodes.</summary>
 internal static class LogsCommand
 {
-    /// <summary>Lines that have come and are not printed yet.</summary>
-    private const int MostWaiting = 1000;
-
-    private static readonly TimeSpan InterruptLimit = TimeSpan.FromMilliseconds(300);
-
     public static Command Create(Option<string?> host)
     {
         var task = new Argument<string?>("SERVICE|TASK|PROJECT")
@@ -52,110 +45,20 @@ internal static class LogsCommand
         project.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            var query = $"stdout=1&stderr=1&follow={(arguments.GetValue(follow) ? 1 : 0)}"
-                + (arguments.GetValue(tail) is { } lines ? $"&tail={lines}" : "") + (arguments.GetValue(since) is { } from ? $"&since={UnixTime(from, DateTimeOffset.UtcNow)}" : "");
+            var start = arguments.GetValue(since) is { } from ? UnixTime(from, DateTimeOffset.UtcNow) : null;
+            var query = new LogQuery(arguments.GetValue(follow), arguments.GetValue(tail), start, arguments.GetValue(timestamps));
             try
             {
                 using var api = DockerApi.Connect(arguments.GetValue(host));
                 string[] names = arguments.GetValue(task) is { } first ? [first, .. arguments.GetValue(more) ?? []] : [];
-                var found = await FindAsync(api, new ServiceNames(api, project, arguments), names, cancellation);
-                await (found is [var one] ? RunAsync(api, one, query, arguments.GetValue(timestamps), arguments.GetValue(follow), cancellation)
-                    : RunProjectAsync(api, found, query, arguments.GetValue(timestamps), arguments.GetValue(follow), cancellation));
+                var logs = new TaskLogs(arguments.Context(), api, query, Console.OpenStandardOutput(), Console.OpenStandardError());
+                await logs.RunAsync(project.Of(arguments), names, cancellation);
             }
             catch (OperationCanceledException) when (arguments.GetValue(follow))
             {
                 // Ctrl-C is the normal end.
             }
         });
-    }
-
-    private static async Task<IReadOnlyList<TaskChoice>> FindAsync(
-        DockerApi api, ServiceNames services, string[] names, CancellationToken cancellation)
-    {
-        if (names.Length == 0)
-            return await TaskChoice.OfProjectAsync(
-                api, (await services.SelectAsync([], cancellation)).Services, cancellation);
-        var found = new List<TaskChoice>();
-        foreach (var name in names)
-            found.AddRange(await TaskChoice.FindAllAsync(
-                api, await services.ExpandAsync(name, allowsProject: true, cancellation), cancellation));
-        if (names.Length > 1 && found.Find(choice => !choice.IsService) is { } task)
-            throw new CommandException($"the task {task.Name} cannot be combined with other names");
-        return [.. found.DistinctBy(choice => choice.ServiceId)];
-    }
-
-    private static async Task RunAsync(DockerApi api, TaskChoice choice, string query, bool showsTimes, bool goesOn, CancellationToken cancellation)
-    {
-        var path = choice.IsService ? $"services/{choice.ServiceId}" : $"tasks/{choice.Started().Id}";
-        // The output of a terminal has no lines that could get the names of tasks.
-        var hasTerminal = (await api.Services.GetAsync(choice.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true;
-        await using var logs = await api.FollowAsync($"/{path}/logs?{query}&details={(hasTerminal ? 0 : 1)}&timestamps={(hasTerminal && !showsTimes ? 0 : 1)}", cancellation);
-        try
-        {
-            if (hasTerminal)
-                await logs.CopyToAsync(Console.OpenStandardOutput(), cancellation);
-            else
-                await PrintAsync(LogOrder.SortAsync(LogStream.ReadAsync(logs, hasTimes: true, cancellation), goesOn, TimeProvider.System, cancellation), choice.IsService ? new TaskNames(api, choice).OfAsync : null, showsTimes, cancellation);
-        }
-        catch (IOException)
-        {
-            // Ctrl-C ends ssh too, perhaps before this program hears of it.
-            await Task.Delay(InterruptLimit, cancellation);
-            throw new CommandException(
-                "the manager closed the log stream early. Run the command again; --since skips what you have seen");
-        }
-    }
-
-    /// <summary>Prints the logs of several services as one. Those with a terminal have no lines that could get names.</summary>
-    private static async Task RunProjectAsync(DockerApi api, IReadOnlyList<TaskChoice> services, string query, bool showsTimes, bool goesOn, CancellationToken cancellation)
-    {
-        var names = new ConcurrentDictionary<string, TaskNames>();
-        var lines = Channel.CreateBounded<LogLine>(MostWaiting);
-        _ = ReadAllAsync();
-        await PrintAsync(LogOrder.SortAsync(lines.Reader.ReadAllAsync(cancellation), goesOn, TimeProvider.System, cancellation), (line, stop) => names[line.TaskId].OfAsync(line, stop), showsTimes, cancellation);
-
-        async Task ReadAllAsync()
-        {
-            try
-            {
-                await Task.WhenAll(services.Select(ReadAsync));
-                lines.Writer.Complete();
-            }
-            catch (Exception e)
-            {
-                lines.Writer.Complete(e);
-            }
-        }
-
-        async Task ReadAsync(TaskChoice service)
-        {
-            if ((await api.Services.GetAsync(service.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true)
-            {
-                await Console.Error.WriteLineAsync(
-                    $"skep: {service.ServiceName} uses a TTY, so its logs are not included. To see them: skep logs "
-                    + $"{service.ServiceName}");
-                return;
-            }
-            var own = new TaskNames(api, service);
-            await using var log = await api.FollowAsync($"/services/{service.ServiceId}/logs?{query}&details=1&timestamps=1", cancellation);
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: true, cancellation))
-            {
-                names.TryAdd(line.TaskId, own);
-                await lines.Writer.WriteAsync(line, cancellation);
-            }
-        }
-    }
-
-    /// <param name="names">Gives the names to print before the lines; null when all lines are of one task.</param>
-    private static async Task PrintAsync(IAsyncEnumerable<LogLine> lines, Func<LogLine, CancellationToken, ValueTask<string>>? names, bool showsTimes, CancellationToken cancellation)
-    {
-        await using var output = Console.OpenStandardOutput();
-        await using var errors = Console.OpenStandardError();
-        await foreach (var line in lines)
-        {
-            var prefix = (showsTimes ? line.Time + " " : "") + (names is null ? "" : $"{await names(line, cancellation)} | ");
-            await (line.IsError ? errors : output).WriteAsync((byte[])[.. Encoding.UTF8.GetBytes(prefix), .. line.Text.Span], cancellation);
-        }
     }
 
     /// <summary>The seconds since 1970 for a time, or for a duration before now.</summary>

@@ -1,8 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Skep.Client;
+using Skep.Operations.Containers;
 
 namespace Skep.Cli.Containers;
 
@@ -12,7 +11,7 @@ namespace Skep.Cli.Containers;
 /// </summary>
 internal static class PortForwardCommand
 {
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
         var task = ContainerOptions.Task();
         var ports = new Argument<string[]>("LOCAL:CONTAINER")
@@ -21,7 +20,7 @@ internal static class PortForwardCommand
                 "Local port on 127.0.0.1, and container port. One number means both; local port 0 picks a free one",
             Arity = ArgumentArity.OneOrMore,
         };
-        var container = new ContainerOptions(host);
+        var container = new ContainerOptions();
         var command = new Command("port-forward", """
             Forward local ports to a service's container. The ports need not be published. Press Ctrl-C to stop.
 
@@ -33,9 +32,9 @@ internal static class PortForwardCommand
         return command.Does(async (arguments, cancellation) =>
         {
             var pairs = arguments.GetValue(ports)!.Select(Parse).ToList();
-            var name = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
+            var name = await container.Finder(arguments).ExpandAsync(arguments.GetValue(task)!, cancellation);
             using var found = await container.FindAsync(arguments, name, isInteractive: false, cancellation, needsHost: true);
-            await RunAsync(found, pairs, cancellation);
+            await PortForwarding.RunAsync(arguments.Context(), found, pairs, cancellation);
         });
     }
 
@@ -49,43 +48,5 @@ internal static class PortForwardCommand
                 $"invalid ports '{text}': use LOCAL:CONTAINER such as 8080:80, or one port for both");
 
         static int? Port(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : null;
-    }
-
-    private static async Task RunAsync(TaskContainer container, List<(int Local, int Container)> ports, CancellationToken cancellation)
-    {
-        var address = await container.AddressAsync(cancellation);
-        var relays = new List<Relay>();
-        try
-        {
-            foreach (var (local, port) in ports)
-            {
-                var relay = new Relay(stop => container.OpenPortAsync(address, port, stop), _ =>
-                    Console.Error.WriteLine(
-                        $"skep: cannot connect to port {port} of {container.Title}. Check that the task is running, "
-                        + "and that its server does not listen only on 127.0.0.1"));
-                relays.Add(relay);
-                try
-                {
-                    // The address comes first: scripts that ask for port 0 read it from there.
-                    var listening = relay.Listen(new IPEndPoint(IPAddress.Loopback, local));
-                    Console.WriteLine($"{listening} forwards to port {port} of {container.Title}");
-                }
-                catch (SocketException e)
-                {
-                    throw new CommandException(
-                        $"cannot listen on 127.0.0.1:{local} ({e.Message}). Choose another local port, or a free one "
-                        + $"with 0:{port}");
-                }
-            }
-            await Task.WhenAll(relays.Select(relay => relay.RunAsync(cancellation)));
-        }
-        catch (OperationCanceledException)
-        {
-            // Ctrl-C is the normal end.
-        }
-        finally
-        {
-            relays.ForEach(relay => relay.Dispose());
-        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Skep.Operations.Containers;
 
 namespace Skep.Cli.Containers;
 
@@ -9,11 +10,11 @@ internal static class StatsCommand
 {
     private const int AtOnce = 16;
 
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
         var task = ContainerOptions.Task();
         var json = CommonOptions.Json();
-        var container = new ContainerOptions(host);
+        var container = new ContainerOptions();
         var command = new Command("stats", """
             Show the CPU, memory, network and disk usage of a service.
 
@@ -23,8 +24,8 @@ internal static class StatsCommand
         return command.Does(async (arguments, cancellation) =>
         {
             var rows = new ConcurrentBag<ContainerStats>();
-            var service = await container.ExpandAsync(arguments, arguments.GetValue(task)!, cancellation);
-            var tasks = await container.RunningAsync(arguments, service, cancellation);
+            var service = await container.Finder(arguments).ExpandAsync(arguments.GetValue(task)!, cancellation);
+            var tasks = await container.Finder(arguments).RunningAsync(service, cancellation);
             await Parallel.ForEachAsync(tasks, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, async (name, stop) =>
             {
                 using var found = await container.FindAsync(arguments, name, isInteractive: false, stop);

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using Skep.Client;
-using Skep.Images;
 using Skep.Planning;
 using Skep.Stacks.Engine;
 
@@ -25,24 +23,10 @@ internal sealed class ReleaseOptions(params string[] dryRunAliases)
 
     public IEnumerable<Option> All => [Confirmation.DryRun, Confirmation.Yes, Json, Timeout, Abandon];
 
-    /// <summary>The engine for a cluster. It takes the built-in registry's credentials from the cluster.</summary>
-    /// <summary>Its releases name the user of the certificate or token, if there is one.</summary>
-    public static async Task<DeployEngine> EngineOfAsync(DockerApi api, StoreService store, IDeployProgress progress, CancellationToken cancellation)
-    {
-        var context = Projects.ProjectContext.Of(api, store, progress);
-        var user = (await api.FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("User");
-        return new(user is null ? context : context with { User = $"{user}@{Environment.MachineName}" });
-    }
-
     public DeployOptions Of(ParseResult arguments) => new()
     {
-        IsDryRun = Confirmation.IsDryRun(arguments),
+        IsDryRun = arguments.IsDryRun(),
         Timeout = TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
         AbandonedVolumes = (arguments.GetValue(Abandon) ?? []).ToHashSet(),
-        Approve = (plan, _) =>
-        {
-            Confirmation.Proceed(arguments, asks: !plan.IsEmpty);
-            return Task.CompletedTask;
-        },
     };
 }

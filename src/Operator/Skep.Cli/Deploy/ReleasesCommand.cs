@@ -3,6 +3,8 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Skep.Cli.Projects;
 using Skep.Client;
+using Skep.Operations.Deploy;
+using Skep.Operations.Projects;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
@@ -13,8 +15,6 @@ namespace Skep.Cli.Deploy;
 /// <summary>skep releases lists the recorded deployments.</summary>
 internal static class ReleasesCommand
 {
-    private const int CommitLength = 7;
-
     public static Command Create(Option<string?> host)
     {
         var name = new Argument<string?>("PROJECT")
@@ -34,8 +34,8 @@ internal static class ReleasesCommand
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var engine = new DeployEngine(new(api, TimeProvider.System, new PlanPrinter(Console.Error)));
-            if (arguments.GetValue(all) && (arguments.GetValue(name) is not null || options.AreGiven(arguments)))
+            var engine = new DeployEngine(new(api, TimeProvider.System, new LineProgress(Console.Error.WriteLine)));
+            if (arguments.GetValue(all) && (arguments.GetValue(name) is not null || options.Of(arguments).IsExplicit))
                 throw new CommandException($"{all.Name} cannot be used with a project");
             var project = arguments.GetValue(all) ? null : await options.FindAsync(arguments, name, cancellation);
             await ProjectContext.RequireAccessAsync(api, project, cancellation);
@@ -56,8 +56,6 @@ internal static class ReleasesCommand
         });
     }
 
-    public static string ShortCommit(Release release) => release.Commit[..Math.Min(release.Commit.Length, CommitLength)];
-
     private static string[] RowOf(Release release, ReleaseHistory history) =>
     [
         release.Project,
@@ -67,7 +65,7 @@ internal static class ReleasesCommand
             ? release.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)
             : "",
         release.User,
-        ShortCommit(release),
+        RollbackOperation.ShortCommit(release),
         release.Action switch
         {
             Release.Rollback => $"rollback to {release.Restored}",

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Skep.Client;
-using Skep.Edge.Certificates;
-using Skep.Routes;
+using Skep.Operations.Addons;
 
 namespace Skep.Cli.Edge;
 
@@ -20,20 +19,11 @@ internal sealed class AuthorityOptions
 
     public Option<string?> Email { get; } = new("--email") { Description = "Contact address for the ACME account" };
 
-    public Authority Of(ParseResult arguments)
+    /// <exception cref="CommandException">The options are invalid.</exception>
+    public AuthorityChoice Of(ParseResult arguments)
     {
-        var (directory, email) = (arguments.GetValue(Directory), arguments.GetValue(Email));
-        if (directory is not null && arguments.GetValue(IsStaging))
-            throw new CommandException("--staging and --authority cannot be used together");
-        if (email is { Length: > 0 } && (!email.Contains('@', StringComparison.Ordinal) || email.Any(char.IsWhiteSpace)))
-            throw new CommandException($"invalid email address '{email}'");
-        return new Authority(directory switch
-        {
-            null => arguments.GetValue(IsStaging) ? Authority.Staging : Authority.LetsEncrypt,
-            KeptCertificate.Internal => Authority.Inside,
-            _ => UriOf(directory),
-        }, email is "" ? null : email);
+        var choice = new AuthorityChoice(arguments.GetValue(Directory), arguments.Given(IsStaging), arguments.GetValue(Email));
+        choice.Resolve();
+        return choice;
     }
-
-    public static Uri UriOf(string text) => Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : throw new CommandException($"invalid URL '{text}': it must begin with https:// or http://");
 }

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Edge;
+using Skep.Hosts.Addons;
+using Skep.Operations.Addons;
 using Skep.Work;
 
 namespace Skep.Cli.Edge;
@@ -21,11 +23,11 @@ internal static class EdgeCommand
               docker service update --label-add skep.ports=app.example.com:8000/https --network-add skep-edge_services web
               skep edge ls
             """);
-        command.Subcommands.Add(EdgeUpCommand.Create(host));
+        command.Subcommands.Add(EdgeUpCommand.Create());
         command.Subcommands.Add(RoutesCommand.Create(host));
         command.Subcommands.Add(CreateList(host));
         command.Subcommands.Add(CertificateCommand.Create(host));
-        command.Subcommands.Add(CreateDown(host));
+        command.Subcommands.Add(AddonCommand.Down(Addon.Edge, "down", "Stop the reverse proxy on all nodes. Certificates are kept."));
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateControl());
         command.Subcommands.Add(CreateCheck());
@@ -52,30 +54,6 @@ internal static class EdgeCommand
         return command;
     }
 
-    private static Command CreateDown(Option<string?> host)
-    {
-        var confirmation = new Confirmation();
-        var json = CommonOptions.Json();
-        var command = new Command("down", """
-            Stop the reverse proxy on all nodes. Certificates are kept.
-            """) { confirmation.DryRun, confirmation.Yes, json };
-        command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
-        {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            output.WriteLine("This stops the reverse proxy: no service will be reachable by hostname.");
-            if (confirmation.Proceed(arguments))
-            {
-                using var cluster = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
-                await new EdgeStack(api, cluster).DownAsync(cancellation);
-                output.WriteLine("The reverse proxy is stopped. To start it again: skep edge up");
-            }
-            if (arguments.GetValue(json))
-                Console.WriteLine(ChangeList.ToJson(["stop the reverse proxy"]));
-        }));
-        return command;
-    }
-
     private static Command CreateServe()
     {
         var control = new Option<string>("--control") { Description = "URL of the edge controller", Required = true };
@@ -92,7 +70,7 @@ internal static class EdgeCommand
             await using var server = new EdgeServer(
                 arguments.GetValue(http), arguments.GetValue(https),
                 await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation),
-                AuthorityOptions.UriOf(arguments.GetRequiredValue(control)), Console.WriteLine,
+                AuthorityChoice.UriOf(arguments.GetRequiredValue(control)), Console.WriteLine,
                 metrics: figures, openFiles: OpenFileLimit.Current)
             {
                 StateFolder = Directory.Exists(arguments.GetValue(state)) ? arguments.GetValue(state) : null,
@@ -118,9 +96,10 @@ internal static class EdgeCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect($"unix://{arguments.GetValue(socket)}");
-            using var control = new EdgeControl(api, await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation), authority.Of(arguments) with { Account = account.Of(arguments) }, Console.WriteLine)
+            using var control = new EdgeControl(api, await File.ReadAllBytesAsync(arguments.GetValue(key)!, cancellation),
+                authority.Of(arguments).Resolve() with { Account = account.Of(arguments)?.Read() }, Console.WriteLine)
             {
-                Settings = proxy.Of(arguments, new()),
+                Settings = proxy.Of(arguments).SettingsOver(new()),
             };
             await ServiceProgram.RunAsync(async stop => await await Task.WhenAny(control.RunAsync(arguments.GetValue(port), stop), RequestRates.RunAsync(api, Console.Out, stop)), cancellation);
         }));

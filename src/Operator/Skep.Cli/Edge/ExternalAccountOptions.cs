@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Skep.Client;
-using Skep.Edge.Certificates;
+using Skep.Operations.Addons;
 
 namespace Skep.Cli.Edge;
 
@@ -15,10 +15,12 @@ internal sealed class ExternalAccountOptions
 
     public Option<string?> KeyFile { get; } = new("--eab-key-file") { Description = "File with its HMAC key", HelpName = "file" };
 
-    public ExternalAccount? Of(ParseResult arguments) => (arguments.GetValue(KeyId), arguments.GetValue(KeyFile)) switch
-    {
-        (null, null) => null,
-        ({ Length: > 0 } id, { Length: > 0 } file) => ExternalAccount.Parse(id, TextFile.Read(file)),
-        _ => throw new CommandException($"{KeyId.Name} and {KeyFile.Name} must be used together"),
-    };
+    /// <param name="folder">Where a relative path begins.</param>
+    public AccountChoice? Of(ParseResult arguments, string folder = "") =>
+        (arguments.GetValue(KeyId), arguments.GetValue(KeyFile)) switch
+        {
+            (null, null) => null,
+            ({ Length: > 0 } id, { Length: > 0 } file) => new(id, Path.Combine(folder, file)),
+            _ => throw new CommandException($"{KeyId.Name} and {KeyFile.Name} must be used together"),
+        };
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Skep.Client;
-using Skep.Edge;
+using Skep.Operations.Addons;
 using Skep.Routes;
 
 namespace Skep.Cli.Edge;
@@ -33,22 +33,18 @@ internal sealed class ProxyOptions
             command.Add(option);
     }
 
-    /// <param name="former">Gives the values of the options that are left out.</param>
-    public ProxySettings Of(ParseResult arguments, ProxySettings former)
+    public ProxyRequest Of(ParseResult arguments)
     {
         try
         {
             return new()
             {
-                HasAccessLog = arguments.IsGiven(AccessLog) ? arguments.GetValue(AccessLog) : former.HasAccessLog,
-                RedirectsHttp = arguments.IsGiven(_redirect) ? arguments.GetValue(_redirect) : former.RedirectsHttp,
-                TrustedProxies = arguments.IsGiven(_trusted) ? Ranges(arguments.GetValue(_trusted)!) : former.TrustedProxies,
-                DefaultCertificate = arguments.GetValue(_defaultCertificate) switch
-                {
-                    null => former.DefaultCertificate,
-                    "" => null,
-                    var host => CertificateCommand.HostnameOf(host),
-                },
+                HasAccessLog = arguments.Given(AccessLog),
+                RedirectsHttp = arguments.Given(_redirect),
+                TrustedProxies = arguments.IsGiven(_trusted) ? Ranges(arguments.GetValue(_trusted)!) : null,
+                DefaultCertificate = arguments.GetValue(_defaultCertificate) is var host and [_, ..]
+                    ? CertificateCommand.HostnameOf(host)
+                    : arguments.GetValue(_defaultCertificate),
             };
         }
         catch (FormatException e)

@@ -1,17 +1,11 @@
 using System.CommandLine;
-using System.Text.Json;
-using Skep.Cli.Deploy;
-using Skep.Client;
-using Skep.Planning;
-using static Skep.Wire.FollowedRepository;
+using Skep.Operations.GitOps;
 
 namespace Skep.Cli.Follow;
 
 /// <summary>skep follow, which the leader runs with a repository's settings on standard input. It fails only where another try may help.</summary>
 internal static class LeaderCommand
 {
-    private const int TimeoutHours = 2;
-
     public static Command Create()
     {
         var commit = new Argument<string?>("COMMIT")
@@ -23,110 +17,14 @@ internal static class LeaderCommand
             "Check or deploy a Git repository. The leader runs this; use skep deploy --follow instead.")
         { Arguments = { commit }, Hidden = true }.Does(async (arguments, cancellation) =>
         {
-            var settings = Read(Console.IsInputRedirected ? await Console.In.ReadToEndAsync(cancellation) : "") ?? throw new CommandException(
-                "invalid settings on stdin. To set up GitOps: skep deploy --follow URL");
-            using var checkout = new Checkout(settings);
+            var settings = Console.IsInputRedirected ? await Console.In.ReadToEndAsync(cancellation) : "";
             if (arguments.GetValue(commit) is not { } wanted)
             {
-                Console.WriteLine(await checkout.Git.HeadAsync(cancellation));
+                Console.WriteLine(await CommitDeployment.HeadAsync(settings, cancellation));
                 return;
             }
-            await checkout.FetchAsync(wanted, cancellation);
-            // A manager that is starting is not the fault of the commit.
-            using var api = DockerApi.Connect(host: null);
-            var all = await FollowOptions.ListAsync(api, cancellation);
-            var branch = settings.Forge == "gitlab" ? await checkout.Git.BranchAsync(cancellation) : null;
-            var status = new ForgeStatus(settings, await ClusterNameAsync(api, cancellation), branch, wanted);
-            await status.TellAsync(Deploying, cancellation);
-            var (plan, why, notes) = await DeployAsync(checkout, settings.Name, all, cancellation);
-            if (plan is not null)
-                await RecordAsync(api, settings.Name, plan, cancellation);
-            var state = plan is null ? Failed : Deployed;
-            // The leader keeps only the beginning, so notes come last.
-            string?[] parts = [why, await status.TellAsync(state, cancellation), .. notes];
-            Console.WriteLine($"{state}\n{string.Join("; ", parts.OfType<string>())}");
+            var (state, outcome) = await CommitDeployment.RunAsync(new() { Errors = Console.Error }, settings, wanted, cancellation);
+            Console.WriteLine($"{state}\n{outcome}");
         });
-    }
-
-    /// <summary>The messages of skep deploy are for a user at the same machine, and these are read elsewhere.</summary>
-    internal static string OnLeader(string message, string hostname) =>
-        message.Replace("this machine", $"the leader ({hostname})", StringComparison.Ordinal);
-
-    private static FollowSettings? Read(string text)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(text, FollowJson.Default.FollowSettings) is { Url: not null, Branch: not null, Arguments: not null } settings ? settings : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    private static async Task<string> ClusterNameAsync(DockerApi api, CancellationToken cancellation)
-    {
-        var swarm = await api.Swarm.GetAsync(cancellation);
-        return View.ClusterName.Of(swarm.Spec.Labels).Text is [_, ..] name ? name : string.Concat(swarm.ID.Take(12));
-    }
-
-    /// <summary>A commit may neither start a second stack beside its project, nor take over that of another repository.</summary>
-    private static void CheckProject(string project, string name, IReadOnlyList<Wire.FollowedRepository> all)
-    {
-        var former = all.FirstOrDefault(followed => followed.Name == name)?[ProjectLabel] ?? "";
-        if (former.Length > 0 && former != project)
-        {
-            throw new CommandException(
-                $"the commit renames the project {former} to {project}, which would run beside it with empty volumes. "
-                + $"Restore the name, or run 'skep deploy --unfollow {name}' and 'docker stack rm {former}', and follow it again");
-        }
-        if (all.FirstOrDefault(other => other.Name != name && other[ProjectLabel] == project) is { } owner)
-        {
-            throw new CommandException(
-                $"the project {project} is already deployed from {owner[AddressLabel]}. Choose another project name with -p");
-        }
-    }
-
-    /// <summary>Notes what the commit has deployed, so that a later rollback or removal shows.</summary>
-    private static async Task RecordAsync(DockerApi api, string name, DeployPlan plan, CancellationToken cancellation)
-    {
-        try
-        {
-            await api.Secrets.UpdateAsync(
-                $"{Prefix}{name}",
-                spec => (spec.Labels![ProjectLabel], spec.Labels[ReleaseLabel]) = (plan.Project, $"{plan.Number}"),
-                cancellation);
-        }
-        catch (DockerException e) when (e.IsNotFound)
-        {
-            // It was unfollowed meanwhile.
-        }
-    }
-
-    /// <returns>No plan if it has failed.</returns>
-    private static async Task<(DeployPlan? Plan, string Why, IEnumerable<string> Notes)> DeployAsync(
-        Checkout checkout, string name, IReadOnlyList<Wire.FollowedRepository> all, CancellationToken cancellation)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(TimeSpan.FromHours(TimeoutHours));
-        try
-        {
-            var compose = await checkout.ReadAsync(timeout.Token);
-            CheckProject(compose.Project.Name, name, all);
-            var plan = await checkout.DeployAsync("--yes", host: null, TextWriter.Null, timeout.Token);
-            var changes = plan.Services.Where(step => step.IsChange).Select(step => $"{step.Name} {PlanJson.ChangeOf(step)}d")
-                .Concat(plan.Removed.Select(service => $"{service.Spec.Name} removed"));
-            var notes = compose.Warnings.Select(warning => $"warning: {warning}")
-                .Concat(plan.Findings.Select(finding => $"note: {finding.Place}: {finding.Text}"));
-            return (plan, string.Join(", ", changes.DefaultIfEmpty("nothing changed")), notes);
-        }
-        catch (Exception e) when (e is CommandException or InvalidDataException or IOException or UnauthorizedAccessException && !cancellation.IsCancellationRequested)
-        {
-            return (null, OnLeader(e.Message.ReplaceLineEndings(" "), Environment.MachineName), []);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return (null, $"timed out after {TimeoutHours} hours", []);
-        }
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Skep.Hosts;
-using Skep.Hosts.Addons;
-using Skep.Stacks;
+using Skep.Operations.Autoscaling;
+using Skep.Operations.Clusters;
 
 namespace Skep.Cli.Hosts;
 
@@ -28,21 +28,15 @@ internal static class ApplyCommand
         common.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            var file = common.ExistingFile(arguments);
-            var spec = ClusterFile.Open(file);
-            // A wrong option must be found before any host changes.
-            foreach (var addon in spec.Addons)
-                AddonRun.ArgumentsOf(addon);
-            var run = new HostRun(arguments, common, spec, file)
-            {
-                PlanAddons = spec.Addons.Count == 0 ? null : facts => AddonPlan.Apply(spec.Addons, facts, SystemImage.Version),
-            };
-            if (arguments.GetValue(common.DryRun))
-                await run.PlanAsync(scope: null, cancellation);
-            else if (arguments.GetValue(watch))
-                await ServiceProgram.RunAsync(new NodeWatch(arguments, common, spec, file).RunAsync, cancellation);
+            var (context, options) = (arguments.Context(), common.RequestOf(arguments));
+            var spec = ClusterFile.Open(options.File);
+            var request = ApplyRequest.Of(options, spec,
+                [.. spec.Addons.Select(addon => AddonCommand.RequestOf(addon, options.File))]);
+            void PrintJson(ApplyResult result) => arguments.PrintJson(() => ApplyOutput.ToJson(result, options.AbandonedVolumes));
+            if (arguments.GetValue(watch) && !options.IsDryRun)
+                await ServiceProgram.RunAsync(new NodeAutoscaler(context, options, spec, PrintJson).RunAsync, cancellation);
             else
-                await run.MakeAsync(scope: null, cancellation);
+                ApplyOutput.Finish(arguments, options, await ApplyOperation.RunAsync(context, request, cancellation));
         });
     }
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Skep.Client;
+using Skep.Operations.Clusters;
+using Skep.Operations.Provisioning;
 
 namespace Skep.Cli.Hosts;
 
@@ -11,7 +13,7 @@ internal sealed class HostOptions
     public Option<string> File { get; } = new("--file", "-f")
     {
         Description = "Cluster file",
-        DefaultValueFactory = _ => Machines.ClusterHome.Here.DefaultFile,
+        DefaultValueFactory = _ => ClusterHome.Here.DefaultFile,
     };
 
     public SshOptions Ssh { get; } = new("-i");
@@ -57,13 +59,6 @@ internal sealed class HostOptions
             throw new CommandException("this command works on the hosts of cluster.yaml, so it takes no -H. Name the file with -f");
     }
 
-    /// <exception cref="CommandException">The user does not agree, or nobody can be asked.</exception>
-    public void Confirm(ParseResult arguments)
-    {
-        if (!arguments.GetValue(Yes))
-            Agreement.Ask();
-    }
-
     public void AddTo(Command command)
     {
         command.Add(File);
@@ -75,8 +70,16 @@ internal sealed class HostOptions
         command.Add(DryRun);
     }
 
-    /// <summary>What the user gave of these options, for a command line that he can type next.</summary>
-    public string Given(ParseResult arguments) =>
+    /// <param name="file">Null for that of an existing cluster.</param>
+    public HostRequest RequestOf(ParseResult arguments, string? file = null) => new(file ?? ExistingFile(arguments))
+    {
+        Packages = arguments.GetValue(Packages),
+        AbandonedVolumes = Data.Of(arguments),
+        IsDryRun = arguments.IsDryRun(),
+        RetryOptions = Given(arguments),
+    };
+
+    private string Given(ParseResult arguments) =>
         string.Concat(((Option[])[File, .. Ssh.All, Packages]).Select(arguments.GetResult).Where(option => option is { Implicit: false })
             .Select(option => $" {string.Join(' ', option!.Tokens.Select(token => token.Value).Prepend(option.Option.Name))}"));
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
-using Skep.Client;
-using Skep.Hosts;
+using Skep.Operations.Clusters;
 
 namespace Skep.Cli.Hosts;
 
@@ -14,29 +13,12 @@ internal sealed class NetworkOptions
 
     public Option<bool> Firewall { get; } = new("--firewall") { Description = "Close the cluster's own ports to all but its hosts, with nftables" };
 
-    public Dictionary<string, bool> Given(ParseResult arguments) =>
-        new[] { Firewall, WireGuard }.Where(option => arguments.IsGiven(option)).ToDictionary(option => option.Name.TrimStart('-'), arguments.GetValue);
+    public NetworkKeys Of(ParseResult arguments) => new(arguments.Given(Firewall), arguments.Given(WireGuard));
 
-    /// <summary>A subnet that the file names already stands for true.</summary>
-    public static string Set(string text, KeyValuePair<string, bool> key) =>
-        key is ("wireguard", true) && ClusterFile.Parse(text, "cluster.yaml", Environment.GetEnvironmentVariable).Mesh is not null
-            ? text
-            : ClusterFile.Set(text, key.Key, key.Value ? "true" : "false");
-
-    /// <summary>For a command line that the user can type next.</summary>
-    public static string Words(Dictionary<string, bool> keys) => string.Concat(keys.Select(key => $" --{key.Key}{(key.Value ? "" : "=false")}"));
-
-    /// <summary>Offers the mesh at a terminal. A script gets a warning, and no mesh.</summary>
-    /// <param name="exposed">A host with a public address.</param>
-    public static void Propose(Dictionary<string, bool> keys, SshTarget exposed, bool mayAsk)
+    /// <param name="problem">Why the hosts need a mesh.</param>
+    public static bool OfferMesh(string problem)
     {
-        var problem = $"{exposed.Host} has a public address, so traffic between containers would cross the internet unencrypted";
-        if (!mayAsk || Console.IsInputRedirected || Console.IsErrorRedirected)
-        {
-            Console.Error.WriteLine($"warning: {problem}. Only a new cluster can get a WireGuard mesh: add --wireguard, or --wireguard=false to silence this");
-            return;
-        }
         Console.Error.Write($"{problem}.\nConnect the hosts by a WireGuard mesh? It cannot be added later. [Y/n] ");
-        keys["wireguard"] = Console.ReadLine()?.Trim().ToUpperInvariant() is "" or "Y" or "YES";
+        return Console.ReadLine()?.Trim().ToUpperInvariant() is "" or "Y" or "YES";
     }
 }

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Skep.Client;
-using Skep.Hosts;
 using Skep.Hosts.Addons;
-using Skep.Stacks;
+using Skep.Operations.Clusters;
 
 namespace Skep.Cli.Hosts;
 
@@ -21,49 +20,16 @@ internal static class UpgradeCommand
               skep upgrade --dry-run                   what would be upgraded
               skep upgrade
               skep upgrade engines --to 26.1           the newest 26.1 that the hosts' package sources have
-            """) { downgrade, Managers(), Addons(host), Engines() };
+            """) { downgrade, Managers(), Addons(), Engines() };
         options.AddTo(command);
-        return command.Does(async (arguments, cancellation) =>
+        return Runs(command, options, (arguments, request, cancellation) =>
         {
             HostOptions.RefuseHost(arguments, host);
-            if (options.ExistingFile(arguments) is var named && !File.Exists(named))
-                throw new CommandException($"{named} not found. Name it with -f. Without one, run the new install script on each manager, and then: skep upgrade addons");
-            if (PackageVersion(arguments, options) is var version && version != SystemImage.Version)
-                throw new CommandException($"the packages are of version {version}, and this skep is {SystemImage.Version}. Run the skep of that release");
-            var (file, spec, edit) = Open(arguments, options, "skep", version);
-            var (tag, allowsDowngrade) = (TagOf(arguments.GetValue(options.Packages)), arguments.GetValue(downgrade));
-            IReadOnlyList<AddonStep> Plan(AddonFacts facts) => AddonPlan.Upgrade(spec.Addons, facts, version, tag, allowsDowngrade);
-            if (!arguments.GetValue(options.DryRun))
-                await AgreeAsync(arguments, options, spec, file, Plan, cancellation);
-            await new HostRun(arguments, options, spec, file)
-            {
-                Edit = (present, _) => edit(present!),
-                Retry = _ => "skep upgrade",
-                PlanAddons = Plan,
-                RefusesDowngrade = !allowsDowngrade,
-            }.MakeAsync(all => all.Hosts, cancellation);
+            return UpgradeOperations.AllAsync(arguments.Context(), request, arguments.GetValue(downgrade), cancellation);
         });
     }
 
-    /// <summary>That of the system image; null if this machine has none.</summary>
-    public static string? TagOf(string? packages) => SystemImage.Find(packages).Archives is [var archive, ..] ? archive.Tag : null;
-
     private static Option<bool> Downgrade() => new(AddonPlan.DowngradeOption) { Description = "Also replace what is newer than this skep" };
-
-    private static async Task AgreeAsync(ParseResult arguments, HostOptions options, ClusterSpec spec, string file,
-        Func<AddonFacts, IReadOnlyList<AddonStep>> plan, CancellationToken cancellation)
-    {
-        using var machines = spec is { Groups.Count: > 0, MachineTag: not null } ? await GroupMachines.FindAsync(spec, file, cancellation) : null;
-        using var ssh = options.Ssh.Connect(arguments, machines?.Identity, acceptsNewHosts: machines is not null);
-        using var link = await ManagerLink.AnyAsync(spec with { Hosts = [.. spec.Hosts, .. machines?.Hosts ?? []] }, ssh, cancellation);
-        var lines = plan(await AddonFacts.ReadAsync(link.Api, cancellation)).Select(step => step.Text).ToList();
-        if (!spec.HasStockManagers && await link.Api.FindSkepdAsync(cancellation) is { Version: var present } && Versions.IsOlder(present, than: SystemImage.Version))
-            lines.Insert(0, $"upgrade skepd from {present} to {SystemImage.Version}, one manager at a time");
-        if (lines.Count == 0)
-            return;
-        CommonOptions.TextOutput(arguments.GetValue(options.Json)).WriteLine($"In the cluster {spec.Name}, this will:\n  {string.Join("\n  ", lines)}");
-        options.Confirm(arguments);
-    }
 
     private static Command Managers()
     {
@@ -83,32 +49,11 @@ internal static class UpgradeCommand
               skep upgrade managers --packages ./skep-0.2.0
             """) { between };
         options.AddTo(command);
-        return command.Does(async (arguments, cancellation) =>
-        {
-            var version = PackageVersion(arguments, options);
-            var (file, spec, edit) = Open(arguments, options, "skep", version);
-            var run = new HostRun(arguments, options, spec with { Between = arguments.GetValue(between) }, file)
-            {
-                Edit = (present, _) => edit(present!),
-                // The file has the version as soon as all hosts can have it.
-                Retry = _ => ClusterFile.Open(file).SkepVersion == version ? "skep apply" : "skep upgrade managers",
-                PlanAddons = facts => NoteOlder(facts, version),
-            };
-            await run.MakeAsync(all => all.Hosts, cancellation);
-            if (arguments.IsGiven(between) && !run.HasChangedManagers && !arguments.GetValue(options.DryRun))
-                throw new CommandException($"the --between command was not run, because all managers have skepd {version} already. To resize one: skep machine resize");
-        });
+        return Runs(command, options, (arguments, request, cancellation) =>
+            UpgradeOperations.ManagersAsync(arguments.Context(), request, arguments.GetValue(between), cancellation));
     }
 
-    private static AddonStep[] NoteOlder(AddonFacts facts, string version)
-    {
-        var older = facts.Running.Where(addon => Versions.IsOlder(addon.Version ?? version, than: version)).Select(addon => addon.Title).Distinct();
-        if (string.Join(", ", older) is { Length: > 0 } names)
-            Console.Error.WriteLine($"note: these add-ons stay older than {version}: {names}. To upgrade them: skep upgrade addons");
-        return [];
-    }
-
-    private static Command Addons(Option<string?> host)
+    private static Command Addons()
     {
         var (confirmation, json, downgrade) = (new Confirmation(), CommonOptions.Json(), Downgrade());
         return new Command("addons", """
@@ -117,15 +62,9 @@ internal static class UpgradeCommand
             """) { downgrade, confirmation.DryRun, confirmation.Yes, json }.Does(async (arguments, cancellation) =>
         {
             RefuseEarlyOptions(arguments);
-            var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            using var api = DockerApi.Connect(arguments.GetValue(host), leavesNamespace: true);
-            var facts = await AddonFacts.ReadAsync(api, cancellation);
-            var steps = AddonPlan.Upgrade([], facts, SystemImage.Version, TagOf(packages: null), arguments.GetValue(downgrade));
-            output.WriteLine(steps.Count == 0 ? "All add-ons are up to date." : $"This will:\n  {string.Join("\n  ", steps.Select(step => step.Text))}");
-            if (confirmation.Proceed(arguments, asks: steps.Count > 0))
-                await new AddonRun(arguments.GetValue(host), output).RunAsync(steps, cancellation);
-            if (arguments.GetValue(json))
-                Console.WriteLine(ChangeList.ToJson(steps.Select(step => step.Text)));
+            var steps = await UpgradeOperations.AddonsAsync(arguments.Context(), arguments.GetValue(downgrade),
+                arguments.IsDryRun(), cancellation);
+            arguments.Finish(() => Json.Changes(steps.Select(step => step.Text)));
         });
     }
 
@@ -141,16 +80,8 @@ internal static class UpgradeCommand
               skep upgrade engines --to 26.1
             """) { to };
         options.AddTo(command);
-        return command.Does(async (arguments, cancellation) =>
-        {
-            var version = arguments.GetValue(to)!;
-            var (file, spec, edit) = Open(arguments, options, "engine", version);
-            await new HostRun(arguments, options, spec, file)
-            {
-                Edit = (present, _) => edit(present!),
-                Retry = _ => ClusterFile.Open(file).EngineVersion == version ? "skep apply" : $"skep upgrade engines --to {version}",
-            }.MakeAsync(all => all.Hosts, cancellation);
-        });
+        return Runs(command, options, (arguments, request, cancellation) =>
+            UpgradeOperations.EnginesAsync(arguments.Context(), request, arguments.GetValue(to)!, cancellation));
     }
 
     /// <summary>The parser gives options before a subcommand to skep upgrade itself, where a --dry-run would be lost.</summary>
@@ -161,17 +92,12 @@ internal static class UpgradeCommand
             throw new CommandException($"put {early.Option.Name} after '{arguments.CommandResult.Command.Name}'");
     }
 
-    private static string PackageVersion(ParseResult arguments, HostOptions options) =>
-        PackageFolder.Find(arguments.GetValue(options.Packages))?.Version
-        ?? throw new CommandException("no skepd packages found on this machine. Specify their directory with --packages");
-
-    /// <summary>Reads cluster.yaml as if it had the new version under this key.</summary>
-    private static (string File, ClusterSpec Spec, Func<string, string> Edit) Open(
-        ParseResult arguments, HostOptions options, string key, string version)
-    {
-        RefuseEarlyOptions(arguments);
-        var file = options.ExistingFile(arguments);
-        string Edit(string text) => ClusterFile.Set(text, key, $"\"{version}\"");
-        return (file, ClusterFile.Parse(Edit(ClusterFile.Read(file)), file, Environment.GetEnvironmentVariable), Edit);
-    }
+    private static Command Runs(Command command, HostOptions options, Func<ParseResult, HostRequest, CancellationToken,
+        Task<ApplyResult>> upgrade) =>
+        command.Does(async (arguments, cancellation) =>
+        {
+            RefuseEarlyOptions(arguments);
+            var request = options.RequestOf(arguments);
+            ApplyOutput.Finish(arguments, request, await upgrade(arguments, request, cancellation));
+        });
 }

@@ -2,8 +2,11 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Images;
+using Skep.Operations.Addons;
+using Skep.Operations.Builds;
 
 namespace Skep.Cli.Images;
 
@@ -26,7 +29,7 @@ internal static class ImageCommand
         command.Subcommands.Add(PruneCommands.Create(host));
         command.Subcommands.Add(PruneCommands.CreateForNode());
         command.Subcommands.Add(LoginCommand.Create(host));
-        command.Subcommands.Add(CreateUp(host));
+        command.Subcommands.Add(CreateUp());
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateConnect());
         command.Subcommands.Add(CreateRelay());
@@ -65,18 +68,8 @@ internal static class ImageCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var given = arguments.GetValue(image)!;
-            var (name, tag) = given.LastIndexOf(':') is var colon && colon > given.LastIndexOf('/') ? (given[..colon], given[(colon + 1)..]) : (given, "latest");
-            if (!ImageRecord.IsName(name) || !ImageRecord.IsTag(tag))
-                throw new CommandException(
-                    $"invalid image name '{given}' for the built-in registry. Use 'docker tag' to give it a name "
-                    + "without a registry");
-            using var archive = await (await LocalDocker.ForAsync(api, arguments.GetValue(host), cancellation)).SaveAsync(given, cancellation);
-            var service = new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine);
-            using var store = await service.NeedAsync(cancellation);
-            name = await service.PrefixAsync(cancellation) + name;
-            var done = await store.PushAsync(archive, name, tag, isDeployed: false, new PushProgress(name, Console.Error), cancellation);
-            var reference = $"{StoreService.Registry}/{name}:{tag}@{done.Digest}";
+            var (reference, done) = await new RegistryImages(arguments.Context(isStdoutTaken: true), api)
+                .PushAsync(arguments.GetValue(image)!, cancellation);
             Console.WriteLine(arguments.GetValue(json)
                 ? new JsonObject { ["image"] = reference, ["sent"] = done.Sent, ["size"] = done.Size, ["copies"] = done.Copies }.ToJsonString()
                 : $"Uploaded {PushProgress.Megabytes(done.Sent)} of {PushProgress.Megabytes(done.Size)}. Services use it as {reference}");
@@ -99,60 +92,27 @@ internal static class ImageCommand
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var service = new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine);
-            using var store = await service.FindAsync(cancellation) ?? throw new CommandException(
-                "the built-in registry is not running, so there are no images to remove");
-            var (images, users) = (await store.ListAsync(cancellation), await service.UsersAsync(cancellation));
-            var chosen = arguments.GetValue(names)!.Select(name => images.FirstOrDefault(image => image.Title == name) ?? throw new CommandException(
-                $"no such image in the built-in registry: {name}. See: skep image ls"))
-                .Concat(arguments.GetValue(unused) ? images.Where(image => users.Of(image).Count == 0) : []).Distinct().ToList();
-            foreach (var image in chosen)
-                Console.Error.WriteLine($"remove  {image.Title}{(users.Of(image).Count > 0 ? $"  (used by {string.Join(", ", users.Of(image))}; other nodes could no longer pull it)" : "")}");
-            if (chosen.Count == 0 && !arguments.GetValue(json))
+            var (chosen, users) = await new RegistryImages(arguments.Context(isStdoutTaken: true), api)
+                .RemoveAsync(arguments.GetValue(names)!, arguments.GetValue(unused), arguments.IsDryRun(), cancellation);
+            if (chosen.Count == 0 && !arguments.IsJson())
                 Console.WriteLine("There is nothing to remove.");
-            if (confirmation.Proceed(arguments, asks: chosen.Count > 0))
-            {
-                foreach (var image in chosen)
-                    await store.RemoveAsync(image, cancellation);
-            }
-            if (arguments.GetValue(json))
-                Console.WriteLine(new JsonArray([.. chosen.Select(image => ToJson(image, users))]).ToJsonString());
+            arguments.Finish(() => Json.Array(chosen.Select(image => ToJson(image, users))));
         }));
         return command;
     }
 
-    private static Command CreateUp(Option<string?> host)
+    private static Command CreateUp()
     {
         var everywhere = new Option<bool>("--every-node") { Description = "Run the registry on every node, without the routing mesh (default: only if the manager's kernel has no IPVS)" };
         var image = new Option<string?>("--image") { Description = SystemImageCommand.ImageOption };
         var (dryRun, json) = (CommonOptions.DryRun(), CommonOptions.Json());
-        return new Command(
-            "up", "Start, repair or upgrade the built-in registry. skep deploy starts it too when a project needs it.")
-        { everywhere, image, dryRun, json }.Does(async (arguments, cancellation) =>
+        AddonRequest RequestOf(ParseResult arguments, string folder) =>
+            new RegistryRequest { Image = arguments.GetValue(image), IsOnEveryNode = arguments.GetValue(everywhere), ReturnsPlan = arguments.IsJson() };
+        return new AddonCommand("up",
+            "Start, repair or upgrade the built-in registry. skep deploy starts it too when a project needs it.", RequestOf)
         {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            var (options, output) = (new StoreOptions(arguments.GetValue(everywhere), arguments.GetValue(image)),
-                CommonOptions.TextOutput(arguments.GetValue(json)));
-            var (isDryRun, isJson) = (arguments.GetValue(dryRun), arguments.GetValue(json));
-            if (arguments.GetValue(image) is null)
-                await Hosts.AddonRun.RefuseDowngradeAsync(api, Skep.Hosts.Addons.Addon.Registry, cancellation);
-            var plan = isDryRun || isJson
-                ? await new StoreService(api, arguments.GetValue(host), isDryRun ? output.WriteLine : _ => { })
-                    .PlanAsync(options, cancellation)
-                : null;
-            if (isDryRun)
-            {
-                Confirmation.ReportDryRun();
-            }
-            else
-            {
-                using var store = await new StoreService(api, arguments.GetValue(host), output.WriteLine)
-                    .UpAsync(options, cancellation);
-                output.WriteLine("The built-in registry is running.");
-            }
-            if (isJson)
-                Console.WriteLine(Deploy.PlanJson.Of(plan!).ToJsonString());
-        });
+            everywhere, image, dryRun, json,
+        }.Starts(plans => PlanJson.Of(plans[0]));
     }
 
     private static Command CreateServe()

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Machines;
+using Skep.Operations.Provisioning;
 
 namespace Skep.Cli.Machines;
 
@@ -42,7 +43,7 @@ internal static class ClusterCommand
             var cluster = ClusterHome.Here.Chosen;
             if (arguments.GetValue(node) is { } chosen)
             {
-                using var fleet = Fleet.Open();
+                using var fleet = Fleet.Open(arguments.Context());
                 await fleet.FindAsync([chosen], cancellation);
                 ClusterHome.Here.UseNode(cluster, chosen);
             }

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using Skep.Client;
 using Skep.Machines;
+using Skep.Operations.Provisioning;
 
 namespace Skep.Cli.Machines;
 
@@ -24,7 +25,7 @@ internal static class DockerCommand
         var unset = new Option<bool>("--unset", "-u") { Description = "Print commands that unset the variables" };
         return new Command("env", "Print shell commands that point docker at the active node. Example: eval \"$(skep machine env)\"") { unset }.Does(async (arguments, cancellation) =>
         {
-            using var fleet = Fleet.Open();
+            using var fleet = Fleet.Open(arguments.Context());
             Console.WriteLine(arguments.GetValue(unset) ? "unset DOCKER_HOST" : $"export DOCKER_HOST=ssh://{Reach(fleet, (await fleet.FindAsync([Chosen(fleet)], cancellation))[0])}");
         });
     }
@@ -38,7 +39,7 @@ internal static class DockerCommand
 
     public static Task<int> RunAsync(string[] arguments, CancellationToken cancellation) => CommandException.GuardAsync(async () =>
     {
-        using var fleet = Fleet.Open();
+        using var fleet = Fleet.Open(new());
         var isGiven = arguments is [_, "--host", _, ..];
         var machines = await fleet.FindAsync(isGiven ? arguments[2].Split(',') : [Chosen(fleet)], cancellation);
         var code = 0;

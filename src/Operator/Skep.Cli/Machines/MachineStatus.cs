@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Operations.Provisioning;
 
 namespace Skep.Cli.Machines;
 
@@ -25,16 +25,17 @@ internal static class MachineStatus
                 $"invalid --wait '{wait}': use STATE=COUNT, such as active=3. The states are new, active and off"),
         };
         var shown = "";
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(pause ?? UsualPause, cancellation))
+        for (var poller = new Poller(TimeProvider.System) { Interval = pause ?? UsualPause }; ; await poller.NextAsync(cancellation))
         {
-            var states = (await fleet.OwnAsync(cancellation)).GroupBy(MachineCommands.StateOf, machine => machine.Name).OrderBy(group => group.Key, StringComparer.Ordinal).ToList();
+            var states = (await fleet.OwnAsync(cancellation)).GroupBy(Fleet.StateOf, machine => machine.Name)
+                .OrderBy(group => group.Key, StringComparer.Ordinal).ToList();
             var now = string.Join(' ', states.Select(group => $"{group.Key}={group.Count()}"));
             // Who waits sees each change once.
             if (now != shown && !json)
                 TextTable.Write(["STATUS", "MACHINES", "NAMES"], states.Select(group => new[] { group.Key, $"{group.Count()}", Shorten(string.Join(", ", group.Order(StringComparer.Ordinal))) }), output);
             shown = now;
             var reached = states.FirstOrDefault(group => group.Key == state)?.Count() ?? 0;
-            if (wait is not null && reached < count && clock.Elapsed < limit)
+            if (wait is not null && reached < count && poller.Elapsed < limit)
                 continue;
             var hasCluster = fleet.Spec().ClusterId is not null;
             if (json && (wait is not null || !hasCluster))

@@ -1,10 +1,8 @@
 using System.CommandLine;
 using Skep.Client;
+using Skep.Operations.Provisioning;
 
 namespace Skep.Cli.Machines;
-
-/// <summary>A command has found no machine to act on, or no template that says where to look.</summary>
-internal sealed class NoMachineException(string message) : CommandException(message);
 
 /// <summary>Compose users type skep stop web, which is the old spelling of a command for machines.</summary>
 internal static class ServiceAdvice

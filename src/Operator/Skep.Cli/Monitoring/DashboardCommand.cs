@@ -3,10 +3,11 @@ using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
-using Skep.Cli.Containers;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Dashboard;
+using Skep.Operations.Containers;
+using Skep.Operations.Monitoring;
 
 namespace Skep.Cli.Monitoring;
 
@@ -41,7 +42,7 @@ internal static class DashboardCommand
             var options = new DashboardOptions { Address = address, Token = RandomNumberGenerator.GetHexString(32, lowercase: true), CanWrite = arguments.GetValue(write), OnlyLocalNames = IPAddress.IsLoopback(address.Address) };
             using var usage = new AgentUsage(api, view, TimeProvider.System);
             await using var server = new DashboardServer(options, view, usage, await StockHistory.OpenAsync(api, cancellation), NullLoggerFactory.Instance, new ContainerShells(api, arguments.GetValue(host)),
-                new DashboardProjects(api, arguments.GetValue(host)));
+                new DashboardProjects(arguments.Context(), api));
             await StartAsync(server, address, cancellation);
             Console.WriteLine(server.Address);
             if (!options.OnlyLocalNames)

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Skep.Cli.Automation;
 using Skep.Cli.Containers;
 using Skep.Client;
 using Skep.Dashboard;
 using Skep.History;
+using Skep.Operations.Monitoring;
 
 namespace Skep.Cli.Monitoring;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Client;
+using Skep.Operations.Monitoring;
 
 namespace Skep.Cli.Monitoring;
 
@@ -9,9 +10,6 @@ namespace Skep.Cli.Monitoring;
 /// </summary>
 internal static class InfluxCommand
 {
-    /// <summary>With --once there is no next time, so the same points are tried again after these pauses.</summary>
-    private static readonly TimeSpan[] Pauses = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)];
-
     public static Command Create(Option<string?> host)
     {
         var url = new Option<string?>("--url")
@@ -48,35 +46,13 @@ internal static class InfluxCommand
                 : throw new CommandException(
                     $"invalid URL '{target}' for --scrape: use one such as http://HOST:9323/metrics")).ToList();
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            using var client = MetricsPoints.NewClient();
             using var writer = arguments.GetValue(url) is { } address ? new InfluxWriter(address, await SecretAsync(arguments.GetValue(tokenFile), cancellation)) : null;
 
-            Task WriteAsync(IEnumerable<string> lines) => writer?.WriteAsync(lines, cancellation) ?? PrintAsync(lines);
-            async Task RoundAsync()
-            {
-                var now = DateTimeOffset.UtcNow;
-                await WriteAsync(await SwarmPoints.ReadAsync(api, now, cancellation));
-                CommandException? failure = null;
-                foreach (var target in targets)
-                {
-                    try
-                    {
-                        foreach (var one in await MetricsPoints.EachOfAsync(target, cancellation))
-                            await WriteAsync(await MetricsPoints.ReadAsync(client, one, now, cancellation));
-                    }
-                    catch (CommandException e)
-                    {
-                        // A host that is down must not hide the others.
-                        failure = e;
-                    }
-                }
-                if (failure is not null)
-                    throw failure;
-            }
-            if (arguments.GetValue(once))
-                await TryAsync(RoundAsync, cancellation);
-            else
-                await RepeatAsync(RoundAsync, TimeSpan.FromSeconds(arguments.GetValue(every)), cancellation);
+            var export = new InfluxExport(arguments.Context(), api, targets, lines =>
+                writer?.WriteAsync(lines, cancellation) ?? PrintAsync(lines));
+            await (arguments.GetValue(once)
+                ? export.OnceAsync(cancellation)
+                : export.RepeatAsync(TimeSpan.FromSeconds(arguments.GetValue(every)), cancellation));
         });
     }
 
@@ -89,43 +65,5 @@ internal static class InfluxCommand
         foreach (var line in lines)
             await Console.Out.WriteLineAsync(line);
         await Console.Out.FlushAsync();
-    }
-
-    private static async Task TryAsync(Func<Task> round, CancellationToken cancellation)
-    {
-        foreach (var pause in Pauses)
-        {
-            try
-            {
-                await round();
-                return;
-            }
-            catch (CommandException)
-            {
-                await Task.Delay(pause, cancellation);
-            }
-        }
-        await round();
-    }
-
-    /// <summary>Goes on after failures. Each new failure is told once.</summary>
-    private static async Task RepeatAsync(Func<Task> round, TimeSpan interval, CancellationToken cancellation)
-    {
-        using var timer = new PeriodicTimer(interval);
-        var told = "";
-        do
-        {
-            try
-            {
-                await round();
-                told = "";
-            }
-            catch (CommandException e)
-            {
-                if (e.Message != told)
-                    await Console.Error.WriteLineAsync("skep: " + (told = e.Message).ReplaceLineEndings(" ") + "; retrying");
-            }
-        }
-        while (await timer.WaitForNextTickAsync(cancellation));
     }
 }

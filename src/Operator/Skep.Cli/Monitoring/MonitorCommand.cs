@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Skep.Cli.Deploy;
 using Skep.Cli.Images;
 using Skep.Client;
 using Skep.Docker;
-using Skep.Images;
+using Skep.Hosts.Addons;
 using Skep.Monitor;
 using Skep.Monitor.Agent;
+using Skep.Operations.Addons;
 
 namespace Skep.Cli.Monitoring;
 
@@ -35,7 +37,9 @@ internal static class MonitorCommand
         }));
         command.Subcommands.Add(CreateUp(host));
         command.Subcommands.Add(CreatePrint(host));
-        command.Subcommands.Add(CreateDown(host));
+        command.Subcommands.Add(AddonCommand.Down(
+            Addon.Monitor, "down",
+                "Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes."));
         command.Subcommands.Add(InfluxCommand.Create(host));
         command.Subcommands.Add(SystemImageCommand.Create("monitor"));
         command.Subcommands.Add(CreateAgent());
@@ -76,32 +80,27 @@ internal static class MonitorCommand
         };
         var port = MetricsPort();
         var (dryRun, json) = (CommonOptions.DryRun(), CommonOptions.Json());
-        return new Command("up", """
+        AddonRequest RequestOf(ParseResult arguments, string folder) => new MonitorRequest
+        {
+            Image = arguments.GetValue(image),
+            Prometheus = arguments.GetValue(prometheus) ?? (arguments.IsGiven(prometheus) ? PrometheusImage : null),
+            Grafana = arguments.GetValue(grafana) ?? (arguments.IsGiven(grafana) ? GrafanaImage : null),
+            Publishes = arguments.Given(publish),
+            Subnet = arguments.GetValue(subnet),
+            DockerRoot = arguments.GetValue(dockerRoot),
+            MetricsPort = arguments.Given(port),
+        };
+        var command = new AddonCommand("up", """
             Start a monitoring agent on every node. Run it again after adding nodes or upgrading skep: options that you
             leave out keep their values.
-            """) { image, prometheus, grafana, publish, subnet, dockerRoot, port, dryRun, json }.Does(async (arguments, cancellation) =>
+            """, RequestOf)
+        { image, prometheus, grafana, publish, subnet, dockerRoot, port, dryRun, json };
+        return command.Does(async (arguments, cancellation) =>
         {
-            var (isDryRun, output) = (arguments.GetValue(dryRun), CommonOptions.TextOutput(arguments.GetValue(json)));
+            var plans = await AddonOperations.UpAsync(arguments.Context(), command.RequestOf(arguments), cancellation);
+            arguments.Finish(() => PlanJson.Of(plans[0]));
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var (registry, stack) = (new StoreService(api, arguments.GetValue(host), output.WriteLine),
-                new MonitorStack(api, output.WriteLine));
-            var former = await stack.OptionsAsync(cancellation);
-            if (arguments.GetValue(image) is null)
-                await Hosts.AddonRun.RefuseDowngradeAsync(api, Skep.Hosts.Addons.Addon.Monitor, cancellation);
-            var plan = await stack.UpAsync(new MonitorOptions
-            {
-                Prometheus = arguments.GetValue(prometheus) ?? (arguments.IsGiven(prometheus) ? PrometheusImage : former.Prometheus),
-                Grafana = arguments.GetValue(grafana) ?? (arguments.IsGiven(grafana) ? GrafanaImage : former.Grafana),
-                Publish = arguments.IsGiven(publish) ? arguments.GetValue(publish) : former.Publish,
-                Subnet = arguments.GetValue(subnet),
-                DockerRoot = arguments.GetValue(dockerRoot) ?? former.DockerRoot,
-                MetricsPort = arguments.IsGiven(port) ? arguments.GetValue(port) : former.MetricsPort,
-            }, () => registry.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun), isDryRun, cancellation);
-            if (arguments.GetValue(json))
-                Console.WriteLine(Deploy.PlanJson.Of(plan).ToJsonString());
-            if (isDryRun)
-                Confirmation.ReportDryRun();
-            else if (!arguments.GetValue(json))
+            if (!arguments.IsDryRun() && !arguments.IsJson())
                 await ShowAsync(api, cancellation);
         });
     }
@@ -115,36 +114,6 @@ internal static class MonitorCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             Console.WriteLine(MonitorStack.ConfigurationOf(await api.Nodes.ListAsync(cancellation), arguments.GetValue(port)));
-        });
-    }
-
-    private static Command CreateDown(Option<string?> host)
-    {
-        var dryRun = CommonOptions.DryRun();
-        var yes = CommonOptions.Yes();
-        var json = CommonOptions.Json();
-        return new Command("down", """
-            Remove the monitoring stack. The data of Prometheus and Grafana stays in volumes on their nodes.
-            """) { dryRun, yes, json }.Does(async (arguments, cancellation) =>
-        {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            var stack = new MonitorStack(api, output.WriteLine);
-            IReadOnlyList<string> removed;
-            if (arguments.GetValue(dryRun))
-            {
-                removed = [.. (await stack.StatusAsync(cancellation)).Select(service => service.Service)];
-                foreach (var line in removed.Select(name => $"remove  {name}").DefaultIfEmpty("There is nothing to remove."))
-                    output.WriteLine(line);
-                Confirmation.ReportDryRun();
-            }
-            else
-            {
-                removed = await stack.DownAsync(cancellation);
-                output.WriteLine(removed.Count == 0 ? "There was nothing to remove." : $"Removed: {string.Join(", ", removed)}");
-            }
-            if (arguments.GetValue(json))
-                Console.WriteLine(ChangeList.ToJson(removed.Select(name => $"remove {name}")));
         });
     }
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Skep.Cli.Deploy;
 using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Hosts.Namespaces;
+using Skep.Operations.Namespaces;
 
 namespace Skep.Cli.Namespaces;
 
@@ -47,33 +47,16 @@ internal sealed class NamespaceCommand(Option<string?> host)
               skep namespace create team-a --nodes a1,a2
               skep namespace create team-b --label rack=b
               skep namespace create trials --cpus 4 --memory 8g --tasks 50
-            """) { _name, names, label, _limit, _data.Option, _confirmation.DryRun, _confirmation.Yes }), async (arguments, api, spaces, cancellation) =>
-        {
-            var spec = _rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! });
-            if (!Docker.Access.NamespaceName.IsValid(spec.Name))
-                throw new CommandException($"invalid namespace name '{spec.Name}': use up to 24 lowercase letters, digits and inner dashes, and not 'common'");
-            if ((await spaces.ListAsync(cancellation)).Any(space => space.ID == spec.Name))
-                throw new CommandException(
-                    $"namespace {spec.Name} already exists. To change it, use 'skep namespace update' or 'skep "
-                    + "namespace move'");
-            var nodes = await NodeMoves.FindAsync(api, RuleOptions.ListOf(arguments.GetValue(names)), arguments.GetValue(label), cancellation);
-            var moves = new NodeMoves(api, nodes, spec.Name, _data.GuardOf(arguments, ssh: null));
-            spec.OwnNodes |= nodes.Count > 0;
-            var ownNodes = nodes.Count > 0 ? $" with {NamespaceTable.Few([.. nodes.Select(node => node.Description.Hostname)])}" : "";
-            if (!await ProceedAsync(arguments, moves, $"create  namespace {spec.Name}{ownNodes}", cancellation))
-                return;
-            await spaces.CreateAsync(spec, cancellation);
-            if (nodes.Count > 0)
-                await RunAsync(arguments, moves, cancellation);
-            Output(arguments).WriteLine(
-                $"Namespace {spec.Name} is ready. To add a user: skep access grant NAME --namespace {spec.Name}");
-        });
+            """) { _name, names, label, _limit, _data.Option, _confirmation.DryRun, _confirmation.Yes }), async (arguments, operations, _, cancellation) =>
+                await operations.CreateAsync(_rules.Apply(arguments, new() { Name = arguments.GetValue(_name)! }),
+                    RuleOptions.ListOf(arguments.GetValue(names)), arguments.GetValue(label), cancellation));
     }
 
     private Command List() => Does(new("ls", "List namespaces with their nodes and quota usage. Example: skep namespace ls --json"), async (arguments, _, spaces, cancellation) =>
     {
         if (!arguments.GetValue(_json))
             NamespaceTable.Write(await spaces.ListAsync(cancellation), asJson: false);
+        return null;
     });
 
     private Command Update() => Does(_rules.AddTo(new("update", """
@@ -82,13 +65,12 @@ internal sealed class NamespaceCommand(Option<string?> host)
 
         Example:
           skep namespace update team-a --memory 32g --allow host-mounts
-        """) { _name }), async (arguments, _, spaces, cancellation) =>
+        """) { _name }), async (arguments, operations, _, cancellation) =>
     {
-        var space = await spaces.FindAsync(arguments.GetValue(_name)!, cancellation);
-        _rules.Apply(arguments, space.Spec);
-        await spaces.UpdateAsync(space, cancellation);
+        var space = await operations.ChangeAsync(arguments.GetValue(_name)!, spec => _rules.Apply(arguments, spec), cancellation);
         if (!arguments.GetValue(_json))
             NamespaceTable.Write([space], asJson: false);
+        return null;
     });
 
     private Command Move()
@@ -100,25 +82,11 @@ internal sealed class NamespaceCommand(Option<string?> host)
             Examples:
               skep namespace move a2 team-b
               skep namespace move a1,a2 common        back to the common nodes
-            """) { names, _name, _limit, _data.Option, _confirmation.DryRun, _confirmation.Yes }, async (arguments, api, spaces, cancellation) =>
-        {
-            var goal = arguments.GetValue(_name) is var name and not "common" ? await spaces.FindAsync(name!, cancellation) : null;
-            if (goal is { Spec.OwnNodes: false, Services: > 0 })
-                throw new CommandException(
-                    $"namespace {goal.ID} has services in the routing mesh of the common nodes. It can get dedicated "
-                    + "nodes only while it has no services");
-            var nodes = await NodeMoves.FindAsync(api, arguments.GetValue(names)!.Split(','), label: null, cancellation);
-            var moves = new NodeMoves(api, nodes, goal?.ID, _data.GuardOf(arguments, ssh: null));
-            var change = $"move  {arguments.GetValue(names)}  to {goal?.ID ?? "the common nodes"}";
-            if (!await ProceedAsync(arguments, moves, change, cancellation))
-                return;
-            if (goal is { Spec.OwnNodes: false })
-            {
-                goal.Spec.OwnNodes = true;
-                await spaces.UpdateAsync(goal, cancellation);
-            }
-            await RunAsync(arguments, moves, cancellation);
-        });
+            """) { names, _name, _limit, _data.Option, _confirmation.DryRun, _confirmation.Yes }, async (arguments, operations, _, cancellation) =>
+                await operations.MoveAsync(
+                    arguments.GetValue(names)!.Split(','), arguments.GetValue(_name) is var name and not "common"
+                        ? name
+                        : null, cancellation));
     }
 
     private Command Remove() => Does(new("rm", """
@@ -126,60 +94,36 @@ internal sealed class NamespaceCommand(Option<string?> host)
 
         Example:
           skep namespace rm team-a
-        """) { _name, _confirmation.DryRun, _confirmation.Yes }, async (arguments, _, spaces, cancellation) =>
-    {
-        var space = await spaces.FindAsync(arguments.GetValue(_name)!, cancellation);
-        string[] losses =
-        [
-            $"This removes namespace {space.ID}{(space.Nodes.Count > 0 ? $", and returns {NamespaceTable.Few([.. space.Nodes.Select(node => node.Hostname)])} to the common nodes" : "")}.",
-            $"Its volumes ({Wire.FullName.VolumesOf(space.ID)}*) stay on their nodes, and its users keep their grants. "
-            + "A new namespace with this name would inherit both.",
-            "Its releases, its volume records, and the certificates of its reverse proxy will be deleted.",
-        ];
-        if (!Proceed(arguments, losses, $"remove  namespace {space.ID}"))
-            return;
-        await spaces.RemoveAsync(space, cancellation);
-        Output(arguments).WriteLine($"Namespace {space.ID} is removed.");
-    });
+        """) { _name, _confirmation.DryRun, _confirmation.Yes }, async (arguments, operations, _, cancellation) =>
+            await operations.RemoveAsync(arguments.GetValue(_name)!, cancellation));
 
-    private Command Does(Command command, Func<ParseResult, DockerApi, ClusterNamespaces, CancellationToken, Task> work)
+    internal static JsonObject ToJson(NamespacePlan plan, IReadOnlySet<string> abandoned)
+    {
+        var json = Json.Changes([plan.Change]);
+        (json["warnings"], json["data"]) = (Json.Array(plan.Losses), DataOption.ToJson(abandoned, plan.Costs));
+        return json;
+    }
+
+    /// <param name="work">Returns null if the command has no dry run.</param>
+    private Command Does(Command command, Func<ParseResult, NamespaceOperations, ClusterNamespaces, CancellationToken,
+        Task<NamespacePlan?>> work)
     {
         command.Add(_json);
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
+            var operations = new NamespaceOperations(arguments.Context(), api)
+            {
+                IsDryRun = arguments.IsDryRun(),
+                Timeout = TimeSpan.FromSeconds(arguments.GetValue(_limit)),
+                AbandonedVolumes = _data.Of(arguments),
+            };
             var spaces = new ClusterNamespaces(api);
-            await work(arguments, api, spaces, cancellation);
-            var isDryRun = command.Options.Contains(_confirmation.DryRun) && _confirmation.IsDryRun(arguments);
-            if (arguments.GetValue(_json) && !isDryRun)
+            var plan = await work(arguments, operations, spaces, cancellation);
+            if (operations.IsDryRun)
+                arguments.Finish(() => ToJson(plan!, operations.AbandonedVolumes));
+            else if (arguments.IsJson())
                 NamespaceTable.Write(await spaces.ListAsync(cancellation), asJson: true);
         });
     }
-
-    private Task RunAsync(ParseResult arguments, NodeMoves moves, CancellationToken cancellation) =>
-        moves.RunAsync(TimeSpan.FromSeconds(arguments.GetValue(_limit)), new DeployProgress(Output(arguments).WriteLine), cancellation);
-
-    private async Task<bool> ProceedAsync(ParseResult arguments, NodeMoves moves, string change, CancellationToken cancellation)
-    {
-        var (losses, costs) = (await moves.LossesAsync(cancellation), await moves.CostsAsync(cancellation));
-        DataOption.Report(moves.Guard, costs, _confirmation.IsDryRun(arguments), Output(arguments));
-        return Proceed(arguments, losses, change, DataOption.ToJson(moves.Guard, costs));
-    }
-
-    private bool Proceed(ParseResult arguments, IReadOnlyList<string> losses, string change, JsonArray? data = null)
-    {
-        if (_confirmation.IsDryRun(arguments))
-            Output(arguments).WriteLine(change);
-        foreach (var loss in losses)
-            Output(arguments).WriteLine(loss);
-        if (_confirmation.IsDryRun(arguments) && arguments.GetValue(_json))
-        {
-            var changes = new JsonArray(new JsonObject { ["change"] = change });
-            var warnings = new JsonArray([.. losses.Select(loss => (JsonNode)loss)]);
-            Console.WriteLine(new JsonObject { ["changes"] = changes, ["warnings"] = warnings, ["data"] = data ?? [] }.ToJsonString());
-        }
-        return _confirmation.Proceed(arguments, asks: losses.Count > 0);
-    }
-
-    private TextWriter Output(ParseResult arguments) => CommonOptions.TextOutput(arguments.GetValue(_json));
 }

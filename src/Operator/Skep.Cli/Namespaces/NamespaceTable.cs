@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Skep.Client;
 using Skep.Docker.Json;
 using Skep.View;
 
@@ -20,14 +21,12 @@ internal static class NamespaceTable
             TextTable.Write(["NAME", "NODES", "SERVICES", "TASKS", "CPUS", "MEMORY", "ALLOWS"], spaces.Select(Row));
     }
 
-    /// <summary>The first names, and how many more there are.</summary>
-    public static string Few(IReadOnlyCollection<string> names) => string.Join(", ", names.Take(MostNamed)) + (names.Count > MostNamed ? $" and {names.Count - MostNamed} more" : "");
-
     private static string[] Row(Types.ClusterNamespace space) =>
     [
         space.ID,
         !space.Spec.OwnNodes ? "common nodes" : space.Nodes.Count == 0 ? "none yet"
-            : Few([.. space.Nodes.OrderBy(node => node.Move.Length == 0).Select(node => node.Move.Length == 0 ? node.Hostname : $"{node.Hostname} ({node.Move})")]),
+            : Amounts.Shorten([.. space.Nodes.OrderBy(node => node.Move.Length == 0)
+                .Select(node => node.Move.Length == 0 ? node.Hostname : $"{node.Hostname} ({node.Move})")], MostNamed),
         Number(space.Services),
         Share(space.Used.Tasks, space.Spec.Limits.Tasks, Number),
         Share(space.Used.NanoCPUs / 1e9, space.Spec.Limits.NanoCPUs / 1e9, Number),

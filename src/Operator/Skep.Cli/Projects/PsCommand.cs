@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Client;
 using Skep.Docker;
+using Skep.Operations.Projects;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Projects;
@@ -33,7 +34,7 @@ internal static class PsCommand
         return command.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var (name, selected) = await new ServiceNames(api, project, arguments)
+            var (name, selected) = await new ServiceNames(arguments.Context(), api, project.Of(arguments))
                 .SelectAsync(arguments.GetValue(names) ?? [], cancellation);
             var reader = new ProjectReader(api, name);
             var rows = ProjectTask.Of(

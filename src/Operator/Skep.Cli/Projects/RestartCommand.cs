@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Skep.Cli.Deploy;
 using Skep.Client;
-using Skep.Images;
+using Skep.Operations.Deploy;
+using Skep.Operations.Projects;
 using Skep.Planning.Projects;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Projects;
@@ -34,13 +34,13 @@ internal static class RestartCommand
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var given = arguments.GetValue(names) ?? [];
-            var (name, services) = await new ServiceNames(api, project, arguments).SelectAsync(given, cancellation);
+            var (name, services) = await new ServiceNames(arguments.Context(), api, project.Of(arguments))
+                .SelectAsync(given, cancellation);
             if (given.Length > 0 && services.FirstOrDefault(service => service.Spec.IsOneOff()) is { } oneOff)
                 throw new CommandException($"cannot restart {oneOff.Spec.Name}: it belongs to skep run");
 
             var output = CommonOptions.TextOutput(arguments.GetValue(json));
-            var context = ProjectContext.Of(
-                api, new StoreService(api, arguments.GetValue(host), output.WriteLine), new PlanPrinter(output));
+            var context = ProjectContext.Of(arguments.Context(), api, new PlanPrinter(arguments.Context()));
             var options = new DeployOptions
             {
                 IsDryRun = arguments.GetValue(dryRun),

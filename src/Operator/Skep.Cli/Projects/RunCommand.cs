@@ -2,17 +2,15 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Skep.Cli.Containers;
 using Skep.Client;
-using Skep.Images;
-using Skep.Planning.Projects;
+using Skep.Operations.Projects;
 using Skep.Stacks.Engine;
 
 namespace Skep.Cli.Projects;
 
 /// <summary>skep run runs a command in a new container of a service.</summary>
-internal sealed class RunCommand(Option<string?> host)
+internal sealed class RunCommand
 {
     public const string Name = "run";
-    public const string NoStdinOption = "--no-stdin";
 
     private const int InterruptedExitCode = 130;
 
@@ -31,17 +29,17 @@ internal sealed class RunCommand(Option<string?> host)
     private readonly Option<string?> _workdir = ExecCommand.Workdir();
     private readonly Option<string[]> _variables = ExecCommand.Variables();
     private readonly Option<bool> _noTty = ExecCommand.NoTty();
-    private readonly Option<bool> _noStdin = new(NoStdinOption)
+    private readonly Option<bool> _noStdin = new(RunRequest.NoStdinOption)
     {
         Description = "Run without stdin and TTY, and read the output as logs. This needs no ssh access to the node",
     };
     private readonly Option<int> _timeout = CommonOptions.Seconds(
         "--timeout", "How long to wait for the container to start", (int)DeployOptions.DefaultTimeout.TotalSeconds);
-    private readonly ContainerOptions _container = new(host, hasVerbose: false);
+    private readonly ContainerOptions _container = new(hasVerbose: false);
 
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
-        var run = new RunCommand(host);
+        var run = new RunCommand();
         var command = new Command(Name, """
             Run a one-off command in a new container of a service. The container has the deployed image, environment, secrets,
             networks and data, gets no traffic, and is removed afterwards. skep exits with the command's exit code. Options for
@@ -73,31 +71,17 @@ internal sealed class RunCommand(Option<string?> host)
             signal.Cancel = true;
             interruption.Cancel();
         });
-        using var ssh = _container.Connect(arguments);
-        using var api = DockerApi.Connect(arguments.GetValue(host), ssh);
-        var (_, services) = await new ServiceNames(api, _container.Project, arguments)
-            .SelectAsync([arguments.GetRequiredValue(_service)], cancellation);
-        if (services[0].Spec.IsOneOff())
-            throw new CommandException($"{services[0].Spec.Name} belongs to another skep run. To enter it, use skep exec");
-
-        var isDeployer = (await api.PermitAsync(cancellation)).Project.Length > 0;
-        if (isDeployer && OneOffRun.HasInput && !arguments.GetValue(_noStdin))
-            throw new CommandException($"a deployer's command cannot read stdin. Add {NoStdinOption}");
-
-        var store = new StoreService(api, arguments.GetValue(host), ContainerOptions.Tell);
-        var context = ProjectContext.Of(api, store, new LineProgress(ContainerOptions.Tell));
-        var run = new OneOffRun(context, services[0], container => Apply(arguments, container))
+        var request = new RunRequest(
+            _container.Project.Of(arguments), arguments.GetRequiredValue(_service), container => Apply(arguments, container),
+            TimeSpan.FromSeconds(arguments.GetValue(_timeout)))
         {
-            Timeout = TimeSpan.FromSeconds(arguments.GetValue(_timeout)),
+            AttachesStdin = !arguments.GetValue(_noStdin),
+            HasTty = ExecCommand.IsTerminal && !arguments.GetValue(_noTty),
         };
         try
         {
-            var exitCode = arguments.GetValue(_noStdin) || isDeployer
-                ? await run.WithoutStdinAsync(interruption.Token)
-                : await run.AttachedAsync(
-                    task => _container.FindAsync(arguments, task, isInteractive: false, interruption.Token, onlyExecs: true),
-                    hasTty: ExecCommand.IsTerminal && !arguments.GetValue(_noTty),
-                    interruption.Token);
+            var exitCode = await RunOperation.RunAsync(
+                ContainerOptions.ContextOf(arguments), request, _container.Finder(arguments), interruption.Token);
             return interruption.IsCancellationRequested ? InterruptedExitCode : exitCode;
         }
         catch (OperationCanceledException)

@@ -1,11 +1,9 @@
 using System.CommandLine;
-using System.Text;
+using System.Text.Json.Nodes;
 using Skep.Cli.Hosts;
 using Skep.Cli.Volumes;
 using Skep.Client;
-using Skep.Docker;
-using Skep.Hosts.Recovery;
-using Skep.Volumes.Storage;
+using Skep.Operations.Recovery;
 
 namespace Skep.Cli.Recovery;
 
@@ -58,22 +56,33 @@ internal sealed class RecoverCommand
         return command.Does(async (arguments, cancellation) =>
         {
             HostOptions.RefuseHost(arguments, host);
-            var (address, keyFile) = (arguments.GetRequiredValue(_storage.To)!, arguments.GetRequiredValue(_keyFile));
-            if (address.StartsWith(BackupStorage.OnNode, StringComparison.Ordinal))
+            var context = arguments.Context();
+            var (storage, source) = RecoverRequest.ReadSource(
+                context, _storage.Of(arguments)!, arguments.GetRequiredValue(_keyFile), arguments.GetValue(_snapshot));
+            var options = Options.RequestOf(arguments, arguments.GetValue(Options.File));
+            var request = new RecoverRequest(options, [.. arguments.GetRequiredValue(Hosts).SelectMany(HostPattern.Expand)],
+                storage, source)
             {
-                throw new CommandException($"{address} was in the lost cluster. If its disk has survived, copy the volume "
-                    + $"{NodeStorage.Volume} to another storage, and name that");
-            }
-            var key = KeyFile.FindKey(keyFile) ?? throw new CommandException(
-                $"{keyFile} {(File.Exists(keyFile) ? "has no backup key" : "does not exist")}. Name the file that skep volume enable-backups has written");
-            var storage = await _storage.ReadAsync(arguments, address);
-            var source = new BackupSource(SettingsOf(storage, key), Path.IsPathRooted(storage.Address) ? storage.Address : "", arguments.GetValue(_snapshot));
-            await new RecoveryRun(arguments, this, storage, source).RunAsync(cancellation);
+                Managers = arguments.GetValue(Managers),
+                Name = arguments.GetValue(Name),
+                IsDrill = arguments.GetValue(Drill),
+                Timeout = TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
+                Network = Network.Of(arguments),
+            };
+            var result = await RecoverOperation.RunAsync(context, request, cancellation);
+            arguments.Finish(() => ToJson(result));
+            result.ThrowIfFailed();
         });
     }
 
-    /// <summary>With the CAs that this machine trusts, as the scheduler has them.</summary>
-    private static string SettingsOf(BackupStorage storage, string key) =>
-        storage.KeyOf(VolumeLabels.ClusterRepository, Passwords.Of(key, VolumeLabels.ClusterRepository))
-        + (TrustedAuthorities.Read() is { } pem ? $"{BackupStorage.FilePrefix}SSL_CERT_FILE={Convert.ToBase64String(Encoding.UTF8.GetBytes(pem))}\n" : "");
+    internal static JsonObject ToJson(RecoverResult result)
+    {
+        var json = result.Backup is { } backup
+            ? new JsonObject { ["cluster"] = backup.Summary.ClusterId, ["snapshot"] = backup.Snapshot, ["saved"] = backup.Time }
+            : [];
+        if (result.Volumes is not null)
+            json["volumes"] = Json.Array(result.Volumes.Select(VolumeJson.Of));
+        (json["seconds"], json["failures"]) = (Json.Seconds(result.Elapsed), Json.Array(result.Failures));
+        return json;
+    }
 }

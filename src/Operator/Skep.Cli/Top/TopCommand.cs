@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Skep.Cli.Monitoring;
 using Skep.Client;
 using Skep.Client.View;
+using Skep.Operations.Monitoring;
 using Skep.View;
 
 namespace Skep.Cli.Top;

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Skep.Client;
 using Skep.Dashboard;
+using Skep.Operations.Containers;
 using Skep.View;
 
 namespace Skep.Cli.Top;
@@ -226,12 +227,17 @@ internal sealed class TopLoop(Terminal terminal, IClusterView view, IClusterApi 
 
     private async Task OpenShellAsync(string task)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!);
-        foreach (var argument in (string[])[.. host is null ? Array.Empty<string>() : ["-H", host], "exec", "-it", task, "sh"])
-            start.ArgumentList.Add(argument);
-        using var shell = ChildProcess.Start(start);
-        await shell.WaitForExitAsync();
-        if (shell.ExitCode != 0)
-            _model.Note = ($"The shell ended with exit code {shell.ExitCode}.", Tone.Warning);
+        try
+        {
+            var finder = new ContainerFinder(new() { Host = host }, new(), node: null);
+            using var container = (await finder.FindAsync(task, needsHost: false, onlyExecs: true, CancellationToken.None)).Container;
+            if (await NodeDocker.RunAsync(container, ["exec", "-it", container.Id, "sh"],
+                CancellationToken.None) is not 0 and var code)
+                _model.Note = ($"The shell ended with exit code {code}.", Tone.Warning);
+        }
+        catch (CommandException e)
+        {
+            _model.Note = (e.Message, Tone.Warning);
+        }
     }
 }

@@ -1,13 +1,7 @@
 using System.CommandLine;
 using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
-using Skep.Cli.Containers;
-using Skep.Cli.Deploy;
-using Skep.Client;
-using Skep.Images;
-using Skep.Stacks.Engine;
-using Skep.View;
-using Skep.Volumes.Importing;
+using Skep.Operations.Data;
 
 namespace Skep.Cli.Volumes;
 
@@ -15,7 +9,7 @@ namespace Skep.Cli.Volumes;
 [SupportedOSPlatform("linux")]
 internal static class ImportCommand
 {
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
         var volume = new Argument<string>("VOLUME")
         {
@@ -39,77 +33,12 @@ internal static class ImportCommand
         ssh.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            ImportPlan.CheckName(arguments.GetRequiredValue(volume));
-            var folder = ImportFolder.Read(arguments.GetRequiredValue(path), cancellation);
-            var printer = new PlanPrinter(CommonOptions.TextOutput(arguments.GetValue(json)));
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            using var engines = new NodeEngines(api, arguments.GetValue(host), () => ssh.Connect(arguments));
-            var import = new VolumeImport(
-                new(api, TimeProvider.System, printer), arguments.GetValue(host), arguments.GetValue(replace));
-
-            var plan = await import.PlanAsync(arguments.GetRequiredValue(volume), arguments.GetValue(node), cancellation);
-            if (plan.Copies.Contains(plan.Hostname))
-                await CheckContainersAsync(engines, plan, printer, cancellation);
-            foreach (var line in LinesOf(plan, folder))
-                printer.Report(line);
-            var program = new StoreService(api, arguments.GetValue(host), printer.Report);
-            if (confirmation.IsDryRun(arguments))
-                await program.EnsureImageAsync(arguments.GetValue(image), cancellation, isDryRun: true);
-            if (confirmation.Proceed(arguments))
-            {
-                var helper = await program.EnsureImageAsync(arguments.GetValue(image), cancellation);
-                var result = await import.RunAsync(
-                    plan, folder, new(helper.Name, helper.Credentials), DeployOptions.DefaultTimeout, cancellation);
-                printer.Report($"Imported {Amount(result.Files, result.Size)} into {plan.Volume} on {plan.Hostname}");
-            }
-            if (arguments.GetValue(json))
-            {
-                var result = new JsonObject
-                {
-                    ["volume"] = plan.Volume,
-                    ["node"] = plan.Hostname,
-                    ["files"] = folder.Files,
-                    ["size"] = folder.Size,
-                };
-                Console.WriteLine(result.ToJsonString());
-            }
+            var request = new ImportRequest(arguments.GetRequiredValue(volume), arguments.GetRequiredValue(path),
+                arguments.GetValue(node),
+                arguments.GetValue(replace), arguments.GetValue(image), arguments.IsDryRun());
+            var (plan, folder) = await ImportOperation.RunAsync(arguments.Context(), request, cancellation);
+            arguments.Finish(() =>
+                new JsonObject { ["volume"] = plan.Volume, ["node"] = plan.Hostname, ["files"] = folder.Files, ["size"] = folder.Size });
         });
-    }
-
-    private static string Amount(long files, long size) => $"{Amounts.Say((files, "file"))} ({Quantities.Size(size)})";
-
-    private static IEnumerable<string> LinesOf(ImportPlan plan, ImportFolder folder)
-    {
-        if (!plan.IsUsed)
-            yield return $"note: no service uses {plan.Volume} yet. "
-                + "A Compose project calls its volumes PROJECT_KEY, unless they have a name";
-        foreach (var hostname in plan.Copies)
-        {
-            yield return hostname == plan.Hostname
-                ? $"replace the data in {plan.Volume} on {hostname}, and keep a copy of it"
-                : $"leave   the data in {plan.Volume} on {hostname} behind";
-        }
-        yield return $"import  {folder.Path}  {Amount(folder.Files, folder.Size)} into {plan.Volume} on {plan.Hostname}";
-    }
-
-    /// <summary>The managers know nothing of plain containers, such as Compose's.</summary>
-    private static async Task CheckContainersAsync(
-        NodeEngines engines, ImportPlan plan, PlanPrinter printer, CancellationToken cancellation)
-    {
-        IReadOnlyList<Types.ContainerSummary> users;
-        try
-        {
-            var engine = await engines.OpenAsync(plan.Node, cancellation);
-            users = await engine.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, Filter.Volume(plan.Volume));
-        }
-        catch (CommandException e)
-        {
-            printer.Report($"warning: make sure that no container on {plan.Hostname} uses {plan.Volume}. "
-                + $"It could not be asked: {e.Message}");
-            return;
-        }
-        if (users is [var user, ..])
-            throw new CommandException(
-                $"the container {user.Names?[0].TrimStart('/')} on {plan.Hostname} uses {plan.Volume}. Stop it first");
     }
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Operations.Data;
 using Skep.View;
 using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
@@ -9,23 +11,24 @@ namespace Skep.Cli.Volumes;
 /// <summary>skep volume snapshots, fetch and rm.</summary>
 internal static class SnapshotCommands
 {
-    public static Command CreateList(Option<string?> host)
+    public static Command CreateList()
     {
         var volume = new Argument<string>("VOLUME") { Description = "Volume name. It need not exist in this cluster" };
         var node = new Option<string?>("--node") { Description = "Node whose kept copies are listed (default: the volume's)" };
-        return new VolumeOptions(host) { IsReadOnly = true }.Does(new("snapshots", """
+        return new VolumeOptions { IsReadOnly = true }.Does(new("snapshots", """
             List the backups of a volume, and the copies that restores have kept.
-            """) { volume, node }, async (arguments, work, cancellation) =>
+            """) { volume, node }, async (arguments, session, cancellation) =>
         {
-            var listing = await BackupBrowser.ListAsync(work.Context, arguments.GetRequiredValue(volume), arguments.GetValue(node), cancellation);
-            var (rows, guarded) = (new List<string[]>(), listing.Protected.ToHashSet());
+            var listing = await BackupBrowser.ListAsync(session.Context, arguments.GetRequiredValue(volume),
+                arguments.GetValue(node), cancellation);
+            var (rows, json, guarded) = (new List<string[]>(), new List<JsonObject>(), listing.Protected.ToHashSet());
             foreach (var snapshot in listing.Snapshots)
             {
                 var (isComplete, isProtected) = (snapshot.IsComplete, guarded.Contains(snapshot));
                 var size = snapshot.Size is { } bytes ? Quantities.Size(bytes) : "?";
                 var isOwn = snapshot.Origin == SnapshotOrigin.Own;
-                rows.Add([snapshot.ShortId, Snapshot.Format(snapshot.Time), size, NoteOf(snapshot, guarded)]);
-                work.Record(new()
+                rows.Add([snapshot.ShortId, Snapshot.Format(snapshot.Time), size, VolumeBackups.NoteOf(snapshot, guarded)]);
+                json.Add(new()
                 {
                     ["id"] = snapshot.Id,
                     ["time"] = snapshot.Time.ToString("O"),
@@ -38,34 +41,32 @@ internal static class SnapshotCommands
             foreach (var copy in listing.Kept)
             {
                 rows.Add([copy.Name, "", Quantities.Size(copy.Size), $"on {listing.Node}"]);
-                work.Record(new() { ["id"] = copy.Name, ["size"] = copy.Size, ["node"] = listing.Node });
+                json.Add(new() { ["id"] = copy.Name, ["size"] = copy.Size, ["node"] = listing.Node });
             }
-            if (!work.IsJson)
+            arguments.PrintJson(() => Json.Array(json));
+            if (!arguments.IsJson())
                 TextTable.Write(["ID", "TIME", "SIZE", "NOTE"], rows);
             if (listing.Fault is not null)
-                work.Faults.Add(listing.Fault);
+                session.Fail(listing.Fault);
         });
     }
 
-    public static string NoteOf(Snapshot snapshot, IReadOnlySet<Snapshot> guarded) => !snapshot.IsComplete ? "incomplete"
-        : snapshot.Origin != SnapshotOrigin.Own ? "another cluster's" : guarded.Contains(snapshot) ? "protected" : "";
-
-    public static Command CreateFetch(Option<string?> host)
+    public static Command CreateFetch()
     {
         var volume = new Argument<string>("VOLUME") { Description = "Volume name" };
         var path = new Argument<string>("PATH") { Description = "File or folder, relative to the volume's root" };
         var output = new Option<string?>("--output", "-o") { Description = "Write to this new file (default: stdout)", HelpName = "file" };
         var choice = new SnapshotOptions();
-        return new VolumeOptions(host) { IsReadOnly = true }.Does(new("fetch", """
+        return new VolumeOptions { IsReadOnly = true }.Does(new("fetch", """
             Download a file from a backup, or a folder as a tar archive. The volume is not changed.
 
             Examples:
               skep volume fetch shop_uploads logo.png -o logo.png
               skep volume fetch shop_uploads 2026/12 --before 2d | tar x
-            """) { volume, path, output, choice.Snapshot, choice.Before }, async (arguments, work, cancellation) =>
+            """) { volume, path, output, choice.Snapshot, choice.Before }, async (arguments, session, cancellation) =>
         {
             var file = arguments.GetValue(output);
-            if (file is null && (work.IsJson || !Console.IsOutputRedirected))
+            if (file is null && (arguments.IsJson() || !Console.IsOutputRedirected))
                 throw new CommandException("name a file with --output, or redirect stdout");
             if (Path.Exists(file))
                 throw new CommandException($"{file} exists already");
@@ -77,13 +78,15 @@ internal static class SnapshotCommands
                 await using (var stream = partial is null ? Console.OpenStandardOutput() : CreatePrivate(partial))
                 {
                     snapshot = await BackupBrowser.FetchAsync(
-                        work.Context, arguments.GetRequiredValue(volume), choice.Read(arguments),
+                        session.Context, arguments.GetRequiredValue(volume), choice.Read(arguments),
                             arguments.GetRequiredValue(path), stream, cancellation);
                 }
                 if (partial is not null)
                     File.Move(partial, file!);
-                work.Done($"Fetched {arguments.GetValue(path)} from snapshot {snapshot.ShortId} of {Snapshot.Format(snapshot.Time)}",
-                    new() { ["id"] = snapshot.Id, ["time"] = snapshot.Time.ToString("O"), ["file"] = file });
+                session.Context.Report(
+                    $"Fetched {arguments.GetValue(path)} from snapshot {snapshot.ShortId} of {Snapshot.Format(snapshot.Time)}");
+                arguments.PrintJson(() =>
+                    new JsonArray(new JsonObject { ["id"] = snapshot.Id, ["time"] = snapshot.Time.ToString("O"), ["file"] = file }));
             }
             finally
             {
@@ -93,36 +96,20 @@ internal static class SnapshotCommands
         });
     }
 
-    public static Command CreateRemove(Option<string?> host)
+    public static Command CreateRemove()
     {
         var volumes = new Argument<string[]>("VOLUME") { Description = "Volume names", Arity = ArgumentArity.OneOrMore };
         var node = new Option<string?>("--node") { Description = "Node with the copy (default: that of the current one)" };
         var snapshot = new Option<string?>("--snapshot") { Description = "Delete only this backup or kept copy", HelpName = "id" };
-        var options = new VolumeOptions(host);
+        var options = new VolumeOptions();
         return options.Does(new("rm", """
             Delete a copy of a volume that no service uses, a kept copy, or one backup.
 
             Examples:
               skep volume rm shop_data --node w1
               skep volume rm shop_data --snapshot kept-20261224-031500
-            """) { volumes, node, snapshot, options.Socket }, (arguments, work, cancellation) =>
-        {
-            var removal = new CopyRemoval(work.Context, line =>
-            {
-                work.Say(line);
-                return work.Proceed([]);
-            });
-            var (id, place) = (arguments.GetValue(snapshot), arguments.GetValue(node));
-            return work.EachAsync(arguments.GetRequiredValue(volumes).Distinct(), async volume =>
-            {
-                var hostname = await (id is null
-                    ? removal.RemoveVolumeAsync(volume, place, cancellation)
-                    : removal.RemoveSnapshotAsync(volume, id, place, cancellation));
-                work.Record(new() { ["volume"] = volume, ["node"] = hostname, ["snapshot"] = id });
-                if (!work.IsDryRun)
-                    work.Say(id is null ? $"Deleted {volume} on {hostname}" : $"Deleted {id} of {volume}");
-            });
-        });
+            """) { volumes, node, snapshot, options.Socket }, (arguments, session, cancellation) => VolumeRemovals.DeleteAsync(
+                session, arguments.GetRequiredValue(volumes), arguments.GetValue(node), arguments.GetValue(snapshot), cancellation));
     }
 
     private static FileStream CreatePrivate(string path) => new(path, new FileStreamOptions

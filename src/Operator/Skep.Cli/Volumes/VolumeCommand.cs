@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Skep.Cli.Images;
 using Skep.Client;
+using Skep.Hosts.Addons;
 using Skep.Images;
+using Skep.Operations.Data;
 using Skep.Volumes;
 
 namespace Skep.Cli.Volumes;
@@ -23,13 +25,14 @@ internal static class VolumeCommand
               skep volume snapshots shop_data
               skep volume restore shop_data
             """);
-        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(host),
-            OperatingSystem.IsLinux() ? ImportCommand.Create(host) : LinuxOnly.Command("import"),
-            ForgetCommand.Create(host), SchedulerCommands.CreateUp(host), SchedulerCommands.CreateDown(host),
-            BackupCommands.CreateBackup(host), BackupCommands.CreateVerify(host), SnapshotCommands.CreateList(host),
-            SnapshotCommands.CreateFetch(host), RestoreCommands.CreateRestore(host), RestoreCommands.CreateUse(host),
-            SnapshotCommands.CreateRemove(host), SystemImageCommand.Create("volume"),
-                SchedulerCommands.CreateSchedule(host), .. OperatingSystem.IsLinux() ? HelperCommands.Create() : []])
+        foreach (var one in (IEnumerable<Command>)[CreateList(host), MoveCommand.Create(),
+            OperatingSystem.IsLinux() ? ImportCommand.Create() : LinuxOnly.Command("import"),
+            ForgetCommand.Create(), SchedulerCommands.CreateUp(),
+            AddonCommand.Down(Addon.Backups, "disable-backups", "Disable scheduled backups. Existing backups can still be restored."),
+            BackupCommands.CreateBackup(), BackupCommands.CreateVerify(), SnapshotCommands.CreateList(),
+            SnapshotCommands.CreateFetch(), RestoreCommands.CreateRestore(), RestoreCommands.CreateUse(),
+            SnapshotCommands.CreateRemove(), SystemImageCommand.Create("volume"),
+                SchedulerCommands.CreateSchedule(), .. OperatingSystem.IsLinux() ? HelperCommands.Create() : []])
             command.Subcommands.Add(one);
         return command;
     }
@@ -50,9 +53,9 @@ internal static class VolumeCommand
                 : await new StoreService(api, arguments.GetValue(host), Console.Error.WriteLine).FindProgramAsync(cancellation) is var (present, credentials) ? new(present, credentials) : null;
             var list = await VolumeList.ReadAsync(api, program, arguments.GetValue(root), cancellation);
             if (arguments.GetValue(json))
-                Console.WriteLine(new JsonArray([.. list.Rows.Select(row => row.ToJson())]).ToJsonString());
+                Console.WriteLine(new JsonArray([.. list.Rows.Select(VolumeListOutput.ToJson)]).ToJsonString());
             else
-                list.Write();
+                VolumeListOutput.Write(list);
         });
     }
 }

@@ -1,15 +1,13 @@
 using System.CommandLine;
 using Skep.Cli.Images;
-using Skep.Client;
+using Skep.Operations.Data;
 using Skep.Stacks.Engine;
 using Skep.Volumes;
-using Skep.Volumes.Moving;
 
 namespace Skep.Cli.Volumes;
 
 /// <summary>What the commands have in common that stop services for a moment, to do something with their data.</summary>
-/// <param name="host">The cluster's API.</param>
-internal sealed class VolumeOptions(Option<string?> host)
+internal sealed class VolumeOptions
 {
     private readonly Option<string?> _image = Image();
     private readonly Option<bool> _json = CommonOptions.Json();
@@ -29,34 +27,33 @@ internal sealed class VolumeOptions(Option<string?> host)
 
     public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
 
-    /// <summary>Gives a command these options and its work. Services that an earlier command left stopped when it was cut off are started first.</summary>
-    public Command Does(Command command, Func<ParseResult, VolumeWork, CancellationToken, Task> action)
+    public Command AddTo(Command command)
     {
         foreach (var option in IsReadOnly ? [_image, _json] : (Option[])[_image, Timeout, _json, _dryRun, _yes])
             command.Add(option);
-        return command.Does(async (arguments, cancellation) =>
-        {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            var work = new VolumeWork(api, arguments.GetValue(host),
-                IsReadOnly ? DeployOptions.DefaultTimeout : TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
-                CommonOptions.TextOutput(IsReadOnly || arguments.GetValue(_json)))
-            {
-                Image = arguments.GetValue(_image),
-                Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,
-                IsAgreed = arguments.GetValue(_yes),
-                IsDryRun = arguments.GetValue(_dryRun),
-                IsJson = arguments.GetValue(_json),
-            };
-            // Resuming an interrupted operation changes services.
-            if (!work.IsDryRun && !IsReadOnly)
-                await work.EachAsync([new PauseRecovery(work.Context)], recovery => recovery.RunAsync(volumes: null, cancellation));
-            await action(arguments, work, cancellation);
-            if (work.IsDryRun)
-                Confirmation.ReportDryRun();
-            if (arguments.GetValue(_json))
-                Console.WriteLine(work.Results.ToJsonString());
-            if (work.Faults.Count > 0)
-                throw work.Faults is [var fault] ? new CommandException(fault) : new CommandException($"{work.Faults.Count} of them failed") { Details = work.Faults };
-        });
+        return command;
     }
+
+    public VolumeSettings Of(ParseResult arguments) => new()
+    {
+        Image = arguments.GetValue(_image),
+        Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,
+        Timeout = IsReadOnly ? DeployOptions.DefaultTimeout : TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
+        IsDryRun = arguments.IsDryRun(),
+    };
+
+    /// <summary>Gives a command these options and its operation. One that is read-only prints its own result.</summary>
+    public Command Does(Command command, Func<ParseResult, VolumeSession, CancellationToken, Task> operation) =>
+        AddTo(command).Does(async (arguments, cancellation) =>
+        {
+            var context = arguments.Context(isStdoutTaken: IsReadOnly);
+            using var api = context.Connect();
+            var session = new VolumeSession(context, api, Of(arguments));
+            if (!IsReadOnly)
+                await session.ResumeInterruptedAsync(cancellation);
+            await operation(arguments, session, cancellation);
+            if (!IsReadOnly)
+                arguments.Finish(() => Json.Array(session.Results.Select(VolumeJson.Of)));
+            session.ThrowIfFailed();
+        });
 }

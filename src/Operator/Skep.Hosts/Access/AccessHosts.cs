@@ -23,7 +23,7 @@ public sealed record AccessOutcome(bool WereChanged, IReadOnlyDictionary<string,
 }
 
 /// <summary>The part of skep access that needs ssh. It changes nothing else that cluster.yaml says.</summary>
-public sealed class AccessHosts(ClusterSpec spec, Ssh ssh, NodeGuard guard, Action<SshTarget?, string> report)
+public sealed class AccessHosts(ClusterSpec spec, ISsh ssh, NodeGuard guard, Action<SshTarget?, string> report)
 {
     /// <summary>Reads the users, which at first are those in the managers' CA files.</summary>
     /// <param name="isDryRun">Whether the cluster is left without a list.</param>
@@ -53,5 +53,6 @@ public sealed class AccessHosts(ClusterSpec spec, Ssh ssh, NodeGuard guard, Acti
         return new(maker.Times.Count > 0, failures.Where(host => host.Why is not null).ToDictionary(host => host.Host, host => host.Why!));
     }
 
-    private ClusterMaker NewMaker() => new(spec with { ChangesOnlyAccess = true }, ssh, packages: null, guard, report);
+    private ClusterMaker NewMaker() =>
+        new(spec with { ChangesOnlyAccess = true }, ssh, TimeProvider.System, packages: null, guard, report);
 }

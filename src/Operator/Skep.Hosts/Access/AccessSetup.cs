@@ -4,7 +4,7 @@ namespace Skep.Hosts.Access;
 
 /// <summary>Reads from the cluster what its hosts need for TLS. The first time, it stores the former users or a new CA there.</summary>
 /// <param name="report">Gets what the migration found.</param>
-internal sealed class AccessSetup(DockerApi api, Ssh ssh, bool isDryRun, Action<string> report)
+internal sealed class AccessSetup(DockerApi api, ISsh ssh, bool isDryRun, Action<string> report)
 {
     private const string ReadFile = "cat /etc/skep/tls/people.pem 2>/dev/null || cat /etc/docker/tls/people.pem";
 

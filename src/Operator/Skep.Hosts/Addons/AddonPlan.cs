@@ -16,9 +16,18 @@ public sealed record AddonFacts(IReadOnlyList<RunningAddon> Running, IReadOnlyDi
     }
 }
 
-/// <summary>One run of an add-on's own command.</summary>
-public sealed record AddonStep(Addon Addon, string Command, string Text)
+/// <summary>One change of an add-on.</summary>
+/// <param name="Action">Such as "start the reverse proxy".</param>
+public sealed record AddonStep(Addon Addon, string Action)
 {
+    /// <summary>Whether the add-on is stopped. All other steps start it, with new options or a new image.</summary>
+    public bool Stops { get; init; }
+
+    /// <summary>What users will notice of it; null for nothing.</summary>
+    public string? Disruption { get; init; }
+
+    public string Text => Disruption is null ? Action : $"{Action}, which {Disruption}";
+
     public string Namespace { get; init; } = "";
 
     /// <summary>Gives the options; null to keep the present ones.</summary>
@@ -42,11 +51,11 @@ public static class AddonPlan
             if (!spec.IsWanted)
             {
                 if (running.Count > 0)
-                    steps.Add(new(addon, addon.Down!, $"stop {addon.Title}"));
+                    steps.Add(new(addon, $"stop {addon.Title}") { Stops = true });
             }
             else if (running.Count == 0)
             {
-                steps.Add(new(addon, addon.Up, $"start {addon.Title}") { Spec = spec });
+                steps.Add(new(addon, $"start {addon.Title}") { Spec = spec });
             }
             else if (spec.Options.Count > 0 && facts.Labels.GetValueOrDefault(addon.Label) != spec.Hash)
             {
@@ -55,7 +64,8 @@ public static class AddonPlan
                     throw new CommandException($"{addon.Title} runs version {other.Version}, so this skep ({version}) cannot change its options. "
                         + (Versions.IsOlder(version, than: other.Version!) ? "Upgrade skep on this machine" : "First run: skep upgrade"));
                 }
-                steps.Add(new(addon, addon.Up, $"apply the options of {addon.Title}: {string.Join(' ', spec.Options.Select(option => option.Name).Distinct())}")
+                steps.Add(new(addon,
+                    $"apply the options of {addon.Title}: {string.Join(' ', spec.Options.Select(option => option.Name).Distinct())}")
                 {
                     Spec = spec,
                 });
@@ -81,7 +91,11 @@ public static class AddonPlan
             .. from addon in Addon.All
             from one in behind.DistinctBy(one => (one.Addon, one.Namespace)).OrderBy(one => one.Namespace, StringComparer.Ordinal)
             where one.Addon == addon
-            select new AddonStep(addon, addon.Up, TextOf(one, version, tag)) { Namespace = one.Namespace },
+            select new AddonStep(addon, TextOf(one, version, tag))
+            {
+                Namespace = one.Namespace,
+                Disruption = addon == Addon.Edge ? "closes ports 80 and 443 for some seconds, one node at a time" : null,
+            },
         ];
     }
 
@@ -102,7 +116,6 @@ public static class AddonPlan
     private static string TextOf(RunningAddon addon, string version, string? tag)
     {
         var (from, to) = addon.Version == version ? (addon.Image.Split(':')[^1], tag) : (addon.Version ?? addon.Image, version);
-        var cost = addon.Addon == Addon.Edge ? ", which closes ports 80 and 443 for some seconds, one node at a time" : "";
-        return $"{(IsNewer(addon, version) ? "downgrade" : "upgrade")} {addon.Title} from {from} to {to}{cost}";
+        return $"{(IsNewer(addon, version) ? "downgrade" : "upgrade")} {addon.Title} from {from} to {to}";
     }
 }

@@ -8,7 +8,7 @@ namespace Skep.Hosts.Doctor;
 /// <summary>Looks at a cluster and its hosts, and makes the repairs that disturb nobody.</summary>
 /// <param name="spec">What cluster.yaml says; null to ask only the managers.</param>
 /// <param name="connect">Finds the managers where there is no cluster.yaml.</param>
-public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> connect) : IDisposable
+public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> connect) : IDisposable
 {
     /// <summary>Lists of more tasks than this are not read: they would take minutes and gigabytes.</summary>
     private const long MostTasks = 50_000;
@@ -211,7 +211,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, Ssh ssh, Func<DockerApi> co
     private static async Task<IReadOnlyDictionary<SshTarget, string>> EachAsync<T>(IEnumerable<T> hosts, Func<T, SshTarget> target, Func<T, CancellationToken, Task> ask, CancellationToken cancellation)
     {
         var failures = new ConcurrentDictionary<SshTarget, string>();
-        await HostLoop.AskAsync(hosts, target, ask, (host, reason) => failures[host] = reason, cancellation);
+        await HostLoop.AskAsync(TimeProvider.System, hosts, target, ask, (host, reason) => failures[host] = reason, cancellation);
         return failures;
     }
 }

@@ -14,10 +14,11 @@ public static class PublicAddresses
 
     /// <summary>Asks hosts for their addresses. Those that do not answer are left to the run that follows.</summary>
     /// <returns>The first host that would start a new cluster, or join it, with a public address; null if there is none.</returns>
-    public static async Task<SshTarget?> FindInNewClusterAsync(IReadOnlyList<HostSpec> hosts, Ssh ssh, CancellationToken cancellation)
+    public static async Task<SshTarget?> FindInNewClusterAsync(
+        IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeProvider clock, CancellationToken cancellation)
     {
         const int Sample = 10;
-        var facts = await PresentRoles.AskAsync(hosts.Take(Sample), ssh, cancellation);
+        var facts = await PresentRoles.AskAsync(hosts.Take(Sample), ssh, clock, cancellation);
         return facts.Values.Any(host => host.Engine.IsActive) ? null
             : hosts.FirstOrDefault(host => facts.TryGetValue(host.Target, out var seen) && Contains($"{Mesh.EndpointOf(host, seen)}"))?.Target;
     }

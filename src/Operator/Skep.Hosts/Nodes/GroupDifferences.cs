@@ -5,8 +5,6 @@ namespace Skep.Hosts.Nodes;
 /// <summary>How machines differ from the groups in cluster.yaml in ways that skep apply does not change.</summary>
 public static class GroupDifferences
 {
-    private const int MaxNames = 10;
-
     /// <param name="machines">Null if the file has no group, so that only the nodes tell of machines.</param>
     public static async Task<IReadOnlyList<string>> FindAsync(
         ClusterSpec spec, ClusterMachines? machines, IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
@@ -47,6 +45,5 @@ public static class GroupDifferences
         }
     }
 
-    private static string Few(List<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNames))
-        + (names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "");
+    private static string Few(List<string> names) => Amounts.Shorten([.. names.Order(StringComparer.Ordinal)]);
 }

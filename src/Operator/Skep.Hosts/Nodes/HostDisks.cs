@@ -32,7 +32,8 @@ public static partial class HostDisks
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <returns>Null if the node is not in cluster.yaml, or its host does not answer.</returns>
-    public static async Task<DiskContents?> ReadAsync(Ssh ssh, Types.Node node, IReadOnlyList<string> paths, CancellationToken cancellation)
+    public static async Task<DiskContents?> ReadAsync(ISsh ssh, Types.Node node, IReadOnlyList<string> paths,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(ssh);
         if (NodeFacts.From(node).Host is not { } host)

@@ -14,10 +14,11 @@ internal static class NodeUpdate
             await WriteAsync();
             return;
         }
-        if (update.Labels.ContainsKey(SpareManagers.MaintenanceLabel))
-            await drain.EndAsync(id, reactivate: (update.Availability ?? update.Node.Availability) != "drain", cancellation);
+        // A drain continues an interrupted one, and so keeps the availability from before that.
         if (update.Availability == "drain")
             await drain.DrainAsync(id, isSpare: update.Host.Availability is null, cancellation);
+        else if (update.Labels.ContainsKey(SpareManagers.MaintenanceLabel))
+            await drain.EndAsync(id, reactivate: (update.Availability ?? update.Node.Availability) != "drain", cancellation);
         await (update is { Moves: true, Availability: not "drain" } ? drain.MoveAsync(id, WriteAsync, cancellation) : WriteAsync());
     }
 

@@ -4,7 +4,7 @@ using Skep.Planning.Specs;
 namespace Skep.Hosts.Recovery;
 
 /// <summary>Replaces the nodes of a restored cluster by their successors. Each step can be repeated.</summary>
-public sealed class LostNodes(DockerApi api, Ssh ssh, IReadOnlyList<(SavedNode Node, NewHost Host)> succession, Action<string> report)
+public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode Node, NewHost Host)> succession, Action<string> report)
 {
     private readonly List<SavedNode> _lost = [.. succession.Select(pair => pair.Node)];
 

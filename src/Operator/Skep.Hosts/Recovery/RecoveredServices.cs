@@ -3,7 +3,7 @@ using Skep.Planning.Specs;
 namespace Skep.Hosts.Recovery;
 
 /// <summary>Waits until the services of a recovered cluster run.</summary>
-public sealed class RecoveredServices(DockerApi api, Action<string> show)
+public sealed class RecoveredServices(DockerApi api, TimeProvider clock, Action<string> show)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -14,7 +14,7 @@ public sealed class RecoveredServices(DockerApi api, Action<string> show)
     /// <returns>Those that lack tasks in the end, and why.</returns>
     public async Task<IReadOnlyList<string>> WaitAsync(Func<Types.Service, bool> isWaiting, TimeSpan timeout, CancellationToken cancellation)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(PollInterval, cancellation))
+        for (var poller = new Poller(clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
         {
             var services = await api.Services.ListWithStatusAsync(cancellation);
             var open = new List<string>();
@@ -23,7 +23,7 @@ public sealed class RecoveredServices(DockerApi api, Action<string> show)
                 if (service.ServiceStatus is { } status && status.RunningTasks < status.DesiredTasks && !await IsDoneAsync(service, cancellation))
                     open.Add(service.Spec.Name);
             }
-            if (open.Count == 0 || TimeProvider.System.GetElapsedTime(began) > timeout)
+            if (open.Count == 0 || poller.Elapsed > timeout)
                 return [.. open.Select(name => $"{name} lacks tasks{ErrorOf(name)}. See: skep why {name}")];
             show($"waiting for {Doctor.Checks.Some(open.Select(name => name + ErrorOf(name)))}, for at most {timeout.TotalSeconds:0} s");
         }

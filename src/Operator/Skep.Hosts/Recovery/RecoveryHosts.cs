@@ -13,7 +13,8 @@ namespace Skep.Hosts.Recovery;
 public sealed record BackupSource(string Settings, string Folder, string? Snapshot);
 
 /// <summary>The part of a recovery that runs on the new hosts over ssh, until their first manager runs the saved cluster.</summary>
-public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, Ssh ssh, SystemImage image, Action<string> report)
+public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, ISsh ssh, TimeProvider clock, SystemImage image,
+    Action<string> report)
 {
     private const int MaxProbedHosts = 20;
     private const string DefaultDataDirectory = "/var/lib/skep";
@@ -40,7 +41,7 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, Ssh ssh, System
     public async Task InspectAsync(CancellationToken cancellation)
     {
         var failures = new ConcurrentBag<string>();
-        await HostLoop.AskAsync(hosts, host => host.Target,
+        await HostLoop.AskAsync(clock, hosts, host => host.Target,
             async (host, stop) => _facts[host.Target] = HostFacts.Parse(await ssh.RunAsync(host.Target, HostFacts.Script, cancellation: stop)),
             (host, reason) => failures.Add($"{host}: {reason}"), cancellation);
         if (!failures.IsEmpty)
@@ -65,19 +66,21 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, Ssh ssh, System
             facts.SystemImages?.Contains(Archive.Tag) == true ? null : new HostChange.InstallSystemImage(First, Archive),
         ];
         foreach (var change in changes.OfType<HostChange>())
-            await DuringAsync($"{change.Text}, to read the backup", new HostWork(new() { Name = "" }, ssh, null).DoAsync(change, facts, null, [], cancellation));
+            await DuringAsync($"{change.Text}, to read the backup",
+                new HostWork(new() { Name = "" }, ssh, clock, null).DoAsync(change, facts, null, [], cancellation));
         return await ReadAsync(source, "", "read the backup", cancellation);
     }
 
     /// <summary>A host of the saved cluster that is still one of its nodes; null if none of them answers as that.</summary>
     /// <param name="known">Trusts only known host keys, because providers give old addresses to strangers.</param>
-    public async Task<SshTarget?> FindSurvivorAsync(ClusterSummary summary, Ssh known, CancellationToken cancellation)
+    public async Task<SshTarget?> FindSurvivorAsync(ClusterSummary summary, ISsh known, CancellationToken cancellation)
     {
         var former = summary.Nodes.OrderBy(node => !node.IsManager).Select(node => node.Labels.GetValueOrDefault(DockerLabels.Host)).OfType<string>()
             .Select(SshTarget.Parse).Where(host => !_facts.ContainsKey(host)).Take(MaxProbedHosts).ToList();
         if (former.Count > 0)
             report("checking that the former hosts are gone");
-        var answers = await PresentRoles.AskAsync(former.Select(host => new HostSpec(host, HostRole.Worker)), known, cancellation);
+        var answers = await PresentRoles.AskAsync(former.Select(host => new HostSpec(host, HostRole.Worker)), known, clock,
+            cancellation);
         return answers.FirstOrDefault(host => host.Value.Skepd.ClusterId == summary.ClusterId || summary.Nodes.Any(node => node.Id == host.Value.Engine.NodeId)).Key;
     }
 
@@ -96,7 +99,7 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, Ssh ssh, System
 
     /// <summary>Waits until the first manager leads, and its engine has joined.</summary>
     public Task StartAsync(DockerApi api, string unlockKey, CancellationToken cancellation) =>
-        HostLoop.UntilAsync($"the restored manager does not start. See: ssh {First.Target} journalctl -u skepd", async () =>
+        HostLoop.UntilAsync(clock, $"the restored manager does not start. See: ssh {First.Target} journalctl -u skepd", async () =>
         {
             var swarm = (await api.InfoAsync(cancellation)).Swarm;
             if (swarm.LocalNodeState == "locked")
@@ -123,7 +126,7 @@ public sealed class RecoveryHosts(IReadOnlyList<HostSpec> hosts, Ssh ssh, System
     {
         do
             report($"{First.Target}: {activity} …");
-        while (await Task.WhenAny(work, Task.Delay(ProgressInterval)) != work);
+        while (await Task.WhenAny(work, Task.Delay(ProgressInterval, clock)) != work);
         try
         {
             await work;

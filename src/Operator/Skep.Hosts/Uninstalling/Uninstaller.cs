@@ -4,7 +4,7 @@ using System.Text;
 namespace Skep.Hosts.Uninstalling;
 
 /// <summary>Undoes skep up on all hosts of cluster.yaml. It needs no quorum, and a second run finishes an interrupted one.</summary>
-public sealed class Uninstaller(ClusterSpec spec, Ssh ssh, Action<SshTarget, string> report)
+public sealed class Uninstaller(ClusterSpec spec, ISsh ssh, TimeProvider clock, Action<SshTarget, string> report)
 {
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(20);
 
@@ -28,7 +28,7 @@ public sealed class Uninstaller(ClusterSpec spec, Ssh ssh, Action<SshTarget, str
     {
         const string Advice = "Run the same command again";
         var hosts = plan.Hosts.ToDictionary(host => host.Target);
-        var kept = FormattableString.Invariant($"{UninstallScripts.KeptState}{DateTime.UtcNow:yyyyMMdd-HHmmss}");
+        var kept = FormattableString.Invariant($"{UninstallScripts.KeptState}{clock.GetUtcNow():yyyyMMdd-HHmmss}");
         await EachAsync(hosts.Keys, (host, stop) => ssh.RunAsync(host, UninstallScripts.HoldVolumes, cancellation: stop), Advice, cancellation);
         // Managers would start the tasks of one host on the next.
         await EachAsync(hosts.Keys.Where(host => hosts[host].HasManager), async (host, stop) =>
@@ -69,11 +69,12 @@ public sealed class Uninstaller(ClusterSpec spec, Ssh ssh, Action<SshTarget, str
         }
     }
 
-    private static async Task EachAsync(
+    private async Task EachAsync(
         IEnumerable<SshTarget> hosts, Func<SshTarget, CancellationToken, Task> work, string advice, CancellationToken cancellation)
     {
         var failures = new ConcurrentBag<string>();
-        await HostLoop.AskAsync(hosts, host => host, work, (host, reason) => failures.Add($"{host}: {reason}"), cancellation, StepTimeout);
+        await HostLoop.AskAsync(clock, hosts, host => host, work, (host, reason) =>
+            failures.Add($"{host}: {reason}"), cancellation, StepTimeout);
         if (!failures.IsEmpty)
             throw new CommandException($"{Amounts.Say((failures.Count, "host"))} failed. {advice}") { Details = [.. failures.Order(StringComparer.Ordinal)] };
     }

@@ -7,7 +7,8 @@ namespace Skep.UnitTests.Architecture;
 public sealed partial class BackgroundWorkTests
 {
     /// <summary>Programs that end with a command, and simulated engines: whoever started them sees what fails.</summary>
-    private static readonly string[] Commands = ["Skep.Engines", "Skep.Cli", "Skep.Client", "Skep.Hosts", "Skep.Lab", "Skep.Machines", "Skep.Volumes"];
+    private static readonly string[] Commands = ["Skep.Engines", "Skep.Cli", "Skep.Client", "Skep.Hosts", "Skep.Lab",
+        "Skep.Machines", "Skep.Operations", "Skep.Volumes"];
 
     /// <summary>What begins no work of its own, and why.</summary>
     private static readonly Dictionary<string, string> Others = new()

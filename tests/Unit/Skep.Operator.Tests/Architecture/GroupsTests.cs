@@ -21,9 +21,9 @@ public sealed class GroupsTests
     private static readonly (string From, string To)[] s_exceptions =
     [
         ("Skep.Dashboard", "Skep.History"), // both programs show the history
-        ("Skep.Cli", "Skep.History"), // skep history with stock managers
-        ("Skep.Cli", "Skep.Storage"), // skep restore writes a data directory
-        ("Skep.Cli", "Skep.Stock"), // and reads that of a stock manager
+        ("Skep.Operations", "Skep.History"), // skep history with stock managers
+        ("Skep.Operations", "Skep.Storage"), // skep restore writes a data directory
+        ("Skep.Operations", "Skep.Stock"), // and reads that of a stock manager
         ("Skep.Capacity", "Skep.Raft"), // it simulates commits with the real code
     ];
 

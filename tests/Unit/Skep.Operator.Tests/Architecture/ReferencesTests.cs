@@ -34,7 +34,7 @@ public sealed class ReferencesTests
         ["Skep.Manager"] = ["Skep.Dispatch", "Skep.Errands", "Skep.Log", "Skep.Leader", "Skep.Raft", "Skep.Security", "Skep.State", "Skep.Storage", "Skep.Wire", "Skep.Work"],
         ["Skep.Client"] = ["Skep.Docker", "Skep.Routes", "Skep.View"],
         ["Skep.Dashboard"] = ["Skep.Client", "Skep.Docker", "Skep.History", "Skep.View", "Skep.Web"],
-        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Planning", "Skep.Stacks", "Skep.View"],
+        ["Skep.Hosts"] = ["Skep.Client", "Skep.Docker", "Skep.Machines", "Skep.Planning", "Skep.Routes", "Skep.Stacks", "Skep.View"],
         ["Skep.Machines"] = ["Skep.Client"],
         ["Skep.Edge"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.Routes", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Stacks"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Routes", "Skep.View"],
@@ -44,7 +44,8 @@ public sealed class ReferencesTests
         ["Skep.Capacity"] = ["Skep.Client", "Skep.Raft"],
         ["skep-lab"] =
         [
-            "skep", "Skep.Capacity", "Skep.Engines", "Skep.Client", "Skep.Docker", "Skep.Hosts", "Skep.Raft", "Skep.Rpc",
+            "skep", "Skep.Capacity", "Skep.Engines", "Skep.Client", "Skep.Docker", "Skep.Hosts", "Skep.Operations", "Skep.Raft",
+                "Skep.Rpc",
             "Skep.Security", "Skep.State", "Skep.Stock", "Skep.Storage", "Skep.Wire", "Skep.Work",
         ],
     };

@@ -1,5 +1,6 @@
 using Skep.Cli;
 using Skep.Docker.Types;
+using Skep.Operations.Monitoring;
 using Skep.View;
 using Xunit;
 
@@ -42,7 +43,7 @@ public sealed class ClusterStatusTests
     public void Nodes_and_services_are_counted()
     {
         var status = new ClusterStatus(Nodes, DockerObject.List<Service>("""[{"Spec":{"Name":"web"},"ServiceStatus":{"RunningTasks":5,"DesiredTasks":6}}]"""), [new("reporting faults", "", 2, "chat does not answer", null)], Addresses.None);
-        Assert.Equal("""{"nodes":2,"nodes_ready":1,"managers":1,"leader":"h1","services":[{"name":"web","running":5,"desired":6,"addresses":[]}],"whole":false,"paused":false,"repositories":[],"evictions_paused":false,"errands":[{"name":"reporting faults","progress":"","failures":2,"reason":"chat does not answer"}]}""", status.ToJson().ToJsonString());
+        Assert.Equal("""{"nodes":2,"nodes_ready":1,"managers":1,"leader":"h1","services":[{"name":"web","running":5,"desired":6,"addresses":[]}],"whole":false,"paused":false,"repositories":[],"evictions_paused":false,"errands":[{"name":"reporting faults","progress":"","failures":2,"reason":"chat does not answer"}]}""", StatusJson.Of(status).ToJsonString());
     }
 
     [Fact]
@@ -56,7 +57,7 @@ public sealed class ClusterStatusTests
         var status = new ClusterStatus(Nodes, [], [], Addresses.None) { Followed = [blog], HasStockManagers = true };
 
         Assert.StartsWith("blog is not deployed from /srv/blog#main", status.Describe(blog), StringComparison.Ordinal);
-        Assert.Equal("inactive", (string?)status.ToJson()["repositories"]![0]!["state"]);
+        Assert.Equal("inactive", (string?)StatusJson.Of(status)["repositories"]![0]!["state"]);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Cli;
+using Skep.Operations.Provisioning;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;
@@ -123,8 +124,8 @@ public sealed class CommonOptionsTests
     [InlineData("-y", true)]
     public void A_dry_run_wins_over_yes(string flags, bool proceeds)
     {
-        var confirmation = new Confirmation();
-        Assert.Equal(proceeds, confirmation.Proceed(new Command("rm") { confirmation.DryRun, confirmation.Yes }.Parse(flags)));
+        var arguments = CommandTree.Parse($"down {flags}");
+        Assert.Equal(proceeds, arguments.Context().Proceed(arguments.IsDryRun()));
     }
 
     [Fact]
@@ -133,10 +134,10 @@ public sealed class CommonOptionsTests
         var folder = Directory.CreateTempSubdirectory("skep-dry-run-");
         try
         {
-            var home = new Skep.Cli.Machines.ClusterHome(folder.FullName);
+            var home = new ClusterHome(folder.FullName);
             home.Save("demo", "local", Skep.Machines.MachineTemplate.Empty);
             var driver = Skep.Machines.MachineDrivers.Open("local", Skep.Machines.MachineTemplate.Empty);
-            using var fleet = new Skep.Cli.Machines.Fleet(home.FileOf("demo"), "demo", driver) { IsDryRun = true };
+            using var fleet = new Fleet(home.FileOf("demo"), "demo", driver) { IsDryRun = true };
 
             Assert.NotNull(fleet.Spec().MachineTag);
             Assert.False(File.Exists(fleet.File));

@@ -1,5 +1,5 @@
-using Skep.Cli.Deploy;
 using Skep.Compose.Model;
+using Skep.Operations.Sources;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;

@@ -1,8 +1,8 @@
 using System.IO.Compression;
 using System.Net;
 using System.Text;
-using Skep.Cli.Monitoring;
 using Skep.Client;
+using Skep.Operations.Monitoring;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;

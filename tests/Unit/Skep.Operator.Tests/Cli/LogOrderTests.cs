@@ -1,8 +1,8 @@
 using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Time.Testing;
-using Skep.Cli.Containers;
 using Skep.Client;
+using Skep.Operations.Containers;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;

@@ -1,4 +1,4 @@
-using Skep.Cli.Containers;
+using Skep.Operations.Containers;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;

@@ -1,6 +1,6 @@
-using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Operations.Clusters;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;
@@ -20,7 +20,9 @@ public sealed class UpRolesTests
     public void The_first_three_unless_a_cluster_gets_more_hosts(string present, string targets, string roles)
     {
         var known = present.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(host => new HostSpec(SshTarget.Parse(host[..1]), host.EndsWith('m') ? HostRole.Manager : HostRole.Worker)).ToList();
-        var added = UpCommand.Roles(known.Count == 0 ? null : new ClusterSpec { Name = "swarm", Hosts = known }, targets.Split(' ').Select(SshTarget.Parse), wanted: null);
+        var added = UpOperation.Roles(known.Count == 0
+            ? null
+            : new ClusterSpec { Name = "swarm", Hosts = known }, targets.Split(' ').Select(SshTarget.Parse), wanted: null);
         Assert.Equal(roles, string.Concat(added.Select(host => host.Role == HostRole.Manager ? 'm' : 'w')));
     }
 }

@@ -1,5 +1,5 @@
-using Skep.Cli.Volumes;
 using Skep.Docker;
+using Skep.Operations.Data;
 using Skep.View;
 using Skep.Volumes;
 using Xunit;

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Skep.Cli.Follow;
 using Skep.Errands.Repositories;
 using Skep.Leader;
+using Skep.Operations.GitOps;
 using Skep.Planning.Releases;
 using Skep.State;
 using Skep.UnitTests.Leader;
@@ -92,7 +92,7 @@ public sealed class FollowRepositoriesTests
 
     [Fact]
     public void A_failure_names_the_leader_and_not_the_machine_of_its_reader() => Assert.Equal(
-        "docker is not installed on the leader (m1)", LeaderCommand.OnLeader("docker is not installed on this machine", "m1"));
+        "docker is not installed on the leader (m1)", CommitDeployment.OnLeader("docker is not installed on this machine", "m1"));
 
     private sealed class Repositories : IRepositories
     {

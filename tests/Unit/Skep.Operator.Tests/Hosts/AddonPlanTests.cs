@@ -1,7 +1,8 @@
-using Skep.Cli.Hosts;
+using Skep.Cli;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Hosts.Addons;
+using Skep.Operations.Addons;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;
@@ -20,14 +21,14 @@ public sealed class AddonPlanTests
         var facts = Running(("skep-monitor_agent", Released), ("skep-edge_edge@team", Released), ("skep-edge_edge", Released),
             ("skep-edge_control", Released), ("skep-images_store", Released), ("shop_web", Released));
         Assert.Equal([("image up", ""), ("edge up", ""), ("edge up", "team"), ("monitor up", "")],
-            Upgrade(facts).Select(step => (step.Command, step.Namespace)));
+            Upgrade(facts).Select(step => (CommandOf(step), step.Namespace)));
     }
 
     [Fact]
     public void An_interrupted_upgrade_goes_on_with_what_is_left()
     {
         var facts = Running(("skep-images_store", Current), ("skep-edge_edge", Current), ("skep-edge_control", Released));
-        Assert.Equal("edge up", Assert.Single(Upgrade(facts)).Command);
+        Assert.Equal("edge up", CommandOf(Assert.Single(Upgrade(facts))));
         Assert.Empty(Upgrade(Running(("skep-images_store", $"{Current}@sha256:abc"))));
     }
 
@@ -53,7 +54,7 @@ public sealed class AddonPlanTests
     [InlineData("{edge: true}", "")]
     [InlineData("{}", "")]
     public void Applying_changes_only_what_the_file_names(string addons, string commands) => Assert.Equal(
-        commands, string.Join(',', AddonPlan.Apply(Specs(addons), Running(("skep-edge_edge", Current)), Version).Select(step => step.Command)));
+        commands, string.Join(',', AddonPlan.Apply(Specs(addons), Running(("skep-edge_edge", Current)), Version).Select(CommandOf)));
 
     [Fact]
     public void Options_are_applied_once_in_any_order()
@@ -75,11 +76,18 @@ public sealed class AddonPlanTests
     }
 
     [Fact]
-    public void Keys_become_the_options_of_the_command() => Assert.Equal(
-        ["edge", "up", "--trusted-proxy", "10.0.0.1", "--trusted-proxy", "10.0.0.2", "--staging=True"],
-        AddonRun.ArgumentsOf(Specs("{edge: {trusted-proxy: [10.0.0.1, 10.0.0.2], staging: true}}")[0]));
+    public void The_file_fills_the_same_options_as_the_flags()
+    {
+        var spec = Specs("{edge: {trusted-proxy: [10.0.0.1, 10.0.0.2], staging: true, eab-key-id: a, eab-key-file: keys/eab}}")[0];
+        var request = Assert.IsType<ProxyRequest>(AddonCommand.RequestOf(spec, "/srv/prod/cluster.yaml"));
+        Assert.Equal(["10.0.0.1/32", "10.0.0.2/32"], request.TrustedProxies);
+        Assert.Equal(new AuthorityChoice(IsStaging: true), request.Authority);
+        Assert.Equal(new AccountChoice("a", "/srv/prod/keys/eab"), request.Account);
+        Assert.Null(request.HasAccessLog);
+    }
 
     [Theory]
+    [InlineData("{edge: {email: nobody}}", "addons.edge in cluster.yaml: invalid email address")]
     [InlineData("{edge: {emial: a}}", "unknown key 'emial'")]
     [InlineData("{edge: {dry-run: true}}", "unknown key 'dry-run'")]
     [InlineData("{edge: {staging: maybe}}", "true or false")]
@@ -87,7 +95,8 @@ public sealed class AddonPlanTests
     [InlineData("{registry: false}", "cannot be turned off")]
     [InlineData("{proxy: true}", "proxy")]
     public void Mistakes_are_named(string addons, string message) =>
-        Assert.Contains(message, Assert.Throws<CommandException>(() => AddonRun.ArgumentsOf(Specs(addons)[0])).Message, StringComparison.Ordinal);
+        Assert.Contains(message, Assert.Throws<CommandException>(() =>
+            AddonCommand.RequestOf(Specs(addons)[0], "cluster.yaml")).Message, StringComparison.Ordinal);
 
     private static IReadOnlyList<AddonStep> Upgrade(AddonFacts facts) => AddonPlan.Upgrade([], facts, Version, Tag, allowsDowngrade: false);
 
@@ -95,4 +104,6 @@ public sealed class AddonPlanTests
 
     private static IReadOnlyList<AddonSpec> Specs(string addons) =>
         ClusterFile.Parse($"name: prod\nhosts: [{{ssh: m1, role: manager}}]\naddons: {addons}\n", "cluster.yaml", _ => null).Addons;
+
+    private static string? CommandOf(AddonStep step) => step.Stops ? step.Addon.Down : step.Addon.Up;
 }

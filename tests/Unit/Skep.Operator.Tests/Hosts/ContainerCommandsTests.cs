@@ -4,6 +4,7 @@ using System.Text;
 using Skep.Cli;
 using Skep.Cli.Containers;
 using Skep.Client;
+using Skep.Operations.Containers;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;

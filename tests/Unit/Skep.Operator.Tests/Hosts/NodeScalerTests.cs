@@ -1,6 +1,6 @@
-using Skep.Cli.Hosts;
 using Skep.Docker;
 using Skep.Hosts;
+using Skep.Operations.Autoscaling;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;

@@ -39,7 +39,7 @@ public sealed class PackageFolderTests : IDisposable
         var unpacked = Unpacked("1.0.0");
         Write("unpacked/usr/bin/id_ed25519", "private");
         Write("unpacked/cluster.yaml", "name: swarm");
-        await using var sent = await PackageFolder.Find(unpacked)!.ForAsync(s_debian, TestContext.Current.CancellationToken);
+        await using var sent = PackageFolder.Find(unpacked)!.For(s_debian);
         var files = Read(sent);
         Assert.Equal(["install", "SHA256SUMS", "skep-1.0.0-linux-amd64.tar.gz"], files.Select(file => file.Name));
         await using var inner = new GZipStream(files[2].DataStream!, CompressionMode.Decompress);
@@ -53,7 +53,7 @@ public sealed class PackageFolderTests : IDisposable
     {
         var unpacked = Unpacked("1.0.0");
         File.Delete($"{unpacked}/usr/bin/skepd");
-        var refusal = await Assert.ThrowsAsync<CommandException>(() => PackageFolder.Find(unpacked)!.ForAsync(s_debian, default));
+        var refusal = Assert.Throws<CommandException>(() => PackageFolder.Find(unpacked)!.For(s_debian));
         Assert.Contains("usr/bin/skepd is missing", refusal.Message);
     }
 

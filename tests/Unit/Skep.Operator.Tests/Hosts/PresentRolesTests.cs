@@ -1,6 +1,6 @@
-using Skep.Cli.Hosts;
 using Skep.Client;
 using Skep.Hosts;
+using Skep.Operations.Clusters;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;
@@ -24,7 +24,7 @@ public sealed class PresentRolesTests
             Engine = host.Second == '.' ? SwarmPart.None : new("active", "id", IsManager: false, ""),
             Skepd = host.Second == 'm' ? new("active", "id", IsManager: true, "cluster") : SwarmPart.None,
         });
-        var hosts = PresentRoles.Keep(UpCommand.Roles(present: null, targets, wanted: null), facts);
+        var hosts = PresentRoles.Keep(UpOperation.Roles(present: null, targets, wanted: null), facts);
         Assert.Equal(wanted, string.Concat(hosts.Select(host => host.Role == HostRole.Manager ? 'm' : 'w')));
     }
 }

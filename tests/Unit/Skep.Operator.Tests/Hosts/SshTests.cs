@@ -78,7 +78,7 @@ public sealed class SshTests
     {
         var failures = new ConcurrentDictionary<string, string>();
         var answers = new ConcurrentBag<string>();
-        await HostLoop.AskAsync(["hangs", "fails", "works"], host => new SshTarget(null, host, null), async (host, stop) =>
+        await HostLoop.AskAsync(TimeProvider.System, ["hangs", "fails", "works"], host => new SshTarget(null, host, null), async (host, stop) =>
         {
             if (host == "hangs")
                 await Task.Delay(Timeout.Infinite, stop);

@@ -2,6 +2,7 @@ using Skep.Cli.Machines;
 using Skep.Client;
 using Skep.Hosts;
 using Skep.Machines;
+using Skep.Operations.Provisioning;
 using Xunit;
 
 namespace Skep.UnitTests.Machines;

@@ -1,5 +1,5 @@
-using Skep.Cli.Monitoring;
 using Skep.Docker.Types;
+using Skep.Operations.Monitoring;
 using Xunit;
 
 namespace Skep.UnitTests.Monitor;

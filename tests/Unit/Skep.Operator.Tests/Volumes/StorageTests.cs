@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
-using Skep.Cli.Volumes;
 using Skep.Client;
+using Skep.Operations.Data;
 using Skep.Volumes.Storage;
 using Xunit;
 
@@ -34,7 +34,8 @@ public sealed class StorageTests : IDisposable
     [InlineData("sftp:me@host:/backups", "host")]
     [InlineData("sftp://me@host//backups", "host")]
     [InlineData("sftp://me@host:23/backups", "[host]:23")]
-    public void The_server_is_found_in_an_address(string address, string server) => Assert.Equal(server, StorageOptions.ServerIn(address));
+    public void The_server_is_found_in_an_address(string address, string server) =>
+        Assert.Equal(server, StorageChoice.ServerIn(address));
 
     [Fact]
     public async Task The_password_of_a_volume_opens_its_repository_and_nothing_else()

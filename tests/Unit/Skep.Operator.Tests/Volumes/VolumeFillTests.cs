@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using Skep.Cli.Deploy;
 using Skep.Compose;
 using Skep.Compose.Folders;
+using Skep.Operations.Sources;
 using Skep.Volumes.Files;
 using Xunit;
 

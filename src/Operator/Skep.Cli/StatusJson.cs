@@ -1,0 +1,40 @@
+using System.Text.Json.Nodes;
+using Skep.Operations.Monitoring;
+
+namespace Skep.Cli;
+
+/// <summary>The output of skep status --json.</summary>
+internal static class StatusJson
+{
+    public static JsonObject Of(ClusterStatus status) =>
+        status.Verdict is null ? Summary(status) : VerdictOutput.AddTo(Summary(status), status.Verdict);
+
+    private static JsonObject Summary(ClusterStatus status) => new()
+    {
+        ["nodes"] = status.Nodes.Count,
+        ["nodes_ready"] = status.Ready,
+        ["managers"] = status.Nodes.Count(node => node.ManagerStatus is not null),
+        ["leader"] = status.Leader,
+        ["services"] = Json.Array(status.Services.Select(service => new JsonObject
+        {
+            ["name"] = service.Name,
+            ["running"] = service.Running,
+            ["desired"] = service.Desired,
+            ["addresses"] = Json.Array(status.AddressesOf(service.Name)),
+        })),
+        ["whole"] = status.IsWhole,
+        ["paused"] = status.IsPaused,
+        ["repositories"] = Json.Array(status.Followed.Select(followed => Of(followed, status.HasStockManagers))),
+        ["evictions_paused"] = status.Silent.Count > 0,
+        ["errands"] = Json.Array(status.Errands.Select(errand =>
+            new JsonObject { ["name"] = errand.Name, ["progress"] = errand.Progress, ["failures"] = errand.Failures, ["reason"] = errand.Reason })),
+    };
+
+    private static JsonNode Of(Wire.FollowedRepository followed, bool hasStockManagers)
+    {
+        var json = Follow.FollowOptions.ToJson(followed);
+        if (hasStockManagers)
+            (json["state"], json["why"]) = ("inactive", "stock managers have no GitOps");
+        return json;
+    }
+}

@@ -1,0 +1,37 @@
+using System.Text.Json.Nodes;
+using Skep.Operations.Data;
+
+namespace Skep.Cli.Volumes;
+
+/// <summary>The results of volume operations for --json.</summary>
+internal static class VolumeJson
+{
+    public static JsonObject Of(VolumeResult result)
+    {
+        var json = result switch
+        {
+            VolumeResult.Moved moved => new JsonObject { ["size"] = moved.Size, ["away"] = moved.Downtime.TotalSeconds },
+            VolumeResult.BackedUp { Backup: var backup } => new()
+            {
+                ["size"] = backup.Size,
+                ["sent"] = backup.Sent,
+                ["away"] = backup.Away.TotalSeconds,
+                ["snapshots"] = Json.Object(backup.Snapshots.Select(volume => KeyValuePair.Create(volume.Key, volume.Value.Id))),
+            },
+            VolumeResult.Restored(var plan, var restore, var lost) => new()
+            {
+                ["saved"] = plan.Time?.ToString("O"),
+                ["lost"] = lost?.TotalSeconds,
+                ["away"] = restore.Away.TotalSeconds,
+                ["kept"] = plan.Place.Names.Select(restore.Kept.GetValueOrDefault).FirstOrDefault(kept => kept is not null),
+            },
+            VolumeResult.Deleted deleted =>
+                new() { ["volume"] = deleted.Volume, ["node"] = deleted.Hostname, ["snapshot"] = deleted.Snapshot },
+            _ => [],
+        };
+        if (result.Place is { } place)
+            (json["volumes"], json["node"]) = (Json.Array(place.Volumes.Select(volume => volume.Source)),
+                place.To.Description.Hostname);
+        return json;
+    }
+}

@@ -1,0 +1,135 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json.Nodes;
+using Skep.Client;
+using Skep.Images;
+using Skep.Images.Builds;
+using Skep.Operations.Sources;
+using Skep.Planning;
+
+namespace Skep.Operations.Builds;
+
+/// <summary>The engine that builds.</summary>
+/// <param name="Name">Its hostname.</param>
+/// <param name="Platform">Such as linux/amd64.</param>
+public sealed record LocalEngine(string Name, string Platform);
+
+/// <summary>The engine that builds: the one that the user's docker command talks to, unless that is a manager's which the user may not use.</summary>
+/// <param name="address">Another engine than that of the docker command; empty for this machine's.</param>
+public sealed class LocalDocker(string? address)
+{
+    private const string HostVariable = "SKEP_BUILD_HOST";
+
+    /// <param name="host">The value of -H, which only says where to deploy.</param>
+    public static async Task<LocalDocker> ForAsync(DockerApi cluster, string? host, CancellationToken cancellation) =>
+        new(Environment.GetEnvironmentVariable(HostVariable) is [_, ..] chosen ? chosen
+            : host is null && await cluster.PermitAsync(cancellation) != Docker.Access.Permit.All && !await cluster.MayUseEngineAsync(cancellation) ? ""
+            : null);
+
+    /// <exception cref="CommandException">It cannot be reached.</exception>
+    public async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
+    {
+        var (output, errors) = await ReadAsync(["info", "--format", "{{.Name}} {{.OSType}} {{.Architecture}}"], cancellation);
+        return output?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var name, var os, var architecture]
+            ? new(name, $"{os}/{BuildPlatform.Normalize(architecture)}")
+            : address is not null ? throw new CommandException(
+                $"cannot build: {(address.Length > 0 ? address : "this machine's Docker Engine")} does not answer. To build elsewhere, set {HostVariable}. It says: {errors}")
+            : throw new CommandException("cannot build: the docker command reaches no engine, and -H only says where to "
+                + $"deploy. To build on a manager, choose the cluster with a Docker context or DOCKER_HOST. It says: {errors}");
+    }
+
+    /// <returns>Null if the engine has no such image, or cannot be reached.</returns>
+    public async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
+    {
+        var (output, _) = await ReadAsync(["image", "inspect", "--", image], cancellation);
+        return output is not null && JsonNode.Parse(output) is JsonArray and [{ } json, ..] ? LocalImage.Parse(json) : null;
+    }
+
+    /// <returns>Why it has failed; null if it has not.</returns>
+    public async Task<string?> TryPullAsync(string image, string platform, CancellationToken cancellation) =>
+        await ReadAsync(["image", "pull", "--quiet", "--platform", platform, "--", image], cancellation) is (null, var errors)
+            ? errors : null;
+
+    /// <summary>Runs a program with all its output on standard error.</summary>
+    /// <param name="input">Its standard input; null for that of skep.</param>
+    /// <returns>Whether it has succeeded.</returns>
+    public async Task<bool> RunVisiblyAsync(ProcessStartInfo start, string? input, CancellationToken cancellation)
+    {
+        start.RedirectStandardInput = input is not null;
+        using var process = Start(start);
+        await using var errors = Console.OpenStandardError();
+        var copy = process.StandardOutput.BaseStream.CopyToAsync(errors, cancellation);
+        await ComposeProgram.WriteInputAsync(process, input, cancellation);
+        await copy;
+        await process.WaitForExitAsync(cancellation);
+        return process.ExitCode == 0;
+    }
+
+    /// <summary>Takes an image out of the engine, into a temporary file.</summary>
+    public async Task<ImageArchive> SaveAsync(string image, CancellationToken cancellation)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            await using (var output = File.Create(file))
+            {
+                var (code, errors) = await RunAsync(["image", "save", image], output, cancellation);
+                if (code != 0)
+                    throw new CommandException($"cannot export {image} from the local engine: {errors}");
+            }
+            return await ImageArchive.OpenAsync(file, cancellation);
+        }
+        catch
+        {
+            File.Delete(file);
+            throw;
+        }
+    }
+
+    /// <returns>No output if it has failed.</returns>
+    private async Task<(string? Output, string Errors)> ReadAsync(string[] arguments, CancellationToken cancellation)
+    {
+        using var output = new MemoryStream();
+        var (code, errors) = await RunAsync(arguments, output, cancellation);
+        return (code == 0 ? Encoding.UTF8.GetString(output.ToArray()).Trim() : null, errors);
+    }
+
+    private async Task<(int Code, string Errors)> RunAsync(string[] arguments, Stream output, CancellationToken cancellation)
+    {
+        using var process = Start(new("docker", arguments) { RedirectStandardError = true });
+        try
+        {
+            var errors = process.StandardError.ReadToEndAsync(cancellation);
+            await process.StandardOutput.BaseStream.CopyToAsync(output, cancellation);
+            await process.WaitForExitAsync(cancellation);
+            return (process.ExitCode, (await errors).Trim());
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill();
+            throw;
+        }
+    }
+
+    private Process Start(ProcessStartInfo start)
+    {
+        if (address is not null)
+        {
+            foreach (var name in (string[])["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_TLS", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"])
+                start.Environment.Remove(name);
+            start.Environment[address.Length > 0 ? "DOCKER_HOST" : "DOCKER_CONTEXT"] = address.Length > 0 ? address : "default";
+        }
+        start.RedirectStandardOutput = true;
+        try
+        {
+            return ChildProcess.Start(start);
+        }
+        catch (Win32Exception)
+        {
+            throw new CommandException(
+                $"{start.FileName} is not installed on this machine, and is needed to build and push images. "
+                + "See https://docs.docker.com/engine/install/");
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Skep.Client;
+
+namespace Skep.Operations.Clusters;
+
+/// <param name="IsRootRotated">False if the rotation still waits for nodes that are down.</param>
+/// <param name="Secrets">The names of those that the node could read.</param>
+public sealed record ExpelResult(bool IsUnlockKeyRotated, bool IsRootRotated, IReadOnlyList<string> Secrets);
+
+/// <summary>Removes a manager that is no longer trusted, and replaces the root CA, the join tokens and the unlock key.</summary>
+/// <param name="name">The node; null if it is removed already.</param>
+public sealed class ExpelOperation(OperationContext context, DockerApi api, string? name)
+{
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_demotionTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>A node that is down for longer only delays the rotation.</summary>
+    private static readonly TimeSpan s_rotationTimeout = TimeSpan.FromMinutes(3);
+
+    /// <returns>The changes as text.</returns>
+    public async Task<IReadOnlyList<string>> PlanAsync(CancellationToken cancellation)
+    {
+        var changes = new List<string>();
+        if (name is not null)
+        {
+            var node = await api.Nodes.GetAsync(name, cancellation);
+            if (node.ManagerStatus is not null
+                && (await api.Nodes.ListAsync(cancellation, Filter.Managers)).All(manager => manager.ID == node.ID))
+                throw new CommandException($"cannot expel {node.Description.Hostname}, the only manager. "
+                    + "Promote another node first: docker node promote NODE");
+            changes.Add($"{(node.ManagerStatus is null ? "remove" : "demote and remove")} node {node.Description.Hostname}");
+        }
+        changes.Add("rotate the root CA and both join tokens");
+        if ((await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers)
+            changes.Add("rotate the unlock key");
+        return changes;
+    }
+
+    public async Task<ExpelResult> RunAsync(CancellationToken cancellation)
+    {
+        if (name is not null)
+            await RemoveAsync(name, cancellation);
+        var isLocked = (await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers;
+        await api.Swarm.RotateAsync(unlockKey: isLocked, cancellation);
+        context.Report(isLocked
+            ? "rotated the join tokens and the unlock key. See: docker swarm join-token, docker swarm unlock-key"
+            : "rotated the join tokens. See: docker swarm join-token");
+        var isRotated = await WaitForRotationAsync(cancellation);
+        context.Report(isRotated
+            ? "rotated the root CA and all node certificates"
+            : "the root CA rotation is waiting for nodes that are down. Start them, or remove them with docker node rm");
+        var secrets = await api.Secrets.ListAsync(cancellation);
+        return new(isLocked, isRotated, [.. secrets.Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal)]);
+    }
+
+    private async Task RemoveAsync(string node, CancellationToken cancellation)
+    {
+        if ((await api.Nodes.GetAsync(node, cancellation)).ManagerStatus is not null)
+        {
+            context.Report($"demoting {node} …");
+            await api.Nodes.UpdateAsync(node, spec => spec.Role = "worker", cancellation);
+        }
+        for (var poller = new Poller(context.Clock,
+            s_demotionTimeout)
+        { Interval = s_pollInterval }; ; await poller.NextAsync(cancellation))
+        {
+            try
+            {
+                await api.Nodes.ForceRemoveAsync(node, cancellation);
+                context.Report($"node {node} is removed, and its certificate is no longer accepted");
+                return;
+            }
+            catch (DockerException e) when (e.Error == DockerError.StillManager && !poller.HasTimedOut)
+            {
+                // The demotion is not complete yet.
+            }
+        }
+    }
+
+    private async Task<bool> WaitForRotationAsync(CancellationToken cancellation)
+    {
+        var reported = "";
+        for (var poller = new Poller(context.Clock,
+            s_rotationTimeout)
+        { Interval = s_pollInterval }; ; await poller.NextAsync(cancellation))
+        {
+            var cluster = await api.Swarm.GetAsync(cancellation);
+            if (!cluster.RootRotationInProgress || poller.HasTimedOut)
+                return !cluster.RootRotationInProgress;
+            var next = cluster.TLSInfo.CertIssuerPublicKey ?? [];
+            var nodes = await api.Nodes.ListAsync(cancellation);
+            var done = nodes.Count(node => next.SequenceEqual(node.Description.TLSInfo.CertIssuerPublicKey ?? []));
+            if ($"rotating the root CA: {done} of {nodes.Count} nodes have a new certificate" is var line && line != reported)
+                context.Report(reported = line);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net.Sockets;
+using Skep.Client;
+
+namespace Skep.Operations.Containers;
+
+/// <summary>
+/// Runs this machine's docker command with the engine that runs a container, as if that engine were here. So docker itself takes care of terminals, signals, exit codes and
+/// files. The command finds the engine behind a socket that only this user may open, and each connection goes on to the node.
+/// </summary>
+public static class NodeDocker
+{
+    private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(2);
+
+    /// <returns>The exit code of the docker command.</returns>
+    public static async Task<int> RunAsync(TaskContainer container, IEnumerable<string> arguments, CancellationToken cancellation)
+    {
+        if (container.Manager is { } manager)
+            return await RunAsync(new ProcessStartInfo(
+                "docker", manager.Context is null ? ["-H", manager.Address, .. arguments] : arguments), cancellation);
+
+        var folder = Directory.CreateTempSubdirectory("skep-");
+        Exception? failure = null;
+        using var relay = new Relay(container.OpenEngineAsync, e => failure = e);
+        using var end = new CancellationTokenSource();
+        try
+        {
+            var socket = Path.Combine(folder.FullName, "docker.sock");
+            relay.Listen(new UnixDomainSocketEndPoint(socket));
+            var passing = relay.RunAsync(end.Token);
+            var code = await RunAsync(CommandFor($"unix://{socket}", arguments), cancellation);
+            return code != 0 && failure?.InnerException is SshException lost ? throw lost : code;
+        }
+        finally
+        {
+            await end.CancelAsync();
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static ProcessStartInfo CommandFor(string engine, IEnumerable<string> arguments)
+    {
+        var start = new ProcessStartInfo("docker", arguments);
+        // These variables would lead docker to the cluster, and not to the node's engine.
+        foreach (var name in start.Environment.Keys.Where(name => name is "DOCKER_CONTEXT" or "DOCKER_TLS" or "DOCKER_TLS_VERIFY" or "DOCKER_CERT_PATH").ToList())
+            start.Environment.Remove(name);
+        start.Environment["DOCKER_HOST"] = engine;
+        return start;
+    }
+
+    private static async Task<int> RunAsync(ProcessStartInfo start, CancellationToken cancellation)
+    {
+        try
+        {
+            using var docker = ChildProcess.Start(start);
+            try
+            {
+                await docker.WaitForExitAsync(cancellation);
+            }
+            catch (OperationCanceledException)
+            {
+                // Ctrl-C has reached docker too, which restores the terminal before it ends.
+                if (!docker.WaitForExit(EndLimit))
+                    docker.Kill();
+                await docker.WaitForExitAsync(CancellationToken.None);
+            }
+            return docker.ExitCode;
+        }
+        catch (Win32Exception)
+        {
+            throw new CommandException(
+                "the docker command is not installed on this machine. Install docker-cli (docker-ce-cli in Docker's "
+                + "packages)");
+        }
+    }
+}

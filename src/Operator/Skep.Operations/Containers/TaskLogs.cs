@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Threading.Channels;
+using Skep.Client;
+using Skep.Operations.Projects;
+using Skep.Operations.Sources;
+
+namespace Skep.Operations.Containers;
+
+/// <param name="Tail">How many lines from the end of each task's log; null for all.</param>
+/// <param name="Since">In seconds since 1970; null for the beginning.</param>
+public sealed record LogQuery(bool Follows, uint? Tail, string? Since, bool ShowsTimes)
+{
+    internal string Parameters =>
+        $"stdout=1&stderr=1&follow={(Follows ? 1 : 0)}{(Tail is null ? "" : $"&tail={Tail}")}{(Since is null ? "" : $"&since={Since}")}";
+}
+
+/// <summary>Copies what tasks have printed to two streams. The managers collect the logs, so this needs no connection to nodes.</summary>
+public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery query, Stream output, Stream errors)
+{
+    /// <summary>Lines that have come and are not printed yet.</summary>
+    private const int MostWaiting = 1000;
+
+    private static readonly TimeSpan InterruptLimit = TimeSpan.FromMilliseconds(300);
+
+    /// <param name="names">Services, one task, or a project; none for the chosen project.</param>
+    public async Task RunAsync(ProjectChoice project, string[] names, CancellationToken cancellation)
+    {
+        var found = await FindAsync(new ServiceNames(context, api, project), names, cancellation);
+        await (found is [var one] ? CopyAsync(one, cancellation) : MergeAsync(found, cancellation));
+    }
+
+    private async Task<IReadOnlyList<TaskChoice>> FindAsync(ServiceNames services, string[] names, CancellationToken cancellation)
+    {
+        if (names.Length == 0)
+            return await TaskChoice.OfProjectAsync(
+                api, (await services.SelectAsync([], cancellation)).Services, cancellation);
+        var found = new List<TaskChoice>();
+        foreach (var name in names)
+            found.AddRange(await TaskChoice.FindAllAsync(
+                api, await services.ExpandAsync(name, allowsProject: true, cancellation), cancellation));
+        if (names.Length > 1 && found.Find(choice => !choice.IsService) is { } task)
+            throw new CommandException($"the task {task.Name} cannot be combined with other names");
+        return [.. found.DistinctBy(choice => choice.ServiceId)];
+    }
+
+    private async Task CopyAsync(TaskChoice choice, CancellationToken cancellation)
+    {
+        var path = choice.IsService ? $"services/{choice.ServiceId}" : $"tasks/{choice.Started().Id}";
+        // The output of a terminal has no lines that could get the names of tasks.
+        var hasTerminal = (await api.Services.GetAsync(choice.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true;
+        await using var logs = await api.FollowAsync(
+            $"/{path}/logs?{query.Parameters}&details={(hasTerminal ? 0 : 1)}&timestamps={(hasTerminal && !query.ShowsTimes ? 0 : 1)}", cancellation);
+        try
+        {
+            if (hasTerminal)
+                await logs.CopyToAsync(output, cancellation);
+            else
+                await WriteAsync(Sorted(LogStream.ReadAsync(logs, hasTimes: true, cancellation), cancellation),
+                    choice.IsService ? new TaskNames(api, choice).OfAsync : null, cancellation);
+        }
+        catch (IOException)
+        {
+            // Ctrl-C ends ssh too, perhaps before this program hears of it.
+            await Task.Delay(InterruptLimit, cancellation);
+            throw new CommandException(
+                "the manager closed the log stream early. Run the command again; --since skips what you have seen");
+        }
+    }
+
+    /// <summary>Prints the logs of several services as one. Those with a terminal have no lines that could get names.</summary>
+    private async Task MergeAsync(IReadOnlyList<TaskChoice> services, CancellationToken cancellation)
+    {
+        var names = new ConcurrentDictionary<string, TaskNames>();
+        var lines = Channel.CreateBounded<LogLine>(MostWaiting);
+        _ = ReadAllAsync();
+        await WriteAsync(Sorted(lines.Reader.ReadAllAsync(cancellation), cancellation),
+                    (line, stop) => names[line.TaskId].OfAsync(line, stop), cancellation);
+
+        async Task ReadAllAsync()
+        {
+            try
+            {
+                await Task.WhenAll(services.Select(ReadAsync));
+                lines.Writer.Complete();
+            }
+            catch (Exception e)
+            {
+                lines.Writer.Complete(e);
+            }
+        }
+
+        async Task ReadAsync(TaskChoice service)
+        {
+            if ((await api.Services.GetAsync(service.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true)
+            {
+                await context.Errors.WriteLineAsync(
+                    $"skep: {service.ServiceName} uses a TTY, so its logs are not included. To see them: skep logs "
+                    + $"{service.ServiceName}");
+                return;
+            }
+            var own = new TaskNames(api, service);
+            await using var log = await api.FollowAsync(
+                $"/services/{service.ServiceId}/logs?{query.Parameters}&details=1&timestamps=1", cancellation);
+            await foreach (var line in LogStream.ReadAsync(log, hasTimes: true, cancellation))
+            {
+                names.TryAdd(line.TaskId, own);
+                await lines.Writer.WriteAsync(line, cancellation);
+            }
+        }
+    }
+
+    /// <param name="names">Gives the names to print before the lines; null when all lines are of one task.</param>
+    private async Task WriteAsync(
+        IAsyncEnumerable<LogLine> lines, Func<LogLine, CancellationToken, ValueTask<string>>? names, CancellationToken cancellation)
+    {
+        await foreach (var line in lines)
+        {
+            var prefix = (query.ShowsTimes ? line.Time + " " : "") + (names is null ? "" : $"{await names(line, cancellation)} | ");
+            await (line.IsError ? errors : output)
+                .WriteAsync((byte[])[.. Encoding.UTF8.GetBytes(prefix), .. line.Text.Span], cancellation);
+        }
+    }
+
+    private IAsyncEnumerable<LogLine> Sorted(IAsyncEnumerable<LogLine> lines, CancellationToken cancellation) =>
+        LogOrder.SortAsync(lines, query.Follows, context.Clock, cancellation);
+}

@@ -1,0 +1,84 @@
+using System.Runtime.Versioning;
+using Skep.Client;
+using Skep.Images;
+using Skep.Operations.Containers;
+using Skep.Operations.Deploy;
+using Skep.Stacks.Engine;
+using Skep.View;
+using Skep.Volumes.Importing;
+
+namespace Skep.Operations.Data;
+
+/// <param name="Node">Null for where the volume is, or the node with the fewest volumes.</param>
+/// <param name="Replaces">Whether the volume may have data. A copy of it is kept.</param>
+/// <param name="Image">That of the helper; null for the system image.</param>
+public sealed record ImportRequest(string Volume, string Folder, string? Node, bool Replaces, string? Image, bool IsDryRun);
+
+/// <summary>Copies a local folder into a volume.</summary>
+[SupportedOSPlatform("linux")]
+public static class ImportOperation
+{
+    public static async Task<(ImportPlan Plan, ImportFolder Folder)> RunAsync(
+        OperationContext context, ImportRequest request, CancellationToken cancellation)
+    {
+        ImportPlan.CheckName(request.Volume);
+        var folder = ImportFolder.Read(request.Folder, cancellation);
+        var printer = new PlanPrinter(context);
+        using var api = context.Connect();
+        using var engines = new NodeEngines(context, api);
+        var import = new VolumeImport(new(api, context.Clock, printer), context.Host, request.Replaces);
+        var plan = await import.PlanAsync(request.Volume, request.Node, cancellation);
+        if (plan.Copies.Contains(plan.Hostname))
+            await CheckContainersAsync(engines, plan, printer, cancellation);
+        foreach (var line in LinesOf(plan, folder))
+            printer.Report(line);
+
+        var proceeds = context.Proceed(request.IsDryRun);
+        var helper = await new StoreService(api, context.Host, printer.Report)
+            .EnsureImageAsync(request.Image, cancellation, request.IsDryRun);
+        if (proceeds)
+        {
+            var result = await import.RunAsync(plan, folder, new(helper.Name, helper.Credentials), DeployOptions.DefaultTimeout,
+                cancellation);
+            printer.Report($"Imported {Amount(result.Files, result.Size)} into {plan.Volume} on {plan.Hostname}");
+        }
+        return (plan, folder);
+    }
+
+    private static string Amount(long files, long size) => $"{Amounts.Say((files, "file"))} ({Quantities.Size(size)})";
+
+    private static IEnumerable<string> LinesOf(ImportPlan plan, ImportFolder folder)
+    {
+        if (!plan.IsUsed)
+            yield return $"note: no service uses {plan.Volume} yet. "
+                + "A Compose project calls its volumes PROJECT_KEY, unless they have a name";
+        foreach (var hostname in plan.Copies)
+        {
+            yield return hostname == plan.Hostname
+                ? $"replace the data in {plan.Volume} on {hostname}, and keep a copy of it"
+                : $"leave   the data in {plan.Volume} on {hostname} behind";
+        }
+        yield return $"import  {folder.Path}  {Amount(folder.Files, folder.Size)} into {plan.Volume} on {plan.Hostname}";
+    }
+
+    /// <summary>The managers know nothing of plain containers, such as Compose's.</summary>
+    private static async Task CheckContainersAsync(
+        NodeEngines engines, ImportPlan plan, PlanPrinter printer, CancellationToken cancellation)
+    {
+        IReadOnlyList<Types.ContainerSummary> users;
+        try
+        {
+            var engine = await engines.OpenAsync(plan.Node, cancellation);
+            users = await engine.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, Filter.Volume(plan.Volume));
+        }
+        catch (CommandException e)
+        {
+            printer.Report($"warning: make sure that no container on {plan.Hostname} uses {plan.Volume}. "
+                + $"It could not be asked: {e.Message}");
+            return;
+        }
+        if (users is [var user, ..])
+            throw new CommandException(
+                $"the container {user.Names?[0].TrimStart('/')} on {plan.Hostname} uses {plan.Volume}. Stop it first");
+    }
+}

@@ -1,0 +1,91 @@
+using System.Globalization;
+using Skep.View;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
+using Skep.Volumes.Saving;
+
+namespace Skep.Operations.Data;
+
+/// <summary>Gives services the data of a backup, or of a copy on another node.</summary>
+/// <remarks>See <see cref="VolumeMoves"/> for "replaces".</remarks>
+public static class VolumeRestores
+{
+    public static async Task RestoreAsync(VolumeSession session, RestoreRequest request, bool replaces,
+        CancellationToken cancellation) =>
+        await RunAsync(session, await new RestorePlanner(session.Context).PlanAsync(request, cancellation), replaces, cancellation);
+
+    /// <summary>Switches a volume's services to the copy that a node has.</summary>
+    public static async Task UseAsync(VolumeSession session, string volume, string node, CancellationToken cancellation)
+    {
+        var place = await MovePlan.ReadAsync(session.Api, volume, node, isSaved: true, cancellation);
+        await RunAsync(session, [RestorePlan.InPlace(place)], replaces: false, cancellation);
+    }
+
+    /// <summary>Restores the services of a lost node.</summary>
+    /// <param name="to">Null for the least used nodes.</param>
+    public static async Task RecoverNodeAsync(VolumeSession session, string node, string? to, bool replaces,
+        CancellationToken cancellation)
+    {
+        var recovery = new NodeRecovery(session.Context);
+        var all = await recovery.PlanAsync(node, to, cancellation);
+        var name = all.Places.Node.Description.Hostname;
+        foreach (var failure in all.Faults)
+            session.Fail(failure);
+        foreach (var volume in all.Unsaved)
+            session.Report($"lost     {volume}  unless {name} returns: it has no backup");
+        Show(session, all.Plans);
+        if (all.Plans.Count > 0 && all.Places.Rejoined is null)
+            session.Report(
+                $"note: power {name} off first. If it is only cut off, its tasks still run, and what they write stays there");
+        if (all.Plans.Count > 0 && !session.Proceed(all.Plans.Select(plan => plan.Place)))
+            return;
+        if (all.Plans.Count == 0 && !session.HasFailed)
+            session.Report($"no service waits for data on {name}: nothing to do. One that was not tied to it has started "
+                + "elsewhere without its data, which 'skep volume restore' brings");
+        await session.EachAsync(all.Plans, async plan =>
+        {
+            var (done, result) = await recovery.RunAsync(all, plan, replaces, cancellation);
+            Record(session, done, result);
+        }, plan => plan.Place.VolumeNames);
+    }
+
+    internal static void Record(VolumeSession session, RestorePlan plan, RestoreResult result)
+    {
+        var (place, lost) = (plan.Place, plan.Lost(session.Context.Now));
+        var (node, data) = (place.To.Description.Hostname, plan.Time is { } time ? $" with the data of {Snapshot.Format(time)}" : "");
+        var running = result.Warning is null
+            ? place.Services.Where(service => service.Replicas > 0).Select(service => service.Name).ToList()
+            : [];
+        var cost = place.IsSourceLost && lost is not null
+            ? $"; {place.VolumeNames} lost at most the last {Quantities.Time(lost.Value.Ticks * TimeSpan.NanosecondsPerTick)}"
+            : place.IsSourceLost
+                ? ""
+                : string.Create(CultureInfo.InvariantCulture, $", after {result.Away.TotalSeconds:0.0} s without service");
+        session.Report(
+            running.Count == 0 ? $"{place.VolumeNames} {(place.Names.Count() == 1 ? "is" : "are")} on {node}{data}"
+                : $"{string.Join(", ", running)} run{(running.Count == 1 ? "s" : "")} on {node}{data}{cost}");
+        session.Record(new VolumeResult.Restored(plan, result, lost));
+        if (result.Warning is not null)
+            session.Report($"warning: {result.Warning}");
+        if (!place.Stays && !place.IsSourceLost && place.Users.Count > 0)
+            session.Report($"{place.From.Description.Hostname} still has the former data. To go back to it: "
+                + $"skep volume use {place.Volumes[0].Source} {place.From.Description.Hostname}");
+    }
+
+    private static async Task RunAsync(
+        VolumeSession session, IReadOnlyList<RestorePlan> plans, bool replaces, CancellationToken cancellation)
+    {
+        Show(session, plans);
+        if (!session.Proceed(plans.Select(plan => plan.Place)))
+            return;
+        var result = await new VolumeRestore(session.Context) { Replaces = replaces }.RunAsync(plans, cancellation);
+        foreach (var plan in plans)
+            Record(session, plan, result);
+    }
+
+    private static void Show(VolumeSession session, IEnumerable<RestorePlan> plans)
+    {
+        foreach (var line in plans.SelectMany(plan => plan.Lines(session.Context.Now)).Distinct())
+            session.Report(line);
+    }
+}

@@ -1,0 +1,45 @@
+using Skep.Client;
+using Skep.Hosts;
+using Skep.Hosts.Access;
+using Skep.Planning.Recovery;
+using Skep.View;
+using Skep.Volumes.Saving;
+
+namespace Skep.Operations.Recovery;
+
+/// <summary>What skep cluster recover says before and after.</summary>
+internal static class RecoveryText
+{
+    private const int MaxNodes = 20;
+
+    public static IEnumerable<string> Plan(
+        ClusterBackupInfo backup, ClusterSpec spec, IReadOnlyList<(SavedNode Node, NewHost Host)> succession, bool isDrill, bool hasFile)
+    {
+        var summary = backup.Summary;
+        yield return $"This recovers {(isDrill ? "a copy of " : "")}the cluster {summary.ClusterId} as of {Snapshot.Format(backup.Time)} (snapshot {backup.Snapshot[..8]}):";
+        yield return $"  services  {(summary.Services.Count == 0 ? "none" : Amounts.Shorten([.. summary.Services]))}";
+        yield return $"  images    {(backup.ImageBytes is { } bytes ? Quantities.Size(bytes) : "none")} of the built-in registry; others are pulled again";
+        yield return "  volumes   each from its newest backup";
+        if (summary.Unsaved is [_, ..] unsaved)
+            yield return $"  LOST      {Amounts.Shorten([.. unsaved])} had no backup";
+        foreach (var (node, host) in succession.Take(MaxNodes))
+            yield return $"  node      {host.Key} ({host.Hostname}) takes the place of {node.Hostname}";
+        if (succession.Count > MaxNodes)
+            yield return $"  node      and {succession.Count - MaxNodes} more";
+        yield return $"  network   {(spec.Mesh is not null ? "WireGuard mesh" : "no WireGuard mesh")}, {(spec.HasFirewall ? "firewall" : "no firewall")}";
+        if (spec.Tls != TlsPlaces.None)
+            yield return $"  access    the cluster's users, on port {HostAccess.Port}";
+        if (!hasFile)
+            yield return "note: cluster.yaml is not in the backup. If you have it, run this in its folder, so that keys such as firewall, allow and settings apply";
+        if (isDrill)
+            yield return "note: the applications start with their real secrets, and can reach whatever they usually do";
+    }
+
+    public static IEnumerable<string> End(ClusterSpec spec, TimeSpan elapsed, bool isDrill)
+    {
+        yield return FormattableString.Invariant($"The cluster is recovered, after {elapsed.TotalSeconds:0} s.");
+        yield return isDrill
+            ? "docker and skep connect to this copy now. To remove it: skep uninstall --delete-data"
+            : $"Point your DNS records{(spec.Tls == TlsPlaces.None ? "" : ", and your users' Docker contexts,")} at the new hosts. Then check it: skep doctor";
+    }
+}

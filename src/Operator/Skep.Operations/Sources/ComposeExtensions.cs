@@ -1,0 +1,76 @@
+using System.Text.Json.Nodes;
+using Skep.Compose;
+using Skep.Compose.Model;
+using YamlDotNet.RepresentationModel;
+
+namespace Skep.Operations.Sources;
+
+/// <summary>Skep's own lines in a service. As JSON, docker compose leaves them out, like all keys of a service that begin with x-.</summary>
+internal static class ComposeExtensions
+{
+    private const string Ports = "x-ports";
+
+    /// <summary>Each x-NAME is another way to write the labels skep.NAME and skep.NAME.KEY.</summary>
+    private static readonly string[] s_labels = ["backup", "schedule", "scale", "rebalance", "affinity"];
+
+    /// <param name="yaml">The project as docker compose prints it.</param>
+    /// <exception cref="FormatException">One has the wrong form.</exception>
+    public static void Add(Project project, string yaml)
+    {
+        var stream = new YamlStream();
+        stream.Load(new StringReader(yaml));
+        foreach (var (name, service) in project.Services)
+        {
+            if (stream.Documents[0].RootNode["services"][name] is not YamlMappingNode { Children: var settings })
+                continue;
+            if (Array.Find([Translation.DataFoldersKey, Translation.IsolationKey], key => settings.ContainsKey(key)) is { } misplaced)
+                throw new FormatException(
+                    $"services.{name}.{misplaced} belongs at the top level of the file, beside services");
+            RefuseMistakes($"services.{name}", settings);
+            if (settings.TryGetValue(Ports, out var addresses))
+                service.Addresses = Words(addresses) ?? throw new FormatException(
+                    $"services.{name}.{Ports} must be a list, such as {Ports}: [\"app.example.com:8000/https\"]");
+            foreach (var key in s_labels.Where(key => settings.ContainsKey($"x-{key}")))
+                AddLabels(service.SkepLabels, $"skep.{key}", settings[$"x-{key}"], $"services.{name}.x-{key}");
+        }
+    }
+
+    /// <summary>Compose accepts any x- key, so a job with a misplaced or misspelled schedule would run at once.</summary>
+    private static void RefuseMistakes(string place, IDictionary<YamlNode, YamlNode> settings)
+    {
+        string[] known = [.. s_labels, Ports[2..]];
+        static IEnumerable<string> Extensions(IEnumerable<YamlNode> keys) =>
+            keys.Select(key => $"{key}").Where(key => key.StartsWith("x-", StringComparison.Ordinal)).Select(key => key[2..]);
+        foreach (var key in Extensions(settings.Keys))
+        {
+            if (Docker.Spelling.Correct(key, known) is { } meant)
+                throw new FormatException($"{place}.x-{key} is unknown: did you mean x-{meant}?");
+        }
+        if (settings.TryGetValue("deploy", out var deploy) && deploy is YamlMappingNode inner
+            && Extensions(inner.Children.Keys).FirstOrDefault(key => known.Contains(Docker.Spelling.Correct(key, known) ?? key)) is { } misplaced)
+            throw new FormatException($"{place}.deploy.x-{misplaced} belongs in the service itself, beside deploy");
+    }
+
+    /// <summary>The keys of a mapping are joined by dots, and a list is written as JSON.</summary>
+    private static void AddLabels(Dictionary<string, string> labels, string label, YamlNode value, string place)
+    {
+        switch (value)
+        {
+            case YamlScalarNode { Value: null or "" or "null" } or YamlMappingNode { Children.Count: 0 }:
+                throw new FormatException($"{place} has no value");
+            case YamlMappingNode mapping:
+                foreach (var (key, inner) in mapping)
+                    AddLabels(labels, $"{label}.{key}", inner, $"{place}.{key}");
+                break;
+            case YamlScalarNode:
+                labels[label] = $"{value}";
+                break;
+            default:
+                labels[label] = new JsonArray([.. (Words(value) ?? throw new FormatException(
+                    $"{place} must be a list of strings")).Select(word => (JsonNode)word)]).ToJsonString();
+                break;
+        }
+    }
+
+    private static List<string>? Words(YamlNode node) => node is YamlSequenceNode list && list.All(word => word is YamlScalarNode) ? [.. list.Select(word => $"{word}")] : null;
+}
