@@ -24,6 +24,11 @@ internal static class Invariant
     public const string KeptSnapshot = "the last good snapshot is never pruned";
     public const string SafeAdvice = "following Skep's advice never loses data";
     public const string RunsAgain = "following Skep's advice gets the services running again";
+
+    public const string Repeatable = "a command on hosts that is repeated without faults finishes";
+    public const string NoUnaskedLoss = "no machine or volume with data is destroyed unasked";
+    public const string Quorum = "no step loses the quorum";
+    public const string Matches = "exit 0 means that hosts, machines and add-ons match cluster.yaml";
 }
 
 /// <summary>Ends a sequence at its first violation.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
+using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
@@ -31,6 +32,10 @@ internal class Mutant
         [nameof(VolumeMutant.SkipsLastPass)] = () => new VolumeMutant.SkipsLastPass(),
         [nameof(VolumeMutant.HidesRejoinedData)] = () => new VolumeMutant.HidesRejoinedData(),
         [nameof(VolumeMutant.HidesPauses)] = () => new VolumeMutant.HidesPauses(),
+        [nameof(LifecycleMutant.HidesRecoveryMark)] = () => new LifecycleMutant.HidesRecoveryMark(),
+        [nameof(LifecycleMutant.HidesData)] = () => new LifecycleMutant.HidesData(),
+        [nameof(LifecycleMutant.HidesUnreachable)] = () => new LifecycleMutant.HidesUnreachable(),
+        [nameof(LifecycleMutant.IgnoresLeave)] = () => new LifecycleMutant.IgnoresLeave(),
     };
 
     /// <summary>The invariant that must catch it; null for no mutant.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
@@ -11,7 +12,8 @@ internal static class SimulateDeployments
     private const string Usage = """
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
-          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--nodes|--volumes] [--keep-going]
+          ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
+                                      [--nodes|--volumes|--lifecycle]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -19,6 +21,7 @@ internal static class SimulateDeployments
           --mutant NAME  inject a bug (Deployments/Mutant.cs), which must be found
           --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
           --volumes      run backups, restores, moves and recoveries, instead of deployments
+          --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
           --keep-going   report every sequence that fails, not only the first
 
         Exit code 0: no violation; 1: a violation, printed with the command that repeats it; 2: wrong usage.
@@ -40,7 +43,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" or "--volumes" => (kind = args[i]).Length > 0,
+                "--nodes" or "--volumes" or "--lifecycle" => (kind = args[i]).Length > 0,
                 _ => false,
             };
             if (!isValid)
@@ -53,7 +56,7 @@ internal static class SimulateDeployments
         }
         using var text = trace is null ? null : new StreamWriter(trace);
         Mutant? Create() => mutant is not null ? Mutant.All[mutant]()
-            : kind switch { "--nodes" => new NodeMutant(), "--volumes" => new VolumeMutant(), _ => null };
+            : kind switch { "--nodes" => new NodeMutant(), "--volumes" => new VolumeMutant(), "--lifecycle" => new LifecycleMutant(), _ => null };
         return Run(first, seeds, keepsGoing, seed => RunOne(seed, Create(), text));
     }
 
@@ -62,6 +65,7 @@ internal static class SimulateDeployments
     {
         NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
+        LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),
         _ => new Sequence(seed, mutant, trace).Run(),
     };
 

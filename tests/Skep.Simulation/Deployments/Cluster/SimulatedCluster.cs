@@ -15,11 +15,16 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
     private readonly StateStore _store = new();
 
     public SimulatedCluster(EventLoop loop, Random random, Trace trace, int hosts = 3)
+        : this(loop, random, trace, Enumerable.Range(1, hosts).Select(number => $"h{number}").ToList())
+    {
+    }
+
+    public SimulatedCluster(EventLoop loop, Random random, Trace trace, IReadOnlyList<string> hosts)
     {
         (Loop, Random, Trace) = (loop, random, trace);
         Clock = new MachineClock(loop, 1);
         Inline = new InlineContext(loop);
-        Hosts = [.. Enumerable.Range(1, hosts).Select(number => new SimulatedHost(this, $"h{number}"))];
+        Hosts = [.. hosts.Select(name => new SimulatedHost(this, name))];
         Manager = new(new(Self, Self), _store, this, ManagerRules.Create, NewSeed, Clock.ForProcess(() => true),
             NullLogger<ManagerService>.Instance);
         Manager.Failed += fault => loop.Fail("no exceptions", $"{fault}");
@@ -75,13 +80,19 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
 
     public async Task StartAsync()
     {
+        await StartLeaderAsync();
+        foreach (var host in Hosts)
+            await host.JoinAsync();
+    }
+
+    /// <summary>The cluster has no node yet.</summary>
+    public async Task StartLeaderAsync()
+    {
         Manager.StartLeading();
         var spec = Leader.Control.ClusterSpecs.Complete(new());
         await Manager.SubmitAsync(new InitCluster(
             new() { Id = Self, Spec = spec, RootCa = new() { JoinTokens = new() } },
             new() { Id = Self, RaftId = 1, Addr = "10.0.0.1:2377", Run = Self, FormatRun = Self, Format = ClusterState.Format }));
-        foreach (var host in Hosts)
-            await host.JoinAsync();
     }
 
     public Task ArriveAsync(string nodeId, Wire.NodeDescription description) =>

@@ -10,7 +10,8 @@ namespace Skep.Simulation.Deployments.Nodes;
 
 /// <summary>
 /// Runs one node command with the real planner, assessment and drain. It stands for the loop of
-/// <see cref="ClusterMaker"/>, whose ssh and providers are not simulated.
+/// <see cref="ClusterMaker"/>, which
+/// <see cref="Lifecycle.LifecycleSequence"/> runs.
 /// </summary>
 internal sealed class NodeProcess(SimulatedCluster cluster, InMemoryApi api, Provider provider, NodeCommand command, NodeMutant mutant)
 {
