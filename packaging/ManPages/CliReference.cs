@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using Skep.Cli;
 using Skep.Cli.Help;
+using Skep.Cli.Release020;
 using Skep.Lab;
 
 namespace Skep.ManPages;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Skep.Cli;
+using Skep.Cli.Release020;
 using Skep.Lab;
 using Skep.ManPages;
 

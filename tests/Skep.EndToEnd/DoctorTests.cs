@@ -50,7 +50,7 @@ public sealed class DoctorTests
         await On(machines, "m3", "ip link set eth0 mtu 1400; for port in 'tcp --dport 7946' 'udp --dport 4789'; do iptables -I INPUT -p $port -j DROP; done");
         (string Where, string Problem)[] staged =
         [
-            ("managers", "an even number"),
+            ("managers", "There are two managers"),
             ("managers", "old Raft snapshots"),
             ("tight", "addresses are in use"),
             ("flaps", "fail repeatedly"),

@@ -33,7 +33,8 @@ public sealed partial class SampleCluster
 
     public SampleCluster Proxy() =>
         Service(EdgeNames.Edge, "skep:3", _nodes.Count(node => node is { State: "ready", Availability: "active" }), stack: EdgeNames.Stack, cpus: 0, megabytes: 0)
-            .Change(EdgeNames.Edge, edge => edge with { Ports = ["host:80->8080/tcp", "host:443->8443/tcp"] })
+            .Change(EdgeNames.Edge, edge =>
+            edge with { Ports = [PublishedPort.Parse("host:80->8080/tcp"), PublishedPort.Parse("host:443->8443/tcp")] })
             .Service(EdgeNames.Control, "skep:3", 1, stack: EdgeNames.Stack, cpus: 0, megabytes: 0);
 
     /// <summary>An HTTPS route with a valid certificate.</summary>

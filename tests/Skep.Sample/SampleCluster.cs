@@ -84,7 +84,11 @@ public sealed partial class SampleCluster : ClusterPicture
         _tasks[id] = rows;
         if (obstacles is not null)
             _obstacles[id] = obstacles;
-        _services.Add(new(id, name, image, "replicated", stack, running, tasks, ports.Length > 0 ? [ports] : [], update.Length > 0 ? update : updated is null ? "completed" : "updating", updateMessage, updated ?? running, Morning.AddHours(updated is null ? -30 : 0)));
+        _services.Add(
+            new(id, name, image, "replicated", stack, running, tasks, ports.Length > 0
+            ? [PublishedPort.Parse(ports)]
+            : [], update.Length > 0 ? update : updated is null ? "completed" : "updating", updateMessage, updated
+                ?? running, Morning.AddHours(updated is null ? -30 : 0)));
         return this;
     }
 

@@ -1,4 +1,5 @@
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Sample;
 
@@ -11,7 +12,7 @@ public sealed class SampleView(ClusterPicture picture) : IClusterView
     {
         if (after == picture.Version)
             await Task.Delay(TimeSpan.FromSeconds(10), cancellation);
-        return picture.Overview with { Troubles = await _words.AddToAsync(picture.Overview.Troubles, TimeSpan.FromSeconds(1), cancellation) };
+        return picture.Overview with { Problems = await _words.AddToAsync(picture.Overview.Problems, TimeSpan.FromSeconds(1), cancellation) };
     }
 
     public Task<RowPage<NodeRow>> NodesAsync(RowQuery query, CancellationToken cancellation) => Task.FromResult(picture.NodesOf(query));
@@ -27,10 +28,11 @@ public sealed class SampleView(ClusterPicture picture) : IClusterView
     public Task<RowPage<ApplicationRow>> ApplicationsAsync(RowQuery query, CancellationToken cancellation) => Task.FromResult(picture.ApplicationsOf(query));
 
     public async Task<ApplicationDetails?> ApplicationAsync(string name, CancellationToken cancellation) => picture.Application(name) is { } found
-        ? found with { Troubles = await _words.AddToAsync(found.Troubles, TimeSpan.FromSeconds(1), cancellation) }
+        ? found with { Problems = await _words.AddToAsync(found.Problems, TimeSpan.FromSeconds(1), cancellation) }
         : null;
 
     public Task<byte[]> MapAsync(string label, CancellationToken cancellation) => Task.FromResult(picture.MapAsJson(label));
 
-    public Task<IReadOnlyList<Trouble>> WhyAsync(string serviceId, string task, CancellationToken cancellation) => _words.AddToAsync(picture.Why(serviceId, task), TimeSpan.FromSeconds(1), cancellation);
+    public Task<IReadOnlyList<Problem>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
+        _words.AddToAsync(picture.Why(serviceId, task), TimeSpan.FromSeconds(1), cancellation);
 }

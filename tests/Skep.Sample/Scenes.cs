@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 using Skep.Routes;
 using Skep.View;
 
@@ -85,10 +86,10 @@ public static class Scenes
             .Node("h4", labels: ("disk", "ssd")).Node("h5", labels: ("disk", "ssd")).Node("h6").Node("h7", state: "down", message: "heartbeat failure").Node("h8", availability: "drain");
         IReadOnlyList<NodeObstacles> obstacles = [.. cluster.Nodes.Select(node => new NodeObstacles(node.Name, node switch
         {
-            { State: "down" } => ["is down"],
-            { Availability: "drain" } => ["is drained"],
-            { Name: "h4" or "h5" } => ["lacks the label disk=nvme"],
-            _ => ["lacks the label disk=nvme", "lacks 12 GB of memory"],
+            { State: "down" } => [NodeObstacle.Down],
+            { Availability: "drain" } => [NodeObstacle.Drained],
+            { Name: "h4" or "h5" } => [Failing("node.labels.disk==nvme")],
+            _ => [Failing("node.labels.disk==nvme"), new(ObstacleKind.Resources, "lacks 12 GB of memory")],
         }))];
         return Shop(cluster)
             .Service("shop_cart", "registry.example.com/shop/cart:2.9", 8, stack: "shop", updated: 5)
@@ -109,4 +110,6 @@ public static class Scenes
         .Service("shop_queue", "nats:2.11", 3, stack: "shop")
         .Service("mail", "registry.example.com/mail:1.8", 2, "*:25->2525/tcp")
         .Service("backup", "registry.example.com/backup:2", 1);
+
+    private static NodeObstacle Failing(params string[] constraints) => NodeObstacle.Of(Constraint.Parse(constraints));
 }

@@ -54,7 +54,7 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
         var warnings = rows.Select(row => row.Wanted > 0 && addresses.FailureOf(row) is { } failure
                 ? $"the reverse proxy cannot reach {row.Service}: {failure.Text}. Check that it listens on 0.0.0.0:{row.Port}"
                 : IsOrdered(row) ? $"{row.Address} has no certificate yet. See: skep edge routes"
-                : row.Wanted > 0 ? row.Trouble : "")
+                : row.Wanted > 0 ? row.Problem : "")
             .Concat((await unresolved).Select(host => $"{host} has no DNS record yet. Point it at your nodes"));
         if (probed.Count > 0 && addresses.Probes?.Version < version)
         {
@@ -65,7 +65,7 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
             report($"warning: {warning}");
     }
 
-    private static bool IsOrdered(AddressRow row) => row.Trouble.Length == 0 && row.Certificate.Contains(Addresses.Ordered, StringComparison.Ordinal);
+    private static bool IsOrdered(AddressRow row) => row.Problem.Length == 0 && row.IsOrdered;
 
     private static async Task<IEnumerable<string>> UnresolvedAsync(List<AddressRow> rows, CancellationToken cancellation)
     {

@@ -100,7 +100,7 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
         await api.Services.FindByNameAsync(FullName, cancellation);
 
     internal async Task<Types.Config?> KeyConfigAsync(CancellationToken cancellation) =>
-        await api.Configs.FindByNameAsync(KeyName, cancellation);
+        await api.ConfigRecords.FindAsync(KeyName, cancellation);
 
     internal async Task<StoreKey?> KeyAsync(CancellationToken cancellation) => await KeyConfigAsync(cancellation) is { Spec.Data: [_, ..] key } ? new StoreKey(key) : null;
 

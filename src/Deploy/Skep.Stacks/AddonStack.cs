@@ -1,6 +1,4 @@
 using System.Text;
-using Skep.Client.Objects;
-using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
@@ -93,28 +91,6 @@ public sealed class AddonStack(DockerApi api, string stack, Action<string> repor
 
     /// <summary>Takes the stack label off the keys and certificates that release 0.2.0 created with it.</summary>
     /// <param name="isKey">Chooses among the stack's configs and secrets by name.</param>
-    public async Task ProtectAsync(Func<string, bool> isKey, CancellationToken cancellation)
-    {
-        var ofStack = Filter.Stack(stack);
-        foreach (var config in (await api.Configs.ListAsync(cancellation, ofStack))
-            .Where(config => isKey(config.Spec.Name)))
-            await UnlabelAsync(api.Configs, config, cancellation);
-        foreach (var secret in (await api.Secrets.ListAsync(cancellation, ofStack))
-            .Where(secret => isKey(secret.Spec.Name)))
-            await UnlabelAsync(api.Secrets, secret, cancellation);
-    }
-
-    private static async Task UnlabelAsync<T, TSpec>(ObjectClient<T, TSpec> objects, T key, CancellationToken cancellation)
-        where T : Types.StoredObject
-        where TSpec : Types.AnnotatedSpec
-    {
-        try
-        {
-            await objects.UpdateAsync(key.ID, spec => spec.Labels?.Remove(DockerLabels.Stack), cancellation);
-        }
-        catch (DockerException e) when (e.IsNotFound)
-        {
-            // A certificate has just been renewed.
-        }
-    }
+    public Task ProtectAsync(Func<string, bool> isKey, CancellationToken cancellation) =>
+        Release020.LabelledKeys.UnlabelAsync(api, stack, isKey, cancellation);
 }

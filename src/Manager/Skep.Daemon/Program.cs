@@ -10,6 +10,7 @@ using Skep.Daemon;
 using Skep.Daemon.Swarm;
 using Skep.Errands.Faults;
 using Skep.History;
+using Skep.View.Health;
 
 OpenFileLimit.Raise();
 if (args is [StandIn.Command])
@@ -47,13 +48,13 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         using var webhook = options.Webhook is { } url ? new Receiver(url) : null;
         SwarmLifecycle? manager = null;
         var serviceLogs = new ServiceLogs(() => manager?.Logs);
-        var verdict = new CurrentVerdict(() => manager, TimeProvider.System);
+        var verdict = new CurrentHealth(() => manager, TimeProvider.System);
         var faults = webhook is null ? null : new FaultOutlet(webhook, new RecentFailures(), (store, names, end) => FaultReasons.OfAsync(store, TaskWords.Of(serviceLogs, TimeProvider.System), names, DateTimeOffset.UtcNow, end, manager?.Status))
         {
-            Problems = () => verdict.Get()?.Verdict.Troubles.Select(trouble => new HealthProblem(
-                trouble.Name.Length > 0 ? trouble.Name : "nodes",
-                trouble.Remedy.Length > 0 ? $"{trouble.Text}\n→ {trouble.Remedy}" : trouble.Text,
-                trouble.Kind is "node" or "managers")).ToList(),
+            Problems = () => verdict.Get()?.HealthReport.Problems.Select(problem => new HealthProblem(
+                problem.Subject.Name.Length > 0 ? problem.Subject.Name : "nodes",
+                !problem.Remedy.IsEmpty ? $"{problem.Text}\n→ {problem.Remedy}" : problem.Text,
+                problem.Subject.Kind is SubjectKind.Node or SubjectKind.Managers)).ToList(),
         };
         history.Happened += entry =>
         {
@@ -70,7 +71,9 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
             stop.TrySetResult();
         };
         node.Changed += () => history.Follow(node.Manager?.Store);
-        using var figures = metrics is null ? null : new ClusterMetrics(node, () => node.Certificate?.Life, TimeProvider.System);
+        using var figures = metrics is null
+            ? null
+            : new ClusterMetrics(node, verdict, () => node.Certificate?.Life, TimeProvider.System);
         using var disk = metrics is null ? null : new DiskMetrics(options.DataDir);
         await node.StartAsync(CancellationToken.None);
         var routes = new ApiRoutes();

@@ -18,31 +18,33 @@ internal static class ProjectStatus
         var found = await FindAsync(api, project, cancellation) ?? throw new CommandException($"no such project: {project}. See: docker stack ls");
         if (isJson)
         {
-            var json = VerdictOutput.AddTo(new JsonObject { ["project"] = project, ["release"] = found.Row.Release?.Number }, found.Row.Health, found.Troubles);
-            json["conditions"] = VerdictOutput.ToJson(found.Conditions);
+            var json = HealthOutput.AddTo(new JsonObject { ["project"] = project, ["release"] = found.Row.Release?.Number },
+                found.Row.Health, found.Problems);
+            json["conditions"] = HealthOutput.ToJson(found.Conditions);
             Console.WriteLine(json.ToJsonString());
             return;
         }
-        VerdictOutput.Write(found.Conditions, DateTimeOffset.UtcNow);
+        HealthOutput.Write(found.Conditions, DateTimeOffset.UtcNow);
         if (found.Row.Requests is { } requests)
             Console.WriteLine($"Requests in the last 5 minutes: {requests.Total}, of which {requests.Failed} failed");
         Console.WriteLine();
-        VerdictOutput.Write(found.Troubles, DateTimeOffset.UtcNow);
-        Console.WriteLine(VerdictOutput.Headline(found.Row.Health, found.Troubles.Count));
+        HealthOutput.Write(found.Problems, DateTimeOffset.UtcNow);
+        Console.WriteLine(HealthOutput.Headline(found.Row.Health, found.Problems.Count));
     }
 
     /// <summary>The verdict, its causes, and what is not known.</summary>
-    public static IReadOnlyList<Trouble> Why(ApplicationDetails project)
+    public static IReadOnlyList<Problem> Why(ApplicationDetails project)
     {
-        var (name, health, count) = (project.Row.Name, project.Row.Health, project.Troubles.Count);
-        Trouble About(string severity, string text) => new(severity, "application", name, name, text);
+        var (name, health, count) = (project.Row.Name, project.Row.Health, project.Problems.Count);
+        Problem About(string severity, string text) =>
+            new(Cause.Status, HealthNames.Parse(severity, Severity.Unknown), Subject.Application(name), text, Remedy.None);
         var unknown = project.Conditions.Where(condition => condition.State == Condition.Unknown).Select(condition => condition.Evidence).Distinct();
         return
         [
             About(health, health == Condition.Good ? $"{name} is healthy."
                 : count == 0 ? $"The health of {name} is unknown."
-                : $"{name} has {VerdictOutput.Headline(health, count)}."),
-            .. project.Troubles,
+                : $"{name} has {HealthOutput.Headline(health, count)}."),
+            .. project.Problems,
             .. unknown.Select(text => About(Condition.Unknown, text)),
         ];
     }

@@ -13,6 +13,7 @@ using Skep.Cli.Monitoring;
 using Skep.Cli.Namespaces;
 using Skep.Cli.Projects;
 using Skep.Cli.Recovery;
+using Skep.Cli.Release020;
 using Skep.Cli.Top;
 using Skep.Cli.Volumes;
 

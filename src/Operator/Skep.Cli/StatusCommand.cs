@@ -85,12 +85,13 @@ internal static class StatusCommand
     {
         if (isJson)
         {
-            Console.WriteLine(VerdictOutput.AddTo(new() { ["last_known"] = verdict.LastKnown }, verdict).ToJsonString());
+            Console.WriteLine(HealthOutput.AddTo(new() { ["last_known"] = verdict.LastKnown }, verdict).ToJsonString());
             return;
         }
-        VerdictOutput.Write(verdict.Troubles, verdict.Time);
+        HealthOutput.Write(verdict.Problems, verdict.Time);
         Console.WriteLine("The state of nodes and tasks is unknown." + (verdict.LastKnown is not { } known ? ""
-            : $" At the last change, {VerdictOutput.Age(verdict.Time - known)} ago, {verdict.Nodes.Ready} of {verdict.Nodes.Total} nodes were ready, "
+            : $" At the last change, {HealthOutput.Age(verdict.Time - known)} ago, {verdict.Nodes.Ready} of "
+                + $"{verdict.Nodes.Total} nodes were ready, "
             + $"and {verdict.Tasks.Running} of {verdict.Tasks.Wanted} tasks ran."));
     }
 
@@ -157,9 +158,9 @@ internal static class StatusCommand
         }
         if (status.Services.Count > 0)
             AnsiConsole.Write(table);
-        if (status.Verdict is not { } verdict)
+        if (status.Overview is not { } verdict)
             return;
-        VerdictOutput.Write(verdict.Troubles, verdict.Time, namesApplications: true);
+        HealthOutput.Write(verdict.Problems, verdict.Time, namesApplications: true);
         foreach (var condition in verdict.Unknown.Take(MostNodes))
             Console.WriteLine($"unknown: {condition.Evidence}");
         AnsiConsole.MarkupLine(LastLine(verdict, status.IsWhole));
@@ -170,6 +171,6 @@ internal static class StatusCommand
         var color = verdict.Health switch { Condition.Good => "green", "critical" => "red", _ => "yellow" };
         var tasks = verdict.Health != Condition.Good ? isWhole ? "" : "; some services are missing tasks"
             : isWhole ? ": every service has all its tasks" : "; some tasks are starting";
-        return $"[{color}]{VerdictOutput.Headline(verdict.Health, verdict.TroublesTotal)}[/]{tasks}";
+        return $"[{color}]{HealthOutput.Headline(verdict.Health, verdict.ProblemsTotal)}[/]{tasks}";
     }
 }

@@ -7,7 +7,7 @@ namespace Skep.Cli;
 internal static class StatusJson
 {
     public static JsonObject Of(ClusterStatus status) =>
-        status.Verdict is null ? Summary(status) : VerdictOutput.AddTo(Summary(status), status.Verdict);
+        status.Overview is null ? Summary(status) : HealthOutput.AddTo(Summary(status), status.Overview);
 
     private static JsonObject Summary(ClusterStatus status) => new()
     {

@@ -4,6 +4,7 @@ using Skep.Client;
 using Skep.Client.View;
 using Skep.Operations.Containers;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Cli;
 
@@ -26,13 +27,13 @@ internal static class WhyCommand
             using var api = DockerApi.Connect(arguments.GetValue(host));
             var reasons = await ExplainAsync(api, arguments.GetValue(service)!, cancellation);
             if (arguments.GetValue(json))
-                Console.WriteLine(JsonSerializer.Serialize(reasons, ViewJson.Default.IReadOnlyListTrouble));
+                Console.WriteLine(JsonSerializer.Serialize(reasons, ViewJson.Default.IReadOnlyListProblem));
             else
-                VerdictOutput.Write(reasons, DateTimeOffset.UtcNow);
+                HealthOutput.Write(reasons, DateTimeOffset.UtcNow);
         });
     }
 
-    private static async Task<IReadOnlyList<Trouble>> ExplainAsync(DockerApi api, string name, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<Problem>> ExplainAsync(DockerApi api, string name, CancellationToken cancellation)
     {
         TaskChoice choice;
         try

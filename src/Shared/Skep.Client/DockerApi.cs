@@ -60,6 +60,10 @@ public sealed class DockerApi : IDisposable
 
     public ObjectClient<Types.Secret, Types.SecretSpec> Secrets => new(this, "/secrets", secret => secret.Spec);
 
+    public RecordStore<Types.Config, Types.ConfigSpec> ConfigRecords => new(Configs, config => config.Spec, "config");
+
+    public RecordStore<Types.Secret, Types.SecretSpec> SecretRecords => new(Secrets, secret => secret.Spec, "secret");
+
     public SwarmClient Swarm => new(this);
 
     /// <param name="host">The address, like docker's -H; null for what the docker command would use (see <see cref="DockerEndpoint.Find(string?)"/>).</param>
@@ -130,7 +134,8 @@ public sealed class DockerApi : IDisposable
     public async Task PinVersionAsync(CancellationToken cancellation) => _pinnedVersion = await VersionAsync(cancellation);
 
     /// <summary>Reads an answer that is sent back later, and so must keep what skep does not know.</summary>
-    public Task<JsonNode> GetAsync(string path, CancellationToken cancellation) => ReadAsync<JsonNode>(path, cancellation);
+    public Task<JsonNode> GetAsync(string path, CancellationToken cancellation) =>
+        ReadAsync(path, async (answer, limit) => JsonNode.Parse(await answer.ReadAsByteArrayAsync(limit))!, cancellation);
 
     /// <summary>Reads an answer of Docker's API.</summary>
     public Task<T> ReadAsync<T>(string path, CancellationToken cancellation) => ReadAsync(path, GoJson.TypeOf<T>(), cancellation);
@@ -228,8 +233,7 @@ public sealed class DockerApi : IDisposable
         for (var tries = 1; ; tries++)
         {
             var found = await GetAsync(path, cancellation);
-            // Parsed again, to tell apart labels that differ in case.
-            var spec = JsonNode.Parse(found["Spec"]!.ToJsonString())!;
+            var spec = found["Spec"]!;
             GoDocument.Edit(spec, change);
             try
             {

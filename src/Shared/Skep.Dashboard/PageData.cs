@@ -118,7 +118,8 @@ internal sealed class PageData(
                 await WriteAsync(http, await usage.PastAsync(of, end), ViewJson.Default.UsagePast);
                 return;
             case "/why":
-                await WriteAsync(http, await view.WhyAsync(IdOf(request, "service"), TextOf(request, "task"), end), ViewJson.Default.IReadOnlyListTrouble);
+                await WriteAsync(http, await view.WhyAsync(IdOf(request, "service"), TextOf(request, "task"), end),
+                    ViewJson.Default.IReadOnlyListProblem);
                 return;
             case "/version":
                 await WriteAsync(http, await cluster.VersionAsync(IdOf(request, "service"), end), ViewJson.Default.ServiceVersion);

@@ -53,8 +53,8 @@ public sealed partial class Constraint
         return true;
     }
 
-    /// <summary>What is wrong with a node that does not satisfy it, in words that follow the node's name.</summary>
-    public string Fault => LabelOf(_key) is { } label ? $"{(_equal ? "lacks" : "has")} the label {label}={_value}" : $"does not fit {this}";
+    /// <summary>Null unless it is about a label of the node.</summary>
+    public LabelRule? Label => LabelOf(_key) is { } label ? new(label, _value, IsRequired: _equal) : null;
 
     public override string ToString() => $"{_key}{(_equal ? "==" : "!=")}{_value}";
 

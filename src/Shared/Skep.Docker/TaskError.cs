@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
 namespace Skep.Docker;
 
 /// <summary>Why a task has failed or waits. Engines and managers give that only as text.</summary>
@@ -6,32 +9,151 @@ public enum TaskError
     /// <summary>There is no error, or one that Skep does not know.</summary>
     Other,
 
-    /// <summary>The container has run, and has ended with an exit code.</summary>
-    NonZeroExit,
-
     NoSuitableNode,
+
+    /// <summary>A network has no address left. The detail is its name.</summary>
+    NoFreeAddress,
+
+    /// <summary>The node no longer meets the constraints.</summary>
+    Evicted,
+
+    /// <summary>The detail is the path.</summary>
+    MissingBindSource,
 
     /// <summary>The node does not have the image, and could not pull it.</summary>
     NoSuchImage,
 
-    MissingBindSource,
-
     /// <summary>The command was sh, and the image has none.</summary>
     MissingShell,
+
+    /// <summary>The container has run, and has ended. The detail is its exit code.</summary>
+    NonZeroExit,
+
+    /// <summary>The detail is the port.</summary>
+    PortInUse,
+
+    /// <summary>The registry has refused the pull, or does not have the image.</summary>
+    PullRefused,
+
+    MountNotShared,
+
+    /// <summary>The detail is the command, as in the next one.</summary>
+    MissingCommand,
+
+    CommandNotExecutable,
+
+    WrongArchitecture,
+
+    /// <summary>The detail is the user or group.</summary>
+    UnknownUser,
+
+    DiskFull,
 }
 
-public static class TaskErrors
+/// <summary>All that a task's error says, as types.</summary>
+/// <param name="Detail">See <see cref="TaskError"/>; empty if the kind has none.</param>
+public sealed record TaskErrorInfo(TaskError Kind, string Detail)
 {
+    public int? Number => int.TryParse(Detail, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    /// <summary>Whether the container was stopped because its health check failed.</summary>
+    public bool IsUnhealthy { get; init; }
+
+    /// <summary>Whether the container never ran.</summary>
+    public bool IsStartFailure { get; init; }
+
+    /// <summary>Whether a task waits because other tasks have its host port.</summary>
+    public bool WaitsForHostPort { get; init; }
+
+    /// <summary>The ID of the secret or config that the error names; null for none.</summary>
+    public string? FileId { get; init; }
+}
+
+/// <summary>The only code that reads the text of a task's error, apart from <see cref="VolumeWait"/>.</summary>
+public static partial class TaskErrors
+{
+    /// <summary>The first match counts.</summary>
+    private static readonly (TaskError Kind, Regex Pattern)[] s_patterns =
+    [
+        (TaskError.NoSuitableNode, NoSuitableNode()),
+        (TaskError.NoFreeAddress, NoFreeAddress()),
+        (TaskError.Evicted, Evicted()),
+        (TaskError.MissingBindSource, MissingBindSource()),
+        (TaskError.NoSuchImage, NoSuchImage()),
+        (TaskError.MissingShell, MissingShell()),
+        (TaskError.NonZeroExit, NonZeroExit()),
+        (TaskError.PortInUse, PortInUse()),
+        (TaskError.PullRefused, PullRefused()),
+        (TaskError.MountNotShared, MountNotShared()),
+        (TaskError.CommandNotExecutable, CommandNotExecutable()),
+        (TaskError.MissingCommand, MissingCommand()),
+        (TaskError.WrongArchitecture, WrongArchitecture()),
+        (TaskError.UnknownUser, UnknownUser()),
+        (TaskError.DiskFull, DiskFull()),
+    ];
+
     public static TaskError Error(this Types.Task task) => Classify(task.Status.Err);
 
-    public static TaskError Classify(string message)
+    public static TaskError Classify(string message) => Parse(message).Kind;
+
+    public static TaskErrorInfo Parse(string message)
     {
-        bool Says(string phrase) => message.Contains(phrase, StringComparison.OrdinalIgnoreCase);
-        return message.StartsWith("no suitable node", StringComparison.Ordinal) ? TaskError.NoSuitableNode
-            : Says("bind source path does not exist: ") ? TaskError.MissingBindSource
-            : Says("No such image") ? TaskError.NoSuchImage
-            : Says("\"sh\": executable file not found") ? TaskError.MissingShell
-            : Says("non-zero exit") ? TaskError.NonZeroExit
-            : TaskError.Other;
+        var (kind, pattern) = Array.Find(s_patterns, entry => entry.Pattern.IsMatch(message));
+        return new(kind, pattern?.Match(message).Groups["detail"].Value ?? "")
+        {
+            IsUnhealthy = message.Contains("unhealthy container", StringComparison.Ordinal),
+            IsStartFailure = message.StartsWith("starting container failed", StringComparison.Ordinal),
+            WaitsForHostPort = message.Contains("host-mode port", StringComparison.Ordinal),
+            FileId = FileId().Match(message) is { Success: true } file ? file.Groups["id"].Value : null,
+        };
     }
+
+    [GeneratedRegex("^no suitable node")]
+    private static partial Regex NoSuitableNode();
+
+    [GeneratedRegex(@"^network (?<detail>\S+): no free address")]
+    private static partial Regex NoFreeAddress();
+
+    [GeneratedRegex("no longer meets constraints")]
+    private static partial Regex Evicted();
+
+    [GeneratedRegex(@"bind source path does not exist: (?<detail>\S*)", RegexOptions.IgnoreCase)]
+    private static partial Regex MissingBindSource();
+
+    [GeneratedRegex("No such image", RegexOptions.IgnoreCase)]
+    private static partial Regex NoSuchImage();
+
+    [GeneratedRegex("\"(?<detail>sh)\": executable file not found")]
+    private static partial Regex MissingShell();
+
+    [GeneratedRegex(@"non-zero exit(?: \((?<detail>\d{1,3})\))?")]
+    private static partial Regex NonZeroExit();
+
+    [GeneratedRegex(@"Bind for \S*:(?<detail>\d+) failed|listen (?:tcp|udp|sctp)\d? \S*:(?<detail>\d+): bind: address already in use"
+        + @"|failed to bind host port (?:for )?[\d.]+:(?<detail>\d+)\S*: address already in use")]
+    private static partial Regex PortInUse();
+
+    [GeneratedRegex("pull access denied|manifest unknown|not found: manifest|unauthorized|manifest for", RegexOptions.IgnoreCase)]
+    private static partial Regex PullRefused();
+
+    [GeneratedRegex("is not a shared or slave mount")]
+    private static partial Regex MountNotShared();
+
+    [GeneratedRegex("exec: \"(?<detail>[^\"]+)\": permission denied")]
+    private static partial Regex CommandNotExecutable();
+
+    [GeneratedRegex("exec: \"(?<detail>[^\"]+)\": (?:stat [^:]*: no such file|executable file not found|no such file)")]
+    private static partial Regex MissingCommand();
+
+    [GeneratedRegex("exec format error")]
+    private static partial Regex WrongArchitecture();
+
+    [GeneratedRegex(@"unable to find (?:user|group) (?<detail>[^\s:]+)")]
+    private static partial Regex UnknownUser();
+
+    [GeneratedRegex("no space left on device")]
+    private static partial Regex DiskFull();
+
+    [GeneratedRegex(@"\b(?:secret|config) (?<id>[a-z0-9]{25})\b")]
+    private static partial Regex FileId();
 }

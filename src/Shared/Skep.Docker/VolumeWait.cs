@@ -16,6 +16,12 @@ public sealed partial record VolumeWait(string Volume, string Hostname, string O
     /// <summary>See <see cref="VolumeRecord.IsHeld"/>.</summary>
     public const string Held = "skep volume is copying";
 
+    public bool IsHeld => Obstacle == Held;
+
+    public bool IsNodeRemoved => Obstacle == NodeRemoved;
+
+    public bool IsNodeForeign => Obstacle == NodeForeign;
+
     /// <returns>Null if the task's error is of another kind.</returns>
     public static VolumeWait? Parse(string error) => Pattern().Match(error) is { Success: true } match
         ? new(match.Groups[1].Value, match.Groups[2].Value, match.Groups[3].Value)

@@ -20,17 +20,26 @@ public sealed record EdgeService(string Id, string Name, IReadOnlyDictionary<str
 /// <param name="Certificate">When its certificate ends, or why it has none, in words.</param>
 /// <param name="Until">When its certificate ends; null if it has none.</param>
 /// <param name="Running">Tasks that run.</param>
-/// <param name="Trouble">Why it does not work, or soon will not; empty if it does.</param>
-public sealed record AddressRow(string Address, string Rule, string ServiceId, string Service, int Port, string Certificate, DateTimeOffset? Until, long Running, long Wanted, string Trouble)
+/// <param name="Problem">Why it does not work, or soon will not; empty if it does.</param>
+public sealed record AddressRow(string Address, string Rule, string ServiceId, string Service, int Port, string Certificate,
+    DateTimeOffset? Until, long Running, long Wanted,
+    [property: System.Text.Json.Serialization.JsonPropertyName("Trouble")] string Problem)
 {
     [System.Text.Json.Serialization.JsonIgnore]
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
     [System.Text.Json.Serialization.JsonIgnore]
-    public Trouble? CertificateTrouble { get; init; }
+    public Problem? CertificateProblem { get; init; }
 
     [System.Text.Json.Serialization.JsonIgnore]
     public bool UsesInternalCa { get; init; }
+
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool IsHttps { get; init; }
+
+    /// <summary>Whether the certificate of one of its hostnames is on its way.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool IsOrdered { get; init; }
 
     /// <summary>The service that has the same route, and gets all its requests.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
@@ -43,10 +52,10 @@ public sealed partial class Addresses
     public static readonly Addresses None = new([], [], default);
 
     /// <summary>What lists say of a certificate that is on its way.</summary>
-    public const string Ordered = "is ordered";
+    private const string Ordered = "is ordered";
 
     /// <summary>What they say of a route without one.</summary>
-    public const string HttpOnly = "http only";
+    private const string HttpOnly = "http only";
 
     private const int MostNames = 5;
 
@@ -63,7 +72,7 @@ public sealed partial class Addresses
 
     /// <param name="configs">The labels of all configs.</param>
     public Addresses(IEnumerable<EdgeService> services, IEnumerable<IReadOnlyDictionary<string, string>?> configs, DateTimeOffset now,
-        IEnumerable<Trouble>? namesakes = null)
+        IEnumerable<Problem>? namesakes = null)
     {
         _now = now;
         var labels = configs.ToList();
@@ -71,8 +80,9 @@ public sealed partial class Addresses
         _certificates = new(certificates);
         _orders = labels.Select(CertificateOrder.Read).OfType<CertificateOrder>().GroupBy(order => order.Host).ToDictionary(orders => orders.Key, orders => orders.MaxBy(order => order.Next)!);
         Probes = labels.Select(RouteProbes.Read).OfType<RouteProbes>().FirstOrDefault();
-        var (all, rows, troubles) = (services.OrderBy(service => service.Name, StringComparer.Ordinal).ToList(), new List<AddressRow>(), new List<Trouble>());
-        List<Trouble> errors = [];
+        var (all, rows, problems) = (services.OrderBy(service => service.Name, StringComparer.Ordinal).ToList(),
+            new List<AddressRow>(), new List<Problem>());
+        List<Problem> errors = [];
         _versions = all.ToDictionary(service => service.Id, service => service.Version);
         _failures = (Probes?.Failures ?? []).ToLookup(failure => (failure.Service, failure.Port));
         var table = new RouteTable(all.Select(service => RoutedService.Of(service.Name, service.Labels)).OfType<RoutedService>());
@@ -82,46 +92,55 @@ public sealed partial class Addresses
         foreach (var service in all)
         {
             var routes = routesOf[service.Name].ToList();
-            var closed = faultsOf[service.Name].Select(fault => About(service, "warning",
-                $"{service.Name} has a route error: {fault.TrimEnd('.')}.", "")).ToList();
+            var closed = faultsOf[service.Name].Select(fault => About(service, Cause.BadRoute, Severity.Warning,
+                $"{service.Name} has a route error: {fault.TrimEnd('.')}.", Remedy.None)).ToList();
             var isCutOff = !service.IsReachable && routes.Any(route => route.Port > 0);
             if (isCutOff)
-                closed.Add(About(service, "critical",
-                    $"The proxy cannot reach {service.Name}, which is not attached to the proxy's network.", $"`docker service update --network-add {EdgeNames.Network} {service.Name}`"));
-            troubles.AddRange(closed);
+                closed.Add(About(service, Cause.NotOnProxyNetwork, Severity.Critical,
+                    $"The proxy cannot reach {service.Name}, which is not attached to the proxy's network.",
+                    Run.Update(service.Name, $"--network-add {EdgeNames.Network}")));
+            problems.AddRange(closed);
             errors.AddRange(closed);
             var refused = (isCutOff || service.Running == 0 ? [] : Probes?.Failures ?? [])
                 .Where(failure => failure.Service == service.Name && routes.Exists(route => route.Port == failure.Port))
                 .Where(failure => failure is { Cause: not ProbeFailure.NoTasks, IsPartial: false } && now - failure.Since >= s_startupGrace)
                 .ToDictionary(failure => failure.Port, failure => Unreachable(service, failure));
-            troubles.AddRange(refused.Values);
+            problems.AddRange(refused.Values);
             var uncovered = routes.Where(route => route is { IsHttps: true, HasImpliedProtocols: false, Rule.Hosts: [] }
                 && route.Rule.Text.Contains("HostRegexp", StringComparison.OrdinalIgnoreCase) && !hasWildcard).ToList();
-            var needsWildcard = About(service, "warning",
+            var needsWildcard = About(service, Cause.NoCertificate, Severity.Warning,
                 $"{service.Name} has an HTTPS route with HostRegexp, for which no certificate can be requested by name.",
-                "`skep edge certificate order '*.example.com' --dns COMMAND`");
-            troubles.AddRange(uncovered.Count > 0 ? [needsWildcard] : []);
-            var names = new Dictionary<string, Trouble>();
+                Certificate("order '*.example.com' --dns COMMAND"));
+            problems.AddRange(uncovered.Count > 0 ? [needsWildcard] : []);
+            var names = new Dictionary<string, Problem>();
             // One cause often hinders many names.
             foreach (var findings in routes.Where(route => route.IsHttps).SelectMany(route => route.Rule.Hosts).Select(host => host.ToLowerInvariant()).Distinct()
-                .Select(Judge).OfType<Finding>().GroupBy(finding => (finding.Standing, finding.Cause.Replace(finding.Name, "", StringComparison.OrdinalIgnoreCase))))
+                .Select(Judge).OfType<Finding>()
+                .GroupBy(finding => (finding.Standing, finding.Error.Replace(finding.Name, "", StringComparison.OrdinalIgnoreCase))))
             {
-                var trouble = Say(service, [.. findings]);
-                troubles.Add(trouble);
+                var problem = Say(service, [.. findings]);
+                problems.Add(problem);
                 foreach (var finding in findings)
-                    names[finding.Name] = trouble;
+                    names[finding.Name] = problem;
             }
             rows.AddRange(routes.Select(route =>
             {
                 var own = route.IsHttps ? route.Rule.Hosts.Select(host => host.ToLowerInvariant()).ToList() : [];
-                var ofCertificate = own.Select(name => names.GetValueOrDefault(name)).FirstOrDefault(trouble => trouble is not null)
+                var ofCertificate = own.Select(name => names.GetValueOrDefault(name)).FirstOrDefault(problem => problem is not null)
                     ?? (uncovered.Contains(route) ? needsWildcard : null);
                 var wrong = isCutOff && route.Port > 0 ? closed[^1] : refused.GetValueOrDefault(route.Port) ?? ofCertificate;
                 var certificate = !route.IsHttps ? HttpOnly : own.Count == 0 ? "by hostname" : string.Join(", ", own.Select(StandingOf).Distinct());
                 return new AddressRow(TextOf(route), route.Rule.Text, service.Id, service.Name, route.Port, certificate,
                     own.Min(name => _certificates.Find(name, _now)?.Until), service.Running, service.Wanted,
                     wrong?.Text ?? (service.Running == 0 && route.Port > 0 ? $"{service.Name} has no running tasks." : ""))
-                { Hosts = route.Rule.Hosts, CertificateTrouble = ofCertificate, ShadowedBy = shadowed.GetValueOrDefault(route), UsesInternalCa = UsesInternalCa(route) };
+                {
+                    Hosts = route.Rule.Hosts,
+                    CertificateProblem = ofCertificate,
+                    ShadowedBy = shadowed.GetValueOrDefault(route),
+                    UsesInternalCa = UsesInternalCa(route),
+                    IsHttps = route.IsHttps,
+                    IsOrdered = own.Exists(IsOrdered),
+                };
             }));
         }
         if (labels.Max(RootChange.Read) is { } changed && now - changed < RootChangeWarning
@@ -129,21 +148,23 @@ public sealed partial class Addresses
         {
             var text = FormattableString.Invariant($"The internal CA was removed, and has a new root since {changed:yyyy-MM-dd}. ")
                 + "Clients with the old root reject new certificates.";
-            troubles.Add(NewRoot = About(affected, "warning", text, "add the new root on your clients: `skep edge certificate root`") with { Since = changed });
+            problems.Add(NewRoot = About(affected, Cause.NewRoot, Severity.Warning, text,
+                $"add the new root on your clients: {Certificate("root")}") with
+            { Since = changed });
         }
         var twins = (namesakes ?? []).ToList();
-        (Rows, Troubles, Errors) = (rows, [.. troubles, .. twins], errors.Concat(twins).ToLookup(trouble => trouble.Id));
+        (Rows, Problems, Errors) = (rows, [.. problems, .. twins], errors.Concat(twins).ToLookup(problem => problem.Subject.Id));
     }
 
     public IReadOnlyList<AddressRow> Rows { get; }
 
-    public IReadOnlyList<Trouble> Troubles { get; }
+    public IReadOnlyList<Problem> Problems { get; }
 
     /// <summary>Those that come from the labels and networks of a service, by its ID.</summary>
-    internal ILookup<string, Trouble> Errors { get; }
+    internal ILookup<string, Problem> Errors { get; }
 
     /// <summary>That of an internal CA whose root has changed.</summary>
-    internal Trouble? NewRoot { get; }
+    internal Problem? NewRoot { get; }
 
     /// <summary>Null if the controller has not probed anything.</summary>
     public RouteProbes? Probes { get; }
@@ -153,10 +174,11 @@ public sealed partial class Addresses
     /// <summary>Whether the controller has probed the service since its last change.</summary>
     internal bool IsProbed(string serviceId) => Probes?.Version >= _versions[serviceId];
 
-    private static Trouble Unreachable(EdgeService service, ProbeFailure failure) => About(service, "critical",
+    private static Problem Unreachable(EdgeService service, ProbeFailure failure) =>
+        About(service, Cause.TasksUnreachable, Severity.Critical,
         $"The proxy cannot reach {service.Name}: {failure.Text}.",
         $"check that the route names the container's port, and that the application listens on 0.0.0.0:{failure.Port}") with
-    { Since = failure.Since };
+        { Since = failure.Since };
 
     private bool UsesInternalCa(Route route) =>
         route.IsHttps && route.Rule.Hosts.Any(host => _certificates.Find(host, _now)?.By == KeptCertificate.Internal);
@@ -164,7 +186,10 @@ public sealed partial class Addresses
     /// <summary>What lists say of a name's certificate.</summary>
     private string StandingOf(string name) =>
         _certificates.Find(name, _now) is { } certificate ? string.Create(CultureInfo.InvariantCulture, $"until {certificate.Until:yyyy-MM-dd}")
-        : _orders.GetValueOrDefault(name) is { Failure.Length: > 0 } ? "none" : Ordered;
+        : IsOrdered(name) ? Ordered : "none";
+
+    private bool IsOrdered(string name) =>
+        _certificates.Find(name, _now) is null && _orders.GetValueOrDefault(name) is not { Failure.Length: > 0 };
 
     /// <returns>Null if all is well with the name's certificate.</returns>
     private Finding? Judge(string name)
@@ -183,31 +208,36 @@ public sealed partial class Addresses
                 cause.Length > 0 || certificate.By != KeptCertificate.Own ? cause : KeptCertificate.Own, certificate.Until, order?.Since ?? _now);
     }
 
-    /// <param name="findings">Names that have one trouble in common.</param>
-    private Trouble Say(EdgeService service, IReadOnlyList<Finding> findings)
+    /// <param name="findings">Names that have one problem in common.</param>
+    private Problem Say(EdgeService service, IReadOnlyList<Finding> findings)
     {
-        var (standing, cause, isOne) = (findings[0].Standing, findings[0].Cause, findings.Count == 1);
-        var (names, since) = (ServiceTroubles.Names([.. findings.Select(finding => finding.Name)]), findings.Min(finding => finding.Since));
-        var order = $"`skep edge certificate order {string.Join(' ', findings.Select(finding => finding.Name).Take(MostNames))}`";
-        var retry = $"fix the cause, then retry with: {order}";
+        var (standing, cause, isOne) = (findings[0].Standing, findings[0].Error, findings.Count == 1);
+        var (names, since) = (ServiceProblems.Names([.. findings.Select(finding => finding.Name)]),
+            findings.Min(finding => finding.Since));
+        var order = Certificate($"order {string.Join(' ', findings.Select(finding => finding.Name).Take(MostNames))}");
+        Remedy retry = $"fix the cause, then retry with: {order}";
+        Remedy renew = $"{Certificate("add FILE KEY")} with a new one";
         var shared = cause is "" or KeptCertificate.Own ? null : SharedCause.Of(cause, names, order, findings[0].Name);
         if (standing == Standing.NeedsDns)
-            return About(service, "warning",
-                $"{names} {(isOne ? "has" : "have")} no certificate. Wildcard certificates need a DNS-01 challenge.", $"`skep edge certificate order '{findings[0].Name}' --dns COMMAND`");
+            return About(service, Cause.NoCertificate, Severity.Warning,
+                $"{names} {(isOne ? "has" : "have")} no certificate. Wildcard certificates need a DNS-01 challenge.",
+                Certificate($"order '{findings[0].Name}' --dns COMMAND"));
         if (standing == Standing.Missing)
-            return About(service, "warning",
+            return About(service, Cause.NoCertificate, Severity.Warning,
                 $"{names} {(isOne ? "has" : "have")} no certificate, so HTTPS does not work: {cause}.", retry) with
-            { Since = since, Cause = $"certificate {findings[0].Name}", Shared = shared };
+            { Since = since, Shared = shared };
         if (standing == Standing.StandIn)
         {
-            return About(service, "critical", $"The custom certificate for {names} has expired. The proxy serves one of the internal CA, which clients may reject.",
-                "`skep edge certificate add FILE KEY` with a new one. If your clients trust the internal CA, "
-                + $"`skep edge certificate order {findings[0].Name} --force` ends this problem") with
-            { Since = since, Cause = $"certificate {findings[0].Name}" };
+            return About(service, Cause.CertificateExpiring, Severity.Critical,
+                $"The custom certificate for {names} has expired. The proxy serves one of the internal CA, which clients may reject.",
+                renew.Then($"If your clients trust the internal CA, {Certificate($"order {findings[0].Name} --force")} ends "
+                    + $"this problem")) with
+            { Since = since };
         }
         if (standing == Standing.NotReplaced)
-            return About(service, "warning", $"A new certificate for {names} cannot be obtained, so the old one stays in use: {cause}.", retry) with
-            { Since = since, Cause = $"certificate {findings[0].Name}", Shared = shared };
+            return About(service, Cause.CertificateNotReplaced, Severity.Warning,
+                $"A new certificate for {names} cannot be obtained, so the old one stays in use: {cause}.", retry) with
+            { Since = since, Shared = shared };
         var end = standing == Standing.Ended ? isOne ? "has expired" : "have expired" : $"{(isOne ? "expires" : "expire")} in {Remaining(findings.Min(finding => finding.Until) - _now)}";
         var why = cause switch
         {
@@ -218,15 +248,15 @@ public sealed partial class Addresses
             _ => string.Create(CultureInfo.InvariantCulture,
                 $", and renewal has been failing since {since:yyyy-MM-dd}: {cause}."),
         };
-        var remedy = cause switch
+        Remedy remedy = cause switch
         {
-            KeptCertificate.Own => "`skep edge certificate add FILE KEY` with a new one",
-            "" => $"check that {EdgeNames.Control} is running: `docker service ps {EdgeNames.Control}`",
+            KeptCertificate.Own => renew,
+            "" => $"check that {EdgeNames.Control} is running: {Run.AsViewer($"docker service ps {EdgeNames.Control}")}",
             _ => retry,
         };
-        return About(service, standing == Standing.EndsSoon ? "warning" : "critical",
+        return About(service, Cause.CertificateExpiring, standing == Standing.EndsSoon ? Severity.Warning : Severity.Critical,
             $"The certificate{(isOne ? "" : "s")} for {names} {end}{why}", remedy) with
-        { Cause = $"certificate {findings[0].Name}", Shared = shared };
+        { Shared = shared };
     }
 
     /// <summary>Whether labels are about addresses, be it those of another service.</summary>
@@ -235,7 +265,10 @@ public sealed partial class Addresses
     private static string Remaining(TimeSpan time) => time.TotalDays >= 2 ? $"{(int)time.TotalDays} days"
         : time.TotalHours >= 2 ? $"{(int)time.TotalHours} hours" : "less than 2 hours";
 
-    private static Trouble About(EdgeService service, string severity, string text, string remedy) => new(severity, "service", service.Id, service.Name, text, remedy);
+    private static Problem About(EdgeService service, Cause cause, Severity severity, string text, Remedy remedy) =>
+        new(cause, severity, Subject.Service(service.Id, service.Name), text, remedy);
+
+    private static RemedyCommand Certificate(string arguments) => Run.AsAdmin($"skep edge certificate {arguments}");
 
     private static string TextOf(Route route) => SimpleRule().Match(route.Rule.Text) is { Success: true } rule ? $"{(route.IsHttps ? "https" : "http")}://{rule.Groups["host"].Value}{rule.Groups["path"].Value}" : route.Rule.Text;
 
@@ -254,5 +287,5 @@ public sealed partial class Addresses
     }
 
     /// <summary>What is wrong with a name's certificate.</summary>
-    private sealed record Finding(string Name, Standing Standing, string Cause, DateTimeOffset Until, DateTimeOffset Since);
+    private sealed record Finding(string Name, Standing Standing, string Error, DateTimeOffset Until, DateTimeOffset Since);
 }

@@ -27,7 +27,7 @@ public sealed record ApplicationRow(
 public sealed record ApplicationDetails(
     ApplicationRow Row,
     IReadOnlyList<Condition> Conditions,
-    IReadOnlyList<Trouble> Troubles,
+    [property: System.Text.Json.Serialization.JsonPropertyName("Troubles")] IReadOnlyList<Problem> Problems,
     IReadOnlyList<ServiceName> Services,
     IReadOnlyList<ReleaseRow> Releases,
     IReadOnlyList<RouteRow> Routes,
@@ -43,7 +43,7 @@ public sealed record RouteRow(AddressRow Route, RequestCounts? Requests);
 public sealed record VolumeRow(string Name, string ServiceId, string Service, string Node, BackupState? Backup, bool IsScheduled)
 {
     [System.Text.Json.Serialization.JsonIgnore]
-    public IReadOnlyList<Trouble> Faults { get => field ?? []; init; }
+    public IReadOnlyList<Problem> Faults { get => field ?? []; init; }
 }
 
 /// <summary>The applications of one picture.</summary>
@@ -53,13 +53,13 @@ internal sealed class Applications
     private readonly ILookup<string, Condition> _conditions;
     private readonly ILookup<string, RouteRow> _routes;
     private readonly ILookup<string, VolumeRow> _volumes;
-    private readonly IReadOnlyList<ScheduleRow> _schedules;
 
-    public Applications(HealthFacts facts, Verdict verdict, IEnumerable<RouteRow> routes, IReadOnlyList<ScheduleRow> schedules)
+    public Applications(HealthFacts facts, HealthReport report)
     {
-        (_facts, _schedules) = (facts, schedules);
-        _conditions = verdict.Conditions.ToLookup(condition => condition.Application);
-        _routes = routes.ToLookup(route => facts.ServicesById[route.Route.ServiceId].Application);
+        _facts = facts;
+        _conditions = report.Conditions.ToLookup(condition => condition.Application);
+        _routes = facts.Proxies.SelectMany(proxy => RoutesOf(facts, proxy))
+            .ToLookup(route => facts.ServicesById[route.Route.ServiceId].Application);
         _volumes = facts.Data.Volumes.ToLookup(volume => facts.ServicesById[volume.ServiceId].Application);
         Rows = [.. _conditions.Where(group => group.Key.Length > 0).Select(group => RowOf(group.Key)).OrderBy(RankOf).ThenBy(row => row.Name, StringComparer.Ordinal)];
     }
@@ -73,12 +73,21 @@ internal sealed class Applications
     public ApplicationDetails? Find(string name) => name.Length == 0 || !_conditions.Contains(name) ? null : new(
         RowOf(name),
         [.. _conditions[name]],
-        new Verdict([.. _conditions[name]]).Troubles,
+        new HealthReport([.. _conditions[name]]).Problems,
         [.. _facts.Applications[name].Select(service => new ServiceName(service.Id, service.Name))],
         [.. _facts.Releases.Of(name)],
         [.. _routes[name]],
         [.. _volumes[name]],
-        [.. _schedules.Where(schedule => _facts.ServicesById[schedule.ServiceId].Application == name)]);
+        [.. _facts.Schedules.Where(schedule => _facts.ServicesById[schedule.ServiceId].Application == name)]);
+
+    private static IEnumerable<RouteRow> RoutesOf(HealthFacts facts, ProxyConditions proxy)
+    {
+        var traffic = proxy.IsFresh
+            ? facts.Configs.FirstOrDefault(config => config.Name == EdgeNames.Traffic + proxy.Suffix)?.Labels
+            : null;
+        return (proxy.Addresses?.Rows ?? [])
+            .Select(row => new RouteRow(row, traffic is null ? null : RouteTraffic.Read(traffic, row.Service)));
+    }
 
     private ApplicationRow RowOf(string name)
     {
@@ -87,9 +96,10 @@ internal sealed class Applications
         var worst = _conditions[name].Where(condition => condition.State != Condition.Good).OrderBy(condition => condition.State != Condition.Bad).FirstOrDefault();
         return new(
             name,
-            Verdict.HealthOf(_conditions[name]),
+            HealthReport.HealthOf(_conditions[name]),
             worst?.Evidence ?? "",
-            [.. routes.Select(route => route.Route.Address).Concat(services.SelectMany(service => service.Ports)).Distinct()],
+            [.. routes.Select(route => route.Route.Address)
+                .Concat(services.SelectMany(service => service.Ports, (_, port) => $"{port}")).Distinct()],
             _facts.Releases.Current(name),
             services.Count,
             services.Sum(service => service.IsJob ? 0 : service.Running),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.Docker;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -88,30 +89,42 @@ public sealed record BackupState(string Volume, string Repository)
     /// <summary>Whether the backup that is due has used half of its time.</summary>
     public bool IsSlow(DateTimeOffset now) => !(Saved >= Due) && Deadline > Due && now - Due > (Deadline - Due - Slack) / 2;
 
-    /// <summary>What is wrong with the backups, each as a clause with the command that helps.</summary>
     /// <param name="node">The name of the volume's node, if it is known.</param>
-    public IEnumerable<(string Text, string Command)> Faults(string? node, DateTimeOffset now)
+    public IEnumerable<BackupFault> Faults(string? node, DateTimeOffset now)
     {
-        // A backup that needs --force would only be refused again.
-        var next = Failure?.Reason.Contains("--force", StringComparison.Ordinal) == true ? "snapshots" : "backup";
+        RemedyCommand Skep(string verb) => Run.AsAdmin($"skep volume {verb} {Volume}");
+        var move = Run.AsAdmin($"skep volume move {Volume} NODE");
         if (Failure is not null)
-            yield return ($"the last backup of {Volume} failed: {Failure.Reason}", $"skep volume {next} {Volume}");
+        {
+            var text = $"the last backup of {Volume} failed: {Failure.Reason}";
+            yield return BackupErrors.NeedsForce(Failure.Reason)
+                ? new(Cause.BackupFailed, text, Skep("snapshots"))
+                : new(Cause.BackupFailed, text, Skep("backup"), Failure.Reason);
+        }
         else if (Due is { } due && (now - due > Late || (Deadline > due && now > Deadline && !(Saved >= due))))
-            yield return ($"the backup of {Volume} is {ServiceTroubles.Ago(now - due)} overdue", Health.BackupAdvice.SchedulerLogs);
-        if (VerifyFailure is not null)
-            yield return ($"the restore test of {Volume} failed: {VerifyFailure.Reason}", $"skep volume verify {Volume}");
+        {
+            yield return new(Cause.BackupOverdue, $"the backup of {Volume} is {ServiceProblems.Ago(now - due)} overdue",
+                BackupAdvice.SchedulerLogs);
+        }
+        if (VerifyFailure is { Reason: var reason })
+            yield return new(Cause.RestoreTestFailed, $"the restore test of {Volume} failed: {reason}", Skep("verify"), reason);
         if (PruneFailure is not null && Failure is null)
         {
-            yield return ($"old backups of {Volume} are not removed: {PruneFailure.Reason.TrimEnd('.')}. Check that the storage is not full. "
-                + "For append-only storage, set keep: all",
-                $"skep volume snapshots {Volume}");
+            yield return new(Cause.PruneFailed, $"old backups of {Volume} are not removed: {PruneFailure.Reason.TrimEnd('.')}. "
+                + "Check that the storage is not full. For append-only storage, set keep: all", Skep("snapshots"));
         }
         if (now - SizeDrop?.At < Old)
-            yield return ($"the volume {SizeDrop!.Reason}", $"skep volume snapshots {Volume}");
+            yield return new(Cause.SizeDropped, $"the volume {SizeDrop!.Reason}", Skep("snapshots"));
         if (Repository.StartsWith($"node:{node}/", StringComparison.Ordinal))
-            yield return ($"the volume {Volume} and its backups are both on {node}, and would be lost together", $"skep volume move {Volume} NODE");
-        if (Disk >= DataTroubles.FullDisk)
-            yield return (string.Create(CultureInfo.InvariantCulture, $"the disk with {Volume} was {Disk:P0} full at its last backup"), $"skep volume move {Volume} NODE");
+        {
+            yield return new(Cause.BackupOnSameNode,
+                $"the volume {Volume} and its backups are both on {node}, and would be lost together", move);
+        }
+        if (Disk >= DataProblems.FullDisk)
+        {
+            yield return new(Cause.DiskFull,
+                string.Create(CultureInfo.InvariantCulture, $"the disk with {Volume} was {Disk:P0} full at its last backup"), move);
+        }
     }
 
     private static DateTimeOffset? TimeOf(string text) => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;

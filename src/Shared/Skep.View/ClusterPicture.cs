@@ -34,12 +34,13 @@ public abstract partial class ClusterPicture
         [.. Services.Where(service => service.Stack.Length > 0 && (query.Stack.Length == 0 || service.Stack == query.Stack)).GroupBy(service => service.Stack).OrderBy(stack => stack.Key, StringComparer.Ordinal)
             .Select(stack => new StackRow(stack.Key, stack.Count(), stack.Count(service => service.IsWhole), stack.Sum(service => service.Running), stack.Sum(service => service.Wanted))
             {
-                Repository = Repositories.FirstOrDefault(repository => repository.Name == stack.Key)?.Text,
+                Repository = Repositories.FirstOrDefault(repository => repository.Subject.Name == stack.Key)?.Text,
             })],
         query, stack => stack.Whole < stack.Services, RowOrder.KeyOf, (filter, stack) => filter.Passes(stack.Name));
 
     public RowPage<ServiceRow> ServicesOf(RowQuery query) => WithAddresses(Page(query.Service.Length == 0 ? Listed(query) : [.. Services.Where(service => service.Id == query.Service).Select(WithImages)], query, service => !service.IsWhole || service.Update.EndsWith("paused", StringComparison.Ordinal), RowOrder.KeyOf,
-        (filter, service) => filter.Passes([service.Name, service.Image, service.Mode, service.Stack, service.Update, service.Id, .. service.Ports])));
+        (filter, service) => filter.Passes([service.Name, service.Image, service.Mode, service.Stack, service.Update, service.Id,
+            .. service.Ports.Select(port => $"{port}")])));
 
     public RowPage<NetworkRow> NetworksOf(RowQuery query) => Page(Networks, query, network => network.Size > 0 && network.Used >= network.Size, RowOrder.KeyOf,
         (filter, network) => filter.Passes(network.Name, network.Driver, network.Subnet, network.Id));

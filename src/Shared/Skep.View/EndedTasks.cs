@@ -1,4 +1,6 @@
 using System.Globalization;
+using Skep.Docker;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -6,7 +8,7 @@ namespace Skep.View;
 internal static class EndedTasks
 {
     /// <param name="tasks">All tasks of the service: by slot, and the newest first within one.</param>
-    public static Trouble? Of(ServiceCase about, IEnumerable<TaskRow> tasks)
+    public static Problem? Of(ServiceCase about, IEnumerable<TaskRow> tasks)
     {
         var service = about.Service;
         // Of a global service, only those tasks are wanted that can run.
@@ -23,29 +25,33 @@ internal static class EndedTasks
         if (ended.Count == 0)
             return null;
         var last = ended.MaxBy(task => task.Since)!;
-        if (service.Mode == "global" && last.Error.Contains("no longer meets constraints", StringComparison.Ordinal))
+        if (service.Mode == "global" && TaskErrors.Classify(last.Error) == TaskError.Evicted)
             return Evicted(about, last);
-        var (why, remedy) = last.Error.Length > 0 ? FailureCause.Of(about, last) : (last.State == "complete"
-            ? "it completed successfully" : "its node was drained or lost", "");
-        var who = ended.Count == 1 ? $"{ServiceTroubles.Called(last)} exited" : string.Create(CultureInfo.InvariantCulture,
-            $"{ended.Count} tasks of {service.Name} exited, most recently {ServiceTroubles.Called(last)}");
-        return about.Failure(
-            $"{who} {ServiceTroubles.Ago(about.Now - last.Since)} ago and will not be restarted under the restart "
-            + $"policy of {service.Name}: {why}.",
-            $"{(remedy.Length > 0 ? $"{remedy}. Then " : "")}`docker service update --force {service.Name}` starts it again", since: null, cause: "ended", last);
+        var (cause, why, remedy) = last.Error.Length > 0
+            ? FailureCause.Of(about, last)
+            : new(Cause.TaskEnded, last.State == "complete"
+                ? "it completed successfully"
+                : "its node was drained or lost", Remedy.None);
+        var who = ended.Count == 1 ? $"{ServiceProblems.Called(last)} exited" : string.Create(CultureInfo.InvariantCulture,
+            $"{ended.Count} tasks of {service.Name} exited, most recently {ServiceProblems.Called(last)}");
+        var text = $"{who} {ServiceProblems.Ago(about.Now - last.Since)} ago and will not be restarted under the restart "
+            + $"policy of {service.Name}: {why}.";
+        var restart = remedy.Then($"{(remedy.IsEmpty ? "" : "Then ")}{Run.Restart(service.Name)} starts it again");
+        return about.Problem(cause, text, restart) with { LogOf = last.ContainerId is null ? null : last.Id };
     }
 
     /// <summary>The service has not changed, so it is the node that has lost a label.</summary>
-    private static Trouble Evicted(ServiceCase about, TaskRow task)
+    private static Problem Evicted(ServiceCase about, TaskRow task)
     {
-        const string Prefix = "node.labels.";
         var (constraints, labels) = (about.Needs().Constraints, about.Nodes.FirstOrDefault(node => node.Id == task.NodeId)?.Labels);
-        var flags = string.Concat(
-            from constraint in constraints
-            let sides = constraint.Split("==", StringSplitOptions.TrimEntries)
-            where sides.Length == 2 && sides[0].StartsWith(Prefix, StringComparison.Ordinal) && labels?.GetValueOrDefault(sides[0][Prefix.Length..]) != sides[1]
-            select $"--label-add {sides[0][Prefix.Length..]}={sides[1]} ");
-        return about.Trouble($"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: {string.Join(", ", constraints)}.",
-            $"unless this is meant, {(flags.Length > 0 ? $"`docker node update {flags}{task.Node}`" : $"undo the change of {task.Node}")}", task.Since);
+        var flags = string.Join(' ',
+            from label in Constraint.Of(constraints).Select(constraint => constraint.Label).OfType<LabelRule>()
+            where label.IsRequired && labels?.GetValueOrDefault(label.Name) != label.Value
+            select label.Flag);
+        var undo = flags.Length > 0 ? Run.UpdateNode(task.Node, flags) : Remedy.Of($"undo the change of {task.Node}");
+        return about.Problem(Cause.Evicted,
+            $"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: "
+                + $"{string.Join(", ", constraints)}.",
+            $"unless this is meant, {undo}", task.Since);
     }
 }

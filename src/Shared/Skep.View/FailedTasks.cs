@@ -1,3 +1,5 @@
+using Skep.View.Health;
+
 namespace Skep.View;
 
 /// <summary>Says which tasks fail, and why.</summary>
@@ -9,16 +11,20 @@ internal static class FailedTasks
     /// <summary>Managers keep only the last few tasks of a slot, five unless somebody has changed that. So many failures say nothing of the first one.</summary>
     private const int MostKept = 4;
 
-    public static IReadOnlyList<Trouble> Of(ServiceCase about) =>
+    public static IReadOnlyList<Problem> Of(ServiceCase about) =>
     [
-        .. about.Groups.Where(group => TaskStates.IsFailure(group.State) && !FullNetworks.IsReason(group.Error) && (about.TellsAll || IsPresent(about, group)))
+        .. about.Groups
+            .Where(group =>
+            TaskStates.IsFailure(group.State) && group.FullNetwork is null && (about.IsVerbose || IsPresent(about, group)))
+            .Select(group =>
+            (Group: group, IsOver: IsOver(about, group), Cause: FailureCause.Of(about, group.Newest with { Error = group.Error })))
             // Errors that name different files can have one cause.
-            .DistinctBy(group => (IsOver(about, group), FailureCause.Of(about, group.Newest with { Error = group.Error }).Why))
-            .Select(group => IsOver(about, group) ? InThePast(Tell(about, group)) : Tell(about, group)),
+            .DistinctBy(one => (one.IsOver, one.Cause.Why))
+            .Select(one => one.IsOver ? InThePast(Report(about, one.Group, one.Cause)) : Report(about, one.Group, one.Cause)),
     ];
 
-    private static Trouble InThePast(Trouble failure) =>
-        failure with { Severity = "good", Text = $"Earlier: {failure.Text}", Remedy = "", Since = null, Earlier = failure };
+    private static Problem InThePast(Problem failure) =>
+        failure with { Severity = Severity.Good, Text = $"Earlier: {failure.Text}", Remedy = Remedy.None, Since = null, Earlier = failure };
 
     /// <summary>Whether the tasks were of a version that is replaced, or all run now. Advice for them would undo the repair.</summary>
     private static bool IsOver(ServiceCase about, TaskGroup group) => !about.Service.IsStandingStill && !IsPresent(about, group)
@@ -30,7 +36,7 @@ internal static class FailedTasks
         // What failed before the last change may be mended, and so may what was under way then. Advice for it would take the change back.
         if (newest <= service.UpdatedAt || group.Newest.Created < service.UpdatedAt)
             return false;
-        // A task that has failed once is started again, and that is no trouble yet: its node may have had to restart. An update that stands still has a reason, though.
+        // A task that has failed once is started again, and that is no problem yet: its node may have had to restart. An update that stands still has a reason, though.
         if (group.Repeats == 1)
             return service.IsStandingStill;
         // SIGTERM comes from an engine that stops, and maintenance may take two restarts.
@@ -41,17 +47,23 @@ internal static class FailedTasks
         return !service.IsWhole || ((group.Repeats > 2 || pause < Short) && about.Now - newest < (2 * pause) + TimeSpan.FromSeconds(10));
     }
 
-    private static Trouble Tell(ServiceCase about, TaskGroup group)
+    private static Problem Report(ServiceCase about, TaskGroup group, FailureCause cause)
     {
         var (service, task) = (about.Service, group.Newest);
-        var (why, remedy) = FailureCause.Of(about, task with { Error = group.Error });
-        var isRefused = task.State == "rejected" || group.Error.StartsWith("starting container failed", StringComparison.Ordinal);
-        var which = ServiceTroubles.Called(task) is var name && name == task.Name && task.Node.Length > 0 ? $"{name} on {task.Node}" : name;
-        var ago = ServiceTroubles.Ago(about.Now - task.Since);
+        var isRefused = task.State == "rejected" || Docker.TaskErrors.Parse(group.Error).IsStartFailure;
+        var which = ServiceProblems.Called(task) is var name && name == task.Name && task.Node.Length > 0
+            ? $"{name} on {task.Node}"
+            : name;
+        var ago = ServiceProblems.Ago(about.Now - task.Since);
         var text = group.Repeats > 1 || group.Places > 1
             ? $"Tasks of {service.Name} {(isRefused ? "cannot start" : "fail repeatedly")}, most recently {which} "
-                + $"{ago} ago: {why}."
-            : $"{which} {(isRefused ? "could not start" : "failed")} {ago} ago: {why}.";
-        return about.Failure(text, remedy, group.Repeats == 1 ? null : about.FailsSince ?? (group.Repeats < MostKept ? group.Began : null), group.Cause, isRefused ? task with { ContainerId = null } : task);
+                + $"{ago} ago: {cause.Why}."
+            : $"{which} {(isRefused ? "could not start" : "failed")} {ago} ago: {cause.Why}.";
+        var since = group.Repeats == 1 ? null : about.FailsSince ?? (group.Repeats < MostKept ? group.Began : null);
+        return about.Problem(cause.Cause, text, cause.Remedy, since) with
+        {
+            TaskError = group.CommonError,
+            LogOf = isRefused || task.ContainerId is null ? null : task.Id,
+        };
     }
 }

@@ -1,102 +1,98 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
+using Skep.Docker;
+using Skep.View.Health;
 
 namespace Skep.View;
 
-/// <summary>Puts the errors of engines into words, with the command that helps.</summary>
-internal static partial class FailureCause
+/// <summary>Why a task has failed, and what helps.</summary>
+/// <param name="Why">In words that follow a colon.</param>
+internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
 {
-    private static readonly string[] s_imageErrors = ["No such image", "pull access denied", "manifest unknown", "not found: manifest", "unauthorized", "manifest for"];
-
-    /// <returns>Why, in words that follow a colon, and what helps; empty if nobody knows.</returns>
-    public static (string Why, string Remedy) Of(ServiceCase about, TaskRow task)
+    public static FailureCause Of(ServiceCase about, TaskRow task)
     {
-        var (service, needs, error, node) = (about.Service, about.Needs(), task.Error, task.Node);
-        var rollback = needs.HasPrevious && service.Update != "rollback_completed" ? $"`docker service rollback {service.Name}`" : "";
-        if (Exit().Match(error) is { Success: true } exit)
-            return OfExit(service, needs, int.Parse(exit.Groups[1].ValueSpan, CultureInfo.InvariantCulture), error);
-        if (StoredId().Match(error) is { Success: true } stored && needs.Files.FirstOrDefault(file => file.Id == stored.Groups[2].Value) is { } file)
+        var (service, needs, error, node) = (about.Service, about.Needs(), TaskErrors.Parse(task.Error), task.Node);
+        var rollback = Remedy.If(needs.HasPrevious && service.Update != "rollback_completed", Run.RollBack(service.Name));
+        if (needs.Files.FirstOrDefault(file => file.Id == error.FileId) is { } file)
             return OfFile(service, file);
-        if (Port().Match(error) is { Success: true } taken)
+        return error.Kind switch
         {
-            var port = taken.Groups["port"].Value;
-            return (
-                $"port {port} on {node} is in use by "
-                + $"{(about.HoldersOf(port) is { Count: > 0 } holders ? ServiceTroubles.Names(holders) : "a process or container outside the cluster")}",
-                    $"on {node}, find the container with `docker ps --filter publish={port}`, or the process with `ss "
-                    + "-lntup`");
-        }
-        if (s_imageErrors.Any(text => error.Contains(text, StringComparison.OrdinalIgnoreCase)))
-        {
-            if (RegistryTroubles.CauseOf(task) is { } cause)
-                return cause;
-            var before = needs.PreviousImage.Length > 0 && needs.PreviousImage != service.Image && rollback.Length > 0
-                ? $"{rollback} returns to {needs.PreviousImage}; " : "";
-            return (ErrorText.Short(error),
-                $"{before}check that the image exists. If its registry needs credentials: `skep image login "
-                + $"{ImageName.RegistryOf(task.Image.Split('@')[0])}`");
-        }
-        if (Folder().Match(error) is { Success: true } folder)
-            return ($"the bind mount source {folder.Groups[1].Value} does not exist on {node}",
-                $"create it on each node that may run {service.Name}: `mkdir -p {folder.Groups[1].Value}`");
-        if (error.Contains("is not a shared or slave mount", StringComparison.Ordinal))
-            return (ErrorText.Short(error), $"on {node} and each other node where it fails: `mount --make-rshared /`");
-        if (Executable().Match(error) is { Success: true } program)
-            return (
-                $"the command {program.Groups[1].Value} "
-                + $"{(error.Contains("permission denied", StringComparison.Ordinal) ? "is not executable" : "was not found in its image")}", rollback);
-        if (error.Contains("exec format error", StringComparison.Ordinal))
-            return ($"its image does not support the architecture of {node}", rollback);
-        if (User().Match(error) is { Success: true } user)
-            return ($"its image has no user {user.Groups[1].Value}", $"`docker service update --user root {service.Name}` runs it as root");
-        if (error.Contains("no space left on device", StringComparison.Ordinal))
-            return ($"the disk of {node} is full",
-                $"on {node}, `docker system prune --force` removes stopped containers and dangling images, and `du -hxd2 /var/lib/docker /var/log` "
-                + "shows what else takes space");
-        return (error.Length > 0 ? ErrorText.Short(error) : "no error was reported", rollback);
+            TaskError.NonZeroExit when error.Number is { } code => OfExit(service, needs, code, error.IsUnhealthy),
+            TaskError.PortInUse when error.Number is { } port => OfPort(about, port, node),
+            TaskError.NoSuchImage or TaskError.PullRefused =>
+                RegistryProblems.CauseOf(task) ?? OfImage(service, needs, task, rollback),
+            TaskError.MissingBindSource => new(
+                Cause.MissingBindSource, $"the bind mount source {error.Detail} does not exist on {node}",
+                $"create it on each node that may run {service.Name}: {Run.AsAdmin($"mkdir -p {error.Detail}")}"),
+            TaskError.MountNotShared => new(
+                Cause.MountNotShared, ErrorText.Short(task.Error),
+                $"on {node} and each other node where it fails: {Run.AsAdmin("mount --make-rshared /")}"),
+            TaskError.MissingCommand or TaskError.MissingShell =>
+                new(Cause.BadCommand, $"the command {error.Detail} was not found in its image", rollback),
+            TaskError.CommandNotExecutable => new(Cause.BadCommand, $"the command {error.Detail} is not executable", rollback),
+            TaskError.WrongArchitecture =>
+                new(Cause.WrongArchitecture, $"its image does not support the architecture of {node}", rollback),
+            TaskError.UnknownUser => new(
+                Cause.UnknownUser, $"its image has no user {error.Detail}",
+                    $"{Run.Update(service.Name, "--user root")} runs it as root"),
+            TaskError.DiskFull => new(
+                Cause.DiskFull, $"the disk of {node} is full",
+                $"on {node}, {Run.AsAdmin("docker system prune --force")} removes stopped containers and dangling images, "
+                + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
+            _ => new(Cause.TaskFailed, task.Error.Length > 0 ? ErrorText.Short(task.Error) : "no error was reported", rollback),
+        };
     }
 
-    private static (string Why, string Remedy) OfExit(ServiceRow service, ServiceNeeds needs, int code, string error)
+    private static FailureCause OfExit(ServiceRow service, ServiceNeeds needs, int code, bool isUnhealthy)
     {
-        var logs = $"check the logs: `docker service logs {service.Name}`";
-        if (error.Contains("unhealthy container", StringComparison.Ordinal))
-            return ($"its health check failed{(needs.HealthCheck.Length > 0 ? $" ({CommandWords.Of(needs.HealthCheck.Split(' '))})" : "")}, so it was stopped",
-                $"{logs}. If it only needs more time to start: `docker service update --health-start-period 2m {service.Name}`");
+        Remedy logs = $"check the logs: {Run.Logs(service.Name)}";
+        if (isUnhealthy)
+        {
+            var check = needs.HealthCheck.Length > 0 ? $" ({CommandWords.Of(needs.HealthCheck.Split(' '))})" : "";
+            return new(Cause.Unhealthy, $"its health check failed{check}, so it was stopped",
+                logs.Then($"If it only needs more time to start: {Run.Update(service.Name, "--health-start-period 2m")}"));
+        }
         if (code == 137 && needs.MemoryLimit > 0)
-            return ($"it was killed, probably for exceeding its memory limit of {Quantities.Size(needs.MemoryLimit)}", $"`docker service update --limit-memory {2 * needs.MemoryLimit >> 20}M {service.Name}`");
-        return (code switch
+        {
+            return new(Cause.OutOfMemory,
+                $"it was killed, probably for exceeding its memory limit of {Quantities.Size(needs.MemoryLimit)}",
+                Run.Update(service.Name, $"--limit-memory {2 * needs.MemoryLimit >> 20}M"));
+        }
+        var why = code switch
         {
             137 => "it was killed (exit code 137), by a user or because its node ran out of memory",
             139 => "it crashed (exit code 139)",
             143 => "it was terminated by SIGTERM (exit code 143)",
             _ => $"task: non-zero exit ({code})",
-        }, logs);
+        };
+        return new(Cause.NonZeroExit, why, logs);
     }
 
-    private static (string Why, string Remedy) OfFile(ServiceRow service, StoredFile file)
+    private static FailureCause OfPort(ServiceCase about, int port, string node)
     {
-        var renew = $"`docker service update --{file.Kind}-rm {file.Name} --{file.Kind}-add {(file.Options.Length > 0 ? "source=" : "")}{file.Name}{file.Options} {service.Name}`";
-        return ($"the {file.Kind} {file.Name} that it uses was removed{(file.State == FileState.Replaced ? ", and a different one now has that name" : "")}",
-            file.State == FileState.Replaced ? renew
-                : $"recreate it with `docker {file.Kind} create {file.Name} FILE`, and then {renew}");
+        var holder = about.HoldersOf(port) is { Count: > 0 } holders
+            ? ServiceProblems.Names(holders)
+            : "a process or container outside the cluster";
+        return new(Cause.PortInUse, $"port {port} on {node} is in use by {holder}",
+            $"on {node}, find the container with {Run.AsAdmin($"docker ps --filter publish={port}")}, "
+            + $"or the process with {Run.AsAdmin("ss -lntup")}");
     }
 
-    [GeneratedRegex(@"non-zero exit \((\d{1,3})\)")]
-    private static partial Regex Exit();
+    private static FailureCause OfImage(ServiceRow service, ServiceNeeds needs, TaskRow task, Remedy rollback)
+    {
+        var hasChanged = needs.PreviousImage.Length > 0 && needs.PreviousImage != service.Image;
+        var before = Remedy.If(hasChanged && !rollback.IsEmpty, $"{rollback} returns to {needs.PreviousImage}; ");
+        var login = Run.AsAdmin($"skep image login {ImageName.RegistryOf(task.Image.Split('@')[0])}");
+        return new(Cause.PullFailed, ErrorText.Short(task.Error),
+            Remedy.Of($"{before}check that the image exists").Then($"If its registry needs credentials: {login}"));
+    }
 
-    [GeneratedRegex(@"\b(secret|config) ([a-z0-9]{25})\b")]
-    private static partial Regex StoredId();
-
-    [GeneratedRegex(@"Bind for \S*:(?<port>\d+) failed|listen (?:tcp|udp|sctp)\d? \S*:(?<port>\d+): bind: address already in use"
-        + @"|failed to bind host port (?:for )?[\d.]+:(?<port>\d+)\S*: address already in use")]
-    private static partial Regex Port();
-
-    [GeneratedRegex(@"bind source path does not exist: (\S+)")]
-    private static partial Regex Folder();
-
-    [GeneratedRegex("exec: \"([^\"]+)\": (?:stat [^:]*: no such file|executable file not found|permission denied|no such file)")]
-    private static partial Regex Executable();
-
-    [GeneratedRegex(@"unable to find (?:user|group) ([^\s:]+)")]
-    private static partial Regex User();
+    private static FailureCause OfFile(ServiceRow service, StoredFile file)
+    {
+        var source = file.Options.Length > 0 ? $"source={file.Name}{file.Options}" : file.Name;
+        var renew = Run.Update(service.Name, $"--{file.Kind}-rm {file.Name} --{file.Kind}-add {source}");
+        var why = $"the {file.Kind} {file.Name} that it uses was removed";
+        return file.State == FileState.Replaced
+            ? new(Cause.FileRemoved, $"{why}, and a different one now has that name", renew)
+            : new(Cause.FileRemoved, why,
+                $"recreate it with {Run.AsDeveloper($"docker {file.Kind} create {file.Name} FILE")}, and then {renew}");
+    }
 }

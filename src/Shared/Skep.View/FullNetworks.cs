@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -11,17 +12,15 @@ internal static class FullNetworks
     /// <summary>More commands in a row are no help.</summary>
     private const int MostCommands = 3;
 
-    /// <summary>Whether a waiting task has this error for want of an address, so that its network is told of and not the task.</summary>
-    public static bool IsReason(string error) => error.StartsWith("network ", StringComparison.Ordinal) && error.Contains(": no free address", StringComparison.Ordinal);
-
-    /// <summary>The error of a task that waits for an address.</summary>
-    public static string ReasonOf(string network) => $"network {network}: no free address";
+    public static IEnumerable<Condition> Judge(HealthFacts facts) =>
+        [Condition.Of("network", "addresses", "", facts.FullNetworks, doubt: null, "No network is full.", facts.Now)];
 
     /// <param name="waiting">The services with waiting tasks.</param>
     /// <param name="users">The names of the services on a network, by its id. It is called only for full ones.</param>
-    public static IEnumerable<Trouble> Of(IReadOnlyList<NetworkRow> networks, IEnumerable<(ServiceRow Service, TaskGroup Group)> waiting, Func<string, IReadOnlyList<string>> users)
+    public static IEnumerable<Problem> Of(IReadOnlyList<NetworkRow> networks,
+        IEnumerable<(ServiceRow Service, TaskGroup Group)> waiting, Func<string, IReadOnlyList<string>> users)
     {
-        var without = waiting.Where(task => TaskStates.IsWaiting(task.Group.State) && IsReason(task.Group.Error)).ToLookup(task => task.Group.Error["network ".Length..].Split(": ")[0]);
+        var without = waiting.Where(task => TaskStates.IsWaiting(task.Group.State)).ToLookup(task => task.Group.FullNetwork);
         foreach (var network in networks.Where(network => network.Size > 0))
         {
             var free = network.Size - network.Used;
@@ -33,28 +32,37 @@ internal static class FullNetworks
             if (free >= network.Size * NearlyFull && tasks.Count == 0)
                 continue;
             var state = tasks.Count > 0
-                ? string.Create(CultureInfo.InvariantCulture, $"is full: {(tasks.Sum(task => task.Group.Count) is > 1 and var count ? $"{count} tasks" : "a task")} of {ServiceTroubles.Names([.. tasks.Select(task => task.Service.Name).Distinct()])} cannot get an address")
+                ? string.Create(CultureInfo.InvariantCulture,
+                    $"is full: {(tasks.Sum(task => task.Group.Count) is > 1 and var count ? $"{count} tasks" : "a task")} of "
+                    + $"{ServiceProblems.Names([.. tasks.Select(task => task.Service.Name).Distinct()])} cannot get an address")
                 : string.Create(CultureInfo.InvariantCulture, $"has {Math.Max(0, free)} free addresses of {network.Size}");
-            yield return new(tasks.Exists(task => task.Service.Running == 0) ? "critical" : "warning", "network", network.Id, network.Name, $"The network {network.Name} ({network.Subnet}) {state}.",
+            var severity = tasks.Exists(task => task.Service.Running == 0) ? Severity.Critical : Severity.Warning;
+            yield return new(Cause.NetworkFull, severity, new(SubjectKind.Network, network.Id, network.Name),
+                $"The network {network.Name} ({network.Subnet}) {state}.",
                 network.IsIngress ? MoreForIngress : MoreAddresses(networks, network, services), Since: tasks.Count > 0 ? tasks.Min(task => task.Group.Began) : null);
         }
     }
 
-    private const string MoreForIngress =
-        "publish ports with mode=host, or enlarge the ingress network while no service publishes a port: `docker "
-        + "network rm ingress`, then `docker network create --driver overlay --ingress --subnet 10.10.0.0/16 ingress`";
+    private static Remedy MoreForIngress =>
+        $"publish ports with mode=host, or enlarge the ingress network while no service publishes a port: "
+        + $"{Run.AsAdmin("docker network rm ingress")}, "
+        + $"then {Run.AsAdmin("docker network create --driver overlay --ingress --subnet 10.10.0.0/16 ingress")}";
 
     /// <summary>A network cannot grow. So its services move to a larger one, all of them, since they may talk to each other.</summary>
-    private static string MoreAddresses(IReadOnlyList<NetworkRow> networks, NetworkRow network, IReadOnlyList<string> users)
+    private static Remedy MoreAddresses(IReadOnlyList<NetworkRow> networks, NetworkRow network, IReadOnlyList<string> users)
     {
         var next = Enumerable.Range(2, networks.Count + 1).Select(number => string.Create(CultureInfo.InvariantCulture, $"{network.Name}{number}")).First(name => networks.All(other => other.Name != name));
         // The services of a project know each other by their short names.
         var project = network.Name[..(network.Name.LastIndexOf('_') + 1)];
         string Attachment(string service) =>
             project.Length > 0 && service.StartsWith(project, StringComparison.Ordinal) ? $"name={next},alias={service[project.Length..].Split('@')[0]}" : next;
-        var moves = users.Take(MostCommands).Select(service => $", then `docker service update --network-rm {network.Name} --network-add {Attachment(service)} {service}`");
-        return $"move its services to a larger network: `docker network create --driver overlay{network.Options} "
-            + $"{next}`{string.Concat(moves)}{(users.Count > MostCommands ? string.Create(CultureInfo.InvariantCulture, $", and so on for {users.Count - MostCommands} more") : "")}"
-            + (project.Length > 0 ? ". In a Compose file, give the network a new name and a larger subnet instead, and deploy" : "");
+        var create = Run.AsDeveloper($"docker network create --driver overlay{network.Options} {next}");
+        Remedy remedy = $"move its services to a larger network: {create}";
+        foreach (var service in users.Take(MostCommands))
+            remedy = $"{remedy}, then {Run.Update(service, $"--network-rm {network.Name} --network-add {Attachment(service)}")}";
+        if (users.Count > MostCommands)
+            remedy = $"{remedy}, and so on for {users.Count - MostCommands} more";
+        return remedy.Then(
+            Remedy.If(project.Length > 0, $"In a Compose file, give the network a new name and a larger subnet instead, and deploy"));
     }
 }

@@ -1,3 +1,5 @@
+using Skep.View.Health;
+
 namespace Skep.View;
 
 /// <summary>
@@ -32,5 +34,5 @@ public interface IClusterView
 
     /// <summary>Why a service does not run as it should, with what keeps its tasks from each node.</summary>
     /// <param name="task">The task that is meant, like web.2; empty for the whole service.</param>
-    Task<IReadOnlyList<Trouble>> WhyAsync(string serviceId, string task, CancellationToken cancellation);
+    Task<IReadOnlyList<Problem>> WhyAsync(string serviceId, string task, CancellationToken cancellation);
 }

@@ -1,10 +1,14 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
+using Skep.View.Health;
 
 namespace Skep.View;
 
-/// <summary>What failing tasks printed last. Often that is the answer, so it stands beside each trouble, and stays there until the next task that failed has been heard.</summary>
+/// <summary>
+/// What failing tasks printed last. Often that is the answer, so it stands beside each problem, and stays there until the
+/// next task that failed has been heard.
+/// </summary>
 /// <param name="read">Reads the last lines of a task, the oldest first; none if its log cannot be had.</param>
 public sealed partial class LastWords(Func<string, CancellationToken, Task<IReadOnlyList<string>>> read, TimeProvider time)
 {
@@ -25,37 +29,43 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     /// <summary>What fails every second says the same each time.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<(string Of, string Cause), Heard> _heard = [];
+    private readonly ConcurrentDictionary<(Subject, Cause, string), Heard> _heard = [];
     private Task _listening = Task.CompletedTask;
 
     /// <summary>Adds what is known, and what can be heard soon. The rest is there the next time.</summary>
     /// <param name="patience">How long the caller waits.</param>
-    public async Task<IReadOnlyList<Trouble>> AddToAsync(IReadOnlyList<Trouble> troubles, TimeSpan patience, CancellationToken cancellation)
+    public async Task<IReadOnlyList<Problem>> AddToAsync(IReadOnlyList<Problem> problems, TimeSpan patience,
+        CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(troubles);
+        ArgumentNullException.ThrowIfNull(problems);
         if (_heard.Count > MostCauses)
             _heard.Clear();
         var end = Task.Delay(patience, time, cancellation);
-        while (!end.IsCompleted && troubles.Any(IsNews))
+        while (!end.IsCompleted && problems.Any(IsNews))
         {
             if (_listening.IsCompleted)
-                _listening = ListenAsync([.. troubles.Where(IsNews)]);
+                _listening = ListenAsync([.. problems.Where(IsNews)]);
             await Task.WhenAny(_listening, end);
         }
-        return [.. troubles.Select(trouble => trouble.LogOf is not null && _heard.TryGetValue(KeyOf(trouble), out var heard) ? trouble with { LastWords = heard.Lines } : trouble)];
+        return [.. problems.Select(problem => problem.LogOf is not null && _heard.TryGetValue(KeyOf(problem), out var heard)
+            ? problem with { LastWords = heard.Lines }
+            : problem)];
     }
 
-    private static (string Of, string Cause) KeyOf(Trouble trouble) => (trouble.Id, trouble.Cause);
+    private static (Subject, Cause, string) KeyOf(Problem problem) => (problem.Subject, problem.Cause, problem.TaskError);
 
-    private bool IsNews(Trouble trouble) =>
-        trouble.LogOf is { } task && (!_heard.TryGetValue(KeyOf(trouble), out var heard) || (heard.Task != task && time.GetElapsedTime(heard.At) >= Pause));
+    private bool IsNews(Problem problem) =>
+        problem.LogOf is { } task
+            && (!_heard.TryGetValue(KeyOf(problem), out var heard) || (heard.Task != task && time.GetElapsedTime(heard.At) >= Pause));
 
-    private Task ListenAsync(IReadOnlyList<Trouble> troubles) => Parallel.ForEachAsync(troubles, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (trouble, _) =>
+    private Task ListenAsync(IReadOnlyList<Problem> problems) => Parallel.ForEachAsync(problems, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (problem, _) =>
     {
         using var limit = new CancellationTokenSource(Limit, time);
-        var lines = await read(trouble.LogOf!, limit.Token);
-        var before = _heard.GetValueOrDefault(KeyOf(trouble))?.Lines ?? [];
-        _heard[KeyOf(trouble)] = new Heard(trouble.LogOf!, time.GetTimestamp(), lines.Count > 0 ? [.. lines.TakeLast(Lines).Select(Plain)] : before);
+        var lines = await read(problem.LogOf!, limit.Token);
+        var before = _heard.GetValueOrDefault(KeyOf(problem))?.Lines ?? [];
+        _heard[KeyOf(problem)] = new Heard(problem.LogOf!, time.GetTimestamp(), lines.Count > 0
+            ? [.. lines.TakeLast(Lines).Select(Plain)]
+            : before);
     });
 
     /// <summary>The text without colours and other orders to a terminal.</summary>

@@ -1,3 +1,5 @@
+using Skep.View.Health;
+
 namespace Skep.View;
 
 /// <summary>A view whose rows also tell what is used, as far as that is known.</summary>
@@ -17,10 +19,15 @@ public sealed class MeasuredView(IClusterView view, IUsageView usage) : ICluster
         // The first screen waits for no figures.
         if (usage.NowAsync(cancellation) is not { IsCompletedSuccessfully: true } figures)
             return overview;
-        var full = new List<Trouble>();
-        foreach (var (id, used) in (await figures).Nodes.Where(node => node.Value.Disk / node.Value.DiskLimit >= DataTroubles.FullDisk).OrderBy(node => node.Value.DiskLimit - node.Value.Disk).Take(MostFullDisks))
-            full.AddRange((await view.NodesAsync(new RowQuery { Node = id }, cancellation)).Rows.Select(node => DataTroubles.FullDiskOf(node, used)));
-        return full.Count == 0 ? overview : overview with { Health = overview.Troubles.Count == 0 ? "warning" : overview.Health, Troubles = [.. overview.Troubles, .. full], TroublesTotal = overview.TroublesTotal + full.Count };
+        var full = new List<Problem>();
+        foreach (var (id, used) in (await figures).Nodes.Where(node =>
+            node.Value.Disk / node.Value.DiskLimit >= DataProblems.FullDisk)
+            .OrderBy(node => node.Value.DiskLimit - node.Value.Disk).Take(MostFullDisks))
+            full.AddRange((await view.NodesAsync(new RowQuery { Node = id }, cancellation)).Rows.Select(node =>
+                DataProblems.FullDiskOf(node, used)));
+        return full.Count == 0
+            ? overview
+            : overview with { Health = overview.Problems.Count == 0 ? "warning" : overview.Health, Problems = [.. overview.Problems, .. full], ProblemsTotal = overview.ProblemsTotal + full.Count };
     }
 
     /// <summary>A node is the fuller the less it has left.</summary>
@@ -44,7 +51,8 @@ public sealed class MeasuredView(IClusterView view, IUsageView usage) : ICluster
 
     public Task<byte[]> MapAsync(string label, CancellationToken cancellation) => view.MapAsync(label, cancellation);
 
-    public Task<IReadOnlyList<Trouble>> WhyAsync(string serviceId, string task, CancellationToken cancellation) => view.WhyAsync(serviceId, task, cancellation);
+    public Task<IReadOnlyList<Problem>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
+        view.WhyAsync(serviceId, task, cancellation);
 
     /// <param name="weight">What rows are sorted by.</param>
     private async Task<RowPage<T>> MeasureAsync<T>(Func<RowQuery, CancellationToken, Task<RowPage<T>>> ask, RowQuery query, Func<T, ClusterUsage, T> measure, Func<T, Usage?> weight, CancellationToken cancellation)

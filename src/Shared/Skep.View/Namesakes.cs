@@ -1,4 +1,5 @@
 using Skep.Routes;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -13,13 +14,13 @@ public sealed record NetworkUse(
 public static class Namesakes
 {
     /// <param name="shared">The IDs of the networks named <see cref="EdgeNames.Network"/>.</param>
-    public static IEnumerable<Trouble> Of(IEnumerable<NetworkUse> attachments, IReadOnlySet<string> shared)
+    public static IEnumerable<Problem> Of(IEnumerable<NetworkUse> attachments, IReadOnlySet<string> shared)
     {
         var onNetwork = attachments.ToLookup(attachment => attachment.NetworkId);
         return shared.SelectMany(network => Of([.. onNetwork[network]], onNetwork.Where(other => !shared.Contains(other.Key))));
     }
 
-    private static IEnumerable<Trouble> Of(List<NetworkUse> routed, IEnumerable<IEnumerable<NetworkUse>> networks)
+    private static IEnumerable<Problem> Of(List<NetworkUse> routed, IEnumerable<IEnumerable<NetworkUse>> networks)
     {
         var owners = routed.SelectMany(owner => owner.Aliases.Append(owner.Service), (owner, name) => (Name: name, Owner: owner))
             .ToLookup(use => use.Name, use => use.Owner, StringComparer.OrdinalIgnoreCase);
@@ -31,9 +32,9 @@ public static class Namesakes
             from other in owners[name].Where(other => other.Project != own.Project).Take(1)
             from client in network.Where(client => client.Project is not null && client.Project == own.Project
                 && !client.IsSearched && client.ServiceId != own.ServiceId && routedIds.Contains(client.ServiceId)).Take(1)
-            select new Trouble("warning", "service", client.ServiceId, client.Service,
+            select new Problem(Cause.NameCollision, Severity.Warning, Subject.Service(client.ServiceId, client.Service),
                 $"In {client.Service}, the name {name} may resolve to {other.Service} instead of {own.Service}: "
                 + "the reverse proxy's network has that name too.",
-                $"deploy {client.Project} again with `skep deploy`, preferably with x-isolate-routes: true");
+                $"deploy {client.Project} again with {Run.AsDeveloper("skep deploy")}, preferably with x-isolate-routes: true");
     }
 }

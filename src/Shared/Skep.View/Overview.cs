@@ -6,16 +6,16 @@ namespace Skep.View;
 /// <summary>What the first screen shows: is the cluster healthy, what is wrong and why, and what changes now.</summary>
 /// <param name="Version">Changes with the cluster. Ask with it, and the answer comes when there is something new.</param>
 /// <param name="IsSkep">Whether skepd manages the cluster. Stock managers tell less: no sizes of networks, no obstacles of nodes.</param>
-/// <param name="Health">See <see cref="Verdict.Health"/>.</param>
-/// <param name="TroublesTotal">How many troubles there are; Troubles has the worst ones.</param>
+/// <param name="Health">See <see cref="HealthReport.Health"/>.</param>
+/// <param name="ProblemsTotal">How many problems there are; Problems has the worst ones.</param>
 public sealed record Overview(
     string Version,
     string Cluster,
     bool IsSkep,
     DateTimeOffset Time,
     string Health,
-    IReadOnlyList<Trouble> Troubles,
-    int TroublesTotal,
+    [property: JsonPropertyName("Troubles")] IReadOnlyList<Problem> Problems,
+    [property: JsonPropertyName("TroublesTotal")] int ProblemsTotal,
     IReadOnlyList<Rollout> Rollouts,
     NodeCounts Nodes,
     ServiceCounts Services,
@@ -41,57 +41,6 @@ public sealed record Overview(
 
     /// <summary>When that was; null if it is not known.</summary>
     public DateTimeOffset? LastKnown { get; init; }
-}
-
-/// <summary>One thing that is wrong, in words, with what helps.</summary>
-/// <param name="Severity">warning, or critical: something does not run or may soon be lost.</param>
-/// <param name="Kind">What it is about: service, application, node, link, managers, network, proxy, cluster or repository.</param>
-/// <param name="Id">The id of that object; empty for managers.</param>
-/// <param name="Name">The name of that object.</param>
-/// <param name="Text">Whole sentences. Lines that begin with spaces are details.</param>
-/// <param name="Remedy">What to do, with commands between backticks; empty if nothing must be done.</param>
-/// <param name="LogOf">The id of the task whose last lines explain it; null for none.</param>
-/// <param name="Since">When it began; null where that is not known.</param>
-public sealed record Trouble(string Severity, string Kind, string Id, string Name, string Text, string Remedy = "", string? LogOf = null, DateTimeOffset? Since = null)
-{
-    /// <summary>For a failure that is over, what was said while it lasted.</summary>
-    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingNull)]
-    public Trouble? Earlier { get; init; }
-
-    /// <summary>For those who explain a rollback, which has ended the failure.</summary>
-    public Trouble WhileItLasted() => Earlier is null ? this : Earlier with { LastWords = LastWords };
-
-    /// <summary>What that task printed last, the oldest line first.</summary>
-    public IReadOnlyList<string>? LastWords { get; init; }
-
-    /// <summary>The applications that it harms.</summary>
-    public IReadOnlyList<string> Applications { get => field ?? []; init; }
-
-    /// <summary>The kinds of conditions that it is a cause of.</summary>
-    public IReadOnlyList<string> Conditions { get => field ?? []; init; }
-
-    /// <summary>The name of the node that is down, if the service waits for its data there.</summary>
-    [JsonIgnore]
-    public string? LostNode { get; init; }
-
-    /// <summary>Null unless others may have the same root cause, such as a CA or a storage that is unreachable.</summary>
-    [JsonIgnore]
-    public SharedCause? Shared { get; init; }
-
-    /// <summary>The text, and for how long it has been so.</summary>
-    public string TextAt(DateTimeOffset now)
-    {
-        var end = Text.IndexOf('\n', StringComparison.Ordinal) is >= 0 and var line ? line : Text.Length;
-        return Since is { } since ? Text.Insert(end, $" (for {ServiceTroubles.Ago(now - since)})") : Text;
-    }
-
-    /// <summary>Whether it concerns the safety of data, and makes no task fail.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsAboutData { get; init; }
-
-    /// <summary>What stays the same while the text counts seconds. With the id it tells one trouble from others.</summary>
-    [JsonIgnore]
-    public string Cause { get; init; } = "";
 }
 
 /// <summary>A service whose tasks are being exchanged or started.</summary>

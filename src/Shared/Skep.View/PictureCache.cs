@@ -12,7 +12,7 @@ public sealed class PictureCache(Func<CancellationToken, Task<ClusterPicture>> t
     /// <summary>Time that was not spent is saved, so that a change after a rest is seen at once, and no more than this.</summary>
     private static readonly TimeSpan MostSaved = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Some troubles come with time, and not with a change.</summary>
+    /// <summary>Some problems come with time, and not with a change.</summary>
     private static readonly TimeSpan LongestAge = TimeSpan.FromSeconds(3);
 
     /// <summary>When nobody looks any more, the picture's memory is given back.</summary>

@@ -44,7 +44,7 @@ public sealed class RowOrder(string text)
         "running" => RowKey.Of(service.Running, service.Wanted),
         "tasks" => RowKey.Of(service.Wanted),
         "image" => new(service.Image),
-        "ports" => new(service.Ports.Count > 0 ? service.Ports[0] : ""),
+        "ports" => new(service.Ports.Count > 0 ? $"{service.Ports[0]}" : ""),
         "updated" => RowKey.Of(-service.UpdatedAt.UtcTicks),
         _ => default,
     };

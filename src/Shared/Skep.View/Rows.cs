@@ -52,7 +52,6 @@ public sealed record NodeRow(
 /// <summary>A service as people are shown it.</summary>
 /// <param name="Mode">replicated, global, replicated-job or global-job.</param>
 /// <param name="Stack">The stack that it belongs to; empty for none.</param>
-/// <param name="Ports">Published ports, like *:80->8080/tcp.</param>
 /// <param name="Update">The state of its last update, in stock's words; empty if there was none.</param>
 /// <param name="UpdateMessage">What the managers say of that update.</param>
 /// <param name="Updated">Running tasks that have the newest spec.</param>
@@ -66,7 +65,7 @@ public sealed record ServiceRow(
     string Stack,
     long Running,
     long Wanted,
-    IReadOnlyList<string> Ports,
+    IReadOnlyList<PublishedPort> Ports,
     string Update,
     string UpdateMessage,
     long Updated,
@@ -96,7 +95,7 @@ public sealed record ServiceRow(
         && !name.StartsWith("skep-", StringComparison.Ordinal) && !Labels.ContainsKey(Docker.RecordLabels.RunProject) ? name : "";
 
     /// <returns>The entry of <see cref="Ports"/> with that published port; null if there is none.</returns>
-    public string? Publishing(int port) => Ports.FirstOrDefault(text => text.Contains($":{port}->", StringComparison.Ordinal));
+    public PublishedPort? Publishing(long port) => Ports.FirstOrDefault(one => one.Published == port);
 
     [JsonIgnore]
     public bool IsJob => IsScheduled || Mode.EndsWith("-job", StringComparison.Ordinal);

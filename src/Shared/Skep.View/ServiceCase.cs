@@ -1,4 +1,4 @@
-using System.Globalization;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -13,7 +13,7 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     public Func<ServiceNeeds> Needs { get; init; } = () => ServiceNeeds.None;
 
     /// <summary>Tells if the node with its data is lost. Then no other node helps: the service would start there without.</summary>
-    public Func<Trouble?> LostData { get; init; } = () => null;
+    public Func<Problem?> LostData { get; init; } = () => null;
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
@@ -26,34 +26,29 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     /// <summary>All its tasks: by slot, and the newest first within one. It is called only while the service lacks some.</summary>
     public Func<IEnumerable<TaskRow>> Tasks { get; init; } = () => [];
 
-    /// <summary>Whether also that is told which will probably mend itself, or has done so.</summary>
-    public bool TellsAll { get; init; }
+    /// <summary>Whether to include transient problems, and those that are over.</summary>
+    public bool IsVerbose { get; init; }
 
     /// <summary>Critical if nothing of it works. A task that fails every few seconds runs now and then, and does not count as one that works.</summary>
-    public string Severity => Service.Wanted > 0 && (Service.Running == 0 || Groups.Where(group => group.Repeats > 1 || !TaskStates.IsFailure(group.State)).Sum(group => group.Places) >= Service.Wanted) ? "critical" : "warning";
+    public Severity Severity => Service.Wanted > 0 && (Service.Running == 0 || Groups.Where(group => group.Repeats > 1
+        || !TaskStates.IsFailure(group.State)).Sum(group => group.Places) >= Service.Wanted) ? Severity.Critical : Severity.Warning;
 
-    internal Trouble Trouble(string text, string remedy = "", DateTimeOffset? since = null) => new(Severity, "service", Service.Id, Service.Name, text, remedy, Since: since);
-
-    /// <param name="cause">See <see cref="View.Trouble.Cause"/>.</param>
-    /// <param name="task">The task that explains it, if its container ever ran.</param>
-    internal Trouble Failure(string text, string remedy, DateTimeOffset? since, string cause, TaskRow task) => Trouble(text, remedy, since) with { Cause = cause, LogOf = task.ContainerId is null ? null : task.Id };
+    internal Problem Problem(Cause cause, string text, Remedy remedy, DateTimeOffset? since = null) =>
+        new(cause, Severity, Subject.Of(Service), text, remedy, since);
 
     /// <summary>Other services that publish a port.</summary>
-    internal IReadOnlyList<string> HoldersOf(string port) =>
-        [.. Services.Where(other => other.Id != Service.Id && other.Ports.Any(published => published.Contains($":{port}->", StringComparison.Ordinal))).Select(other => other.Name)];
+    internal IReadOnlyList<string> HoldersOf(int port) =>
+        [.. Services.Where(other => other.Id != Service.Id && other.Publishing(port) is not null).Select(other => other.Name)];
 
     /// <summary>Publishes one of its ports as the next one that no service has.</summary>
-    internal string AnotherPort(string port)
+    internal Remedy AnotherPort(int port)
     {
-        // Like host:80->8080/tcp.
-        if (!int.TryParse(port, CultureInfo.InvariantCulture, out var number) || Service.Publishing(number) is not { } found)
-            return "";
-        do
-            number++;
-        while (Services.Any(other => other.Publishing(number) is not null));
-        var target = found[(found.IndexOf("->", StringComparison.Ordinal) + 2)..].Split('/');
-        var mode = found.StartsWith("host", StringComparison.Ordinal) ? "host" : "ingress";
-        var rest = $"mode={mode},target={target[0]}{(target[^1] == "tcp" ? "" : $",protocol={target[^1]}")}";
-        return $"`docker service update --publish-rm {rest} --publish-add {rest},published={number} {Service.Name}`";
+        if (Service.Publishing(port) is not { } found)
+            return Remedy.None;
+        var free = port + 1;
+        while (Services.Any(other => other.Publishing(free) is not null))
+            free++;
+        var rest = $"mode={(found.IsHost ? "host" : "ingress")},target={found.Target}{(found.IsTcp ? "" : $",protocol={found.Protocol}")}";
+        return Run.Update(Service.Name, $"--publish-rm {rest} --publish-add {rest},published={free}");
     }
 }

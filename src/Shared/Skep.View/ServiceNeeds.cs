@@ -1,6 +1,9 @@
 namespace Skep.View;
 
-/// <summary>What a service asks for, as far as it explains why its tasks wait or fail. It is looked up only for services with troubles.</summary>
+/// <summary>
+/// What a service asks for, as far as it explains why its tasks wait or fail. It is looked up only for services with
+/// problems.
+/// </summary>
 public sealed record ServiceNeeds
 {
     public static readonly ServiceNeeds None = new();

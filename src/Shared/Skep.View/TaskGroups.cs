@@ -8,7 +8,11 @@ namespace Skep.View;
 public sealed record TaskGroup(string State, string Error, int Count, TaskRow Newest, DateTimeOffset Began, int Places, int Repeats)
 {
     /// <summary>What the errors have in common.</summary>
-    public string Cause { get; init; } = Error;
+    public string CommonError { get; init; } = Error;
+
+    /// <summary>The name of the network whose addresses they wait for; null for other errors.</summary>
+    public string? FullNetwork =>
+        Docker.TaskErrors.Parse(Error) is { Kind: Docker.TaskError.NoFreeAddress } error ? error.Detail : null;
 }
 
 /// <summary>Gathers the tasks of one service that do not simply run, so that one sentence tells of a thousand.</summary>
@@ -48,7 +52,9 @@ public sealed class TaskGroups<T>(Func<T, TaskRow> row)
         {
             var group = found.Value;
             var places = group.Places.Count;
-            return new TaskGroup(found.Key.State, group.Error, group.Count, row(group.Newest), group.Began, places > 0 ? places : group.Count, places > 0 ? group.Places.Values.Max() : 1) { Cause = found.Key.Cause };
+            return new TaskGroup(found.Key.State, group.Error, group.Count, row(group.Newest), group.Began, places > 0
+                ? places
+                : group.Count, places > 0 ? group.Places.Values.Max() : 1) { CommonError = found.Key.Cause };
         }),
     ];
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Skep.View.Health;
 
 namespace Skep.View;
 
@@ -12,7 +13,8 @@ namespace Skep.View;
 [JsonSerializable(typeof(RowPage<TaskRow>))]
 [JsonSerializable(typeof(RowPage<NetworkRow>))]
 [JsonSerializable(typeof(IReadOnlyList<NodeGroup>))]
-[JsonSerializable(typeof(IReadOnlyList<Trouble>))]
+[JsonSerializable(typeof(IReadOnlyList<Problem>))]
+[JsonSerializable(typeof(ProblemJson))]
 [JsonSerializable(typeof(RowPage<DataRow>))]
 [JsonSerializable(typeof(ServiceVersion))]
 [JsonSerializable(typeof(UsagePast))]

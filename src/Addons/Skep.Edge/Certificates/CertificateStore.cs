@@ -24,7 +24,7 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
 
     private async Task<IReadOnlyList<Types.Config>> ConfigsAsync(CancellationToken cancellation)
     {
-        var configs = await StockAddresses.ConfigsAsync(api, cancellation);
+        var configs = (await StockAddresses.ConfigsAsync(api, cancellation)).Select(api.ConfigRecords.Checked).ToList();
         if (configs.Any(config => config.Spec.Name == Authority || Read(config)?.By == KeptCertificate.Internal))
             _hadRoot = true;
         return configs;
@@ -73,17 +73,9 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     /// <returns>Null if another control was faster.</returns>
     public async Task<StoredOrder?> ClaimAsync(StoredOrder? present, CertificateOrder order, CancellationToken cancellation)
     {
-        try
-        {
-            if (present is null)
-                await api.Configs.CreateAsync(SpecOf(order, [0]), cancellation);
-            else
-                await PutAsync(present, order, cancellation);
-        }
-        catch (DockerException e) when (e.Error is DockerError.NameTaken or DockerError.OutOfSequence || e.IsNotFound)
-        {
+        var spec = SpecOf(order, present is null ? [0] : null);
+        if (!await api.ConfigRecords.TryWriteAsync(present is null ? null : (present.Id, present.Version), spec, cancellation))
             return null;
-        }
         return (await ReadAsync(cancellation)).Orders.FirstOrDefault(stored => stored.Order == order);
     }
 
@@ -173,14 +165,7 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
         if (await FindAsync(name, cancellation) is { } present)
             return present;
         var labels = name == Authority && _hadRoot ? RootChange.LabelsOf(DateTimeOffset.UtcNow) : Labels();
-        try
-        {
-            await api.Configs.CreateAsync(new Types.ConfigSpec { Name = name, Labels = labels, Data = make() }, cancellation);
-        }
-        catch (DockerException e) when (e.Error == DockerError.NameTaken)
-        {
-            // Another control was faster.
-        }
+        await api.ConfigRecords.TryCreateAsync(new() { Name = name, Labels = labels, Data = make() }, cancellation);
         return await FindAsync(name, cancellation) ?? throw new CommandException($"config {name} was removed");
     }
 }

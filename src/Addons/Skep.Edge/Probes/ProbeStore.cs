@@ -36,9 +36,8 @@ internal sealed class ProbeStore(DockerApi api)
 
     private async Task PutAsync(string name, Dictionary<string, string> labels, CancellationToken cancellation)
     {
-        var configs = await api.Configs.ListAsync(cancellation, Filter.Name(name));
-        if (configs.FirstOrDefault(config => config.Spec.Name == name) is { } present)
-            await api.Configs.UpdateAsync(present.ID, spec => spec.Labels = labels, cancellation);
+        if (await api.ConfigRecords.FindAsync(name, cancellation) is { } present)
+            await api.ConfigRecords.UpdateAsync(present.ID, spec => spec.Labels = labels, cancellation);
         else
             await api.Configs.CreateAsync(new Types.ConfigSpec { Name = name, Labels = labels, Data = [0] }, cancellation);
     }

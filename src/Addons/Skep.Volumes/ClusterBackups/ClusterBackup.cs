@@ -101,7 +101,7 @@ public sealed class ClusterBackup(VolumeContext context, ClusterStorage storage)
     /// <summary>Append-only storage refuses, which is no failure of the backup.</summary>
     private async Task PruneAsync(Helper helper, ClusterSnapshots snapshots, CancellationToken cancellation)
     {
-        var key = await _api.Secrets.GetAsync(VolumeLabels.KeySecret, cancellation);
+        var key = _api.SecretRecords.Checked(await _api.Secrets.GetAsync(VolumeLabels.KeySecret, cancellation));
         if (context.Now - BackupState.OfCluster(key.Spec.Labels).Pruned < PruneInterval || snapshots.Expired() is not [_, ..] expired)
             return;
         await NoteAsync(cancellation, (VolumeLabels.Pruned, context.Now));
@@ -123,5 +123,5 @@ public sealed class ClusterBackup(VolumeContext context, ClusterStorage storage)
         ?? throw new CommandException("no manager is active, and the backup needs a helper there: docker node update --availability active MANAGER");
 
     private Task NoteAsync(CancellationToken cancellation, params (string Label, object? Value)[] notes) =>
-        _api.Secrets.UpdateAsync(VolumeLabels.KeySecret, spec => BackupRecord.Set(spec.Labels ??= [], notes), cancellation);
+        _api.SecretRecords.UpdateAsync(VolumeLabels.KeySecret, spec => BackupRecord.Set(spec.Labels ??= [], notes), cancellation);
 }

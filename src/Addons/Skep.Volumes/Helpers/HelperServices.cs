@@ -1,5 +1,6 @@
 using Skep.Stacks;
 using Skep.Stacks.Engine;
+using Skep.Volumes.Release020;
 using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Helpers;

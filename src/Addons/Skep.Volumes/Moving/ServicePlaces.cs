@@ -145,7 +145,7 @@ internal sealed class ServicePlaces(VolumeContext context)
     private async Task<bool> AnyRunsAsync(IReadOnlyList<Types.Task> tasks, CancellationToken cancellation)
     {
         var running = tasks.Where(task => !task.HasEnded())
-            .Where(task => task.NodeID.Length > 0 || VolumeWait.Parse(task.Status.Err)?.Obstacle != VolumeWait.Held).ToList();
+            .Where(task => task.NodeID.Length > 0 || VolumeWait.Parse(task.Status.Err)?.IsHeld != true).ToList();
         if (running.Count == 0)
             return false;
         var nodes = await _api.Nodes.ListAsync(cancellation);

@@ -49,8 +49,9 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
     public static async Task<Dictionary<string, BackupRecord>> ListAsync(DockerApi api, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return (await api.Secrets.ListAsync(cancellation, Filter.Label(VolumeLabels.Backup)))
-            .Where(secret => secret.Spec.Name == NameOf(secret.Spec.Labels![VolumeLabels.Backup]))
+        var secrets = await api.SecretRecords.ListAsync(
+            Filter.Label(VolumeLabels.Backup), spec => spec.Name == NameOf(spec.Labels![VolumeLabels.Backup]), cancellation);
+        return secrets
             .Select(secret => new BackupRecord(secret.ID, secret.CreatedAt?.ToDateTimeOffset() ?? default, secret.Spec.Labels!)).ToDictionary(record => record.Volume);
     }
 
@@ -82,7 +83,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         DockerApi api, string volume, CancellationToken cancellation)
     {
         var name = NameOf(volume, SparePrefix);
-        return await api.Secrets.FindByNameAsync(name, cancellation) is { } spare
+        return await api.SecretRecords.FindAsync(name, cancellation) is { } spare
             ? StackObjects.Secret(spare.ID, name, $"/run/secrets/{name}")
             : null;
     }
@@ -98,7 +99,7 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
 
     /// <param name="notes">Labels; one without a value is removed.</param>
     internal Task NoteAsync(DockerApi api, CancellationToken cancellation, params (string Label, object? Value)[] notes) =>
-        api.Secrets.UpdateAsync(Id, spec => Set(spec.Labels ??= [], notes), cancellation);
+        api.SecretRecords.UpdateAsync(Id, spec => Set(spec.Labels ??= [], notes), cancellation);
 
     internal static void Set(Dictionary<string, string> labels, (string Label, object? Value)[] notes)
     {

@@ -158,5 +158,6 @@ public sealed class SchedulerService(DockerApi api)
         [.. (await api.Secrets.ListAsync(cancellation))
             .Where(secret => secret.Spec.Name.StartsWith(beginning, StringComparison.Ordinal)
             && !secret.Spec.Name.Contains('@', StringComparison.Ordinal))
+            .Select(api.SecretRecords.Checked)
             .OrderBy(secret => secret.Version.Index)];
 }

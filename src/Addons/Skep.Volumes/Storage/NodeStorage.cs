@@ -56,8 +56,10 @@ public static class NodeStorage
         var stack = new AddonStack(api, VolumeProgram.Stack, report);
         // A config, since whoever manages the cluster must read it again for further volumes. It decrypts nothing.
         var keyName = stack.FullName(Path.GetFileName(KeyPath));
-        var present = (await api.Configs.ListAsync(cancellation, Filter.Name(keyName)))
-            .FirstOrDefault(config => !config.Spec.Name.Contains('@', StringComparison.Ordinal));
+        var present = (await api.ConfigRecords.ListAsync(
+            Filter.Name(keyName), spec => !spec.Name.Contains('@', StringComparison.Ordinal), cancellation)) is [var first, ..]
+                ? first
+                : null;
         var key = present?.Spec.Data is { } data ? Encoding.UTF8.GetString(data) : Passwords.Make();
         var spec = program.Lasting(stack, ["volume", "serve"], new() { Type = "volume", Source = Volume, Target = Folder },
             $"node.id=={node.ID}", Memory);

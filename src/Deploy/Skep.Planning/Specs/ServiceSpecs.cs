@@ -57,6 +57,10 @@ public static class ServiceSpecs
     /// <summary>The names of the volumes and the paths of the host folders that it mounts.</summary>
     public static IEnumerable<string> Sources(this TaskSpec spec) => DataMounts(spec).Select(mount => mount.Source);
 
+    /// <summary>The host folders that must be created if they are missing, as docker compose does.</summary>
+    public static IEnumerable<string> FoldersToCreate(this ServiceSpec spec) =>
+        spec.Mounts().Where(mount => mount is { Type: "bind", BindOptions.CreateMountpoint: true }).Select(mount => mount.Source);
+
     /// <summary>Those that it can write to. Sockets hold no data.</summary>
     public static IEnumerable<string> WrittenSources(this TaskSpec spec) => DataMounts(spec)
         .Where(mount => !mount.ReadOnly && !mount.Source.EndsWith(".sock", StringComparison.Ordinal) && !VolumeLabels.IsFiles(mount.Source))

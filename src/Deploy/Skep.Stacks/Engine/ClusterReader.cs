@@ -30,7 +30,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             _api.Configs, specs.SelectMany(ServiceSpecs.ConfigNames), deployment.Configs, "config", deployment, cancellation);
         var secrets = await FilesAsync(
             _api.Secrets, specs.SelectMany(ServiceSpecs.SecretNames), deployment.Secrets, "secret", deployment, cancellation);
-        var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation);
+        var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation, volumes.Contains);
 
         var withData = all.Where(service => Matters(service)
             && (service.Spec.PinnedNode() is not null || service.Spec.TaskTemplate.Sources().Any())).ToList();

@@ -19,10 +19,7 @@ internal sealed class HostFolders(DeployContext context, ProjectWriter writer, L
     public async Task CreateAsync(ServiceStep step, CancellationToken cancellation)
     {
         var known = step.Present?.Spec.PinnedNode() == step.Spec.PinnedNode() ? step.Present?.Spec.TaskTemplate.Sources() : null;
-        var folders = step.Spec.Mounts().Where(mount => mount is { Type: "bind", BindOptions.CreateMountpoint: true })
-            .Select(mount => mount.Source)
-            .Except(known ?? [])
-            .ToList();
+        var folders = step.Spec.FoldersToCreate().Except(known ?? []).ToList();
         if (folders.Count == 0)
             return;
         var spec = SpecOf(step, folders);

@@ -3,6 +3,7 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
+using Skep.View.Health;
 
 namespace Skep.Stacks.Engine;
 
@@ -183,12 +184,13 @@ internal sealed class ServiceWait(
         var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
         // Most remedies are to roll back, which happens now anyway.
-        var remedies = reasons.Where(reason => View.RegistryTroubles.IsPull(reason) || (plan.Release.IsAddon && reason.Remedy.Contains("`mount ", StringComparison.Ordinal)))
+        var remedies = reasons.Where(reason =>
+            reason.Cause == Cause.RegistryUnavailable || (plan.Release.IsAddon && reason.Cause == Cause.MountNotShared))
             .Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
         var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
         // Engines report every failed pull like this. The registry has told the manager more.
-        if (error?.Contains("No such image", StringComparison.Ordinal) == true
+        if (TaskErrors.Classify(error ?? "") == TaskError.NoSuchImage
             && cluster.Images.GetValueOrDefault(ServiceSpecs.WithoutDigest(step.Spec.Image())) is { Digest: null } answer)
         {
             why = $"{why.TrimEnd('.')}. Looking it up in its registry failed: {answer.Error}. If it is private, "
@@ -201,20 +203,20 @@ internal sealed class ServiceWait(
     }
 
     /// <summary>What skep why says, without what concerns earlier deployments or the managers' own rollback.</summary>
-    private async Task<List<View.Trouble>> ReasonsAsync(
+    private async Task<List<Problem>> ReasonsAsync(
         Types.Service service, IEnumerable<Types.Task> tasks, CancellationToken cancellation)
     {
         // A reason names its task only if that had a container.
         var earlier = cluster.Tasks[service.ID].Where(task => task.HasFailed()).ToList();
         var errors = tasks.ExceptBy(earlier.Select(task => task.ID), task => task.ID).Select(task => task.Status.Err).ToList();
-        bool IsEarlier(View.Trouble reason) => reason.LogOf is { } id
+        bool IsEarlier(Problem reason) => reason.LogOf is { } id
             ? earlier.Exists(task => task.ID == id)
             : earlier.Exists(task => task.Status.State == TaskState.Rejected && !errors.Contains(task.Status.Err));
         try
         {
             var view = await ClusterViews.OpenAsync(context.Api, cancellation);
             var reasons = (await view.WhyAsync(service.ID, "", cancellation)).Skip(1).Select(reason => reason.WhileItLasted())
-                .Where(reason => reason is { Severity: not "good", IsAboutData: false } && !IsEarlier(reason))
+                .Where(reason => reason is { Severity: not Severity.Good, IsAboutData: false } && !IsEarlier(reason))
                 .ToList();
             var crashes = reasons.FindAll(reason => reason.LogOf is not null);
             return crashes.Count > 0 && service.IsRolledBack() ? crashes : reasons;

@@ -116,7 +116,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         config?.Spec.Labels?.GetValueOrDefault(HolderLabel) ?? "another command";
 
     private Task<Types.Config?> ReadAsync(CancellationToken cancellation) =>
-        context.Api.Configs.FindByNameAsync(_name, cancellation);
+        context.Api.ConfigRecords.FindAsync(_name, cancellation);
 
     /// <returns>False if somebody else wrote first.</returns>
     private async Task<bool> TryWriteAsync(Types.Config? present, string token, CancellationToken cancellation)

@@ -12,7 +12,7 @@ public sealed class ReleaseStore(DockerApi api)
     {
         var configs = await api.Configs.ListAsync(cancellation, IsRelease, Filter.Label(RecordLabels.Project, project));
         // An admin also sees those of namespaces, whose names have a suffix.
-        return new(configs.Select(config => Release.Parse(config.Spec) is { } release
+        return new(configs.Select(api.ConfigRecords.Checked).Select(config => Release.Parse(config.Spec) is { } release
             && release.ConfigName == config.Spec.Name ? release : null).OfType<Release>());
     }
 
@@ -38,7 +38,7 @@ public sealed class ReleaseStore(DockerApi api)
     /// <summary>Writes all but the content.</summary>
     internal async Task UpdateAsync(Release release, CancellationToken cancellation)
     {
-        var present = await api.Configs.FindByNameAsync(release.ConfigName, cancellation);
+        var present = await api.ConfigRecords.FindAsync(release.ConfigName, cancellation);
         if (present is null
             || !await RecordConfigs.TryWriteAsync(api, present, release.ConfigName, release.ToLabels(), [], cancellation))
             throw new CommandException(
@@ -47,7 +47,7 @@ public sealed class ReleaseStore(DockerApi api)
 
     internal async Task DeleteAsync(Release release, CancellationToken cancellation)
     {
-        if (await api.Configs.FindByNameAsync(release.ConfigName, cancellation) is { } config)
+        if (await api.ConfigRecords.FindAsync(release.ConfigName, cancellation) is { } config)
             await api.Configs.EnsureDeletedAsync(config.ID, cancellation);
     }
 }

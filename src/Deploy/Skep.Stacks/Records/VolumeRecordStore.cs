@@ -5,8 +5,10 @@ namespace Skep.Stacks.Records;
 /// <summary>Reads and writes volume records. Only the holder of the volume's lease writes.</summary>
 public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
 {
+    /// <param name="isUsed">Whether a record must have a known format. The others are read as far as this version can.</param>
     /// <returns>By volume.</returns>
-    public async Task<IReadOnlyDictionary<string, VolumeRecord>> ReadAllAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyDictionary<string, VolumeRecord>> ReadAllAsync(
+        CancellationToken cancellation, Func<string, bool>? isUsed = null)
     {
         var records = new Dictionary<string, VolumeRecord>(StringComparer.Ordinal);
         foreach (var config in await api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Volume)))
@@ -14,6 +16,9 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
             var name = config.Spec.Name.Split('@');
             if (VolumeRecord.Parse(config.Spec.Labels) is not { } record || record.ConfigName != name[0])
                 continue;
+            if (name.Length == 1 && isUsed?.Invoke(record.Volume) == true)
+                api.ConfigRecords.Checked(config);
+
             // An admin also sees those of namespaces, and knows their volumes by their names on the engines.
             if (name is [_, var space] && $"ns.{space}.{record.Volume}" is var onEngines)
                 records[onEngines] = record with { Volume = onEngines };
@@ -29,12 +34,12 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
         var name = RecordLabels.NameOf(volume, RecordLabels.Volume);
         if (volume.Split('.', 3) is ["ns", var space, var inside]
             && $"{RecordLabels.NameOf(inside, RecordLabels.Volume)}@{space}" is var theirs
-            && await api.Configs.FindByNameAsync(theirs, cancellation) is not null)
+            && await api.ConfigRecords.FindAsync(theirs, cancellation) is not null)
         {
             // The namespace's own record is the one that its scheduling and its deployments follow.
             (name, record) = (theirs, record is null ? null : record with { Volume = inside });
         }
-        var present = await api.Configs.FindByNameAsync(name, cancellation);
+        var present = await api.ConfigRecords.FindAsync(name, cancellation);
         if (present is not null && VolumeRecord.Parse(present.Spec.Labels) is null)
             throw new CommandException($"cannot record the volume {volume}: another config is named {name}. Rename one of them");
         if (record is null)

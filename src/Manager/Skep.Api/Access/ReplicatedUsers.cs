@@ -19,7 +19,11 @@ public sealed class ReplicatedUsers(Func<IManager?> manager, TimeProvider time)
             if (manager()?.Store.Read(state => state.Configs.ByName(UserList.ConfigName)) is not { } config)
                 return null;
             if (_parsed is not { } parsed || !ReferenceEquals(parsed.Config, config))
-                _parsed = parsed = new(config, new(config.Spec.Annotations.Labels));
+            {
+                // A newer format may restrict users in ways that this version does not see.
+                var labels = config.Spec.Annotations.Labels;
+                _parsed = parsed = new(config, new(Docker.RecordFormat.IsKnown(labels) ? labels : []));
+            }
             return parsed.List;
         }
     }

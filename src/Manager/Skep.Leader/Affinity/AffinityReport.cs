@@ -4,10 +4,26 @@ using Skep.Wire;
 
 namespace Skep.Leader.Affinity;
 
-/// <summary>One sentence of skep why about where a service runs.</summary>
-/// <param name="Remedy">Empty if all tasks are where they should be.</param>
-public sealed record AffinityReport(string Text, string Remedy)
+/// <summary>Whether the tasks are where a rule wants them, and if not, why.</summary>
+public enum AffinityState
 {
+    Met,
+    NoSuchService,
+    NoSuchLabel,
+    Moving,
+    NodesDown,
+    Immovable,
+    CanMove,
+    NoBetterNode,
+}
+
+/// <summary>One sentence of skep why about where a service runs.</summary>
+/// <param name="Detail">The service that is missing, or why tasks are not moved.</param>
+public sealed record AffinityReport(string Text, AffinityState State, string Detail = "")
+{
+    /// <summary>Whether it is about the default preference for the site with the data, and no rule that a user wrote.</summary>
+    public bool IsDataLocality { get; init; }
+
     public static IReadOnlyList<AffinityReport> Of(ClusterState state, Service service)
     {
         if (service.Spec is not { Global: null, GlobalJob: null }
@@ -21,8 +37,8 @@ public sealed record AffinityReport(string Text, string Remedy)
         if (affinity.Data is { } data)
         {
             var (sites, holders) = (Names(data.Sites), Names(data.Holders));
-            reports.Add(Count($"{name} prefers site {sites}, where {holders} has data", node => !affinity.IsRemote(node),
-                $"; to spread it over all sites: `docker service update --label-add {AffinityRule.DataLabel}=false {name}`"));
+            var report = Count($"{name} prefers site {sites}, where {holders} has data", node => !affinity.IsRemote(node));
+            reports.Add(report with { IsDataLocality = true });
         }
         return reports;
 
@@ -30,9 +46,9 @@ public sealed record AffinityReport(string Text, string Remedy)
         {
             var rule = link.Rule;
             if (link.Target is not { } target)
-                return new($"{name} has the rule {rule}, but there is no such service.", $"create {rule.Service}, or change the rule");
+                return new($"{name} has the rule {rule}, but there is no such service.", AffinityState.NoSuchService, rule.Service);
             if (!state.Nodes.Values.Any(node => TaskDomains.DomainOf(rule, node) is not null))
-                return new($"{name} has the rule {rule}, but no node has the label {rule.Topology}.", "label the nodes, or change the rule");
+                return new($"{name} has the rule {rule}, but no node has the label {rule.Topology}.", AffinityState.NoSuchLabel);
             var verb = rule.Kind switch
             {
                 AffinityRule.Require => "must",
@@ -44,24 +60,22 @@ public sealed record AffinityReport(string Text, string Remedy)
             return Count($"{name} {verb} share its {rule.DomainName} with {other}", node => affinity.IsMet(link, node));
         }
 
-        AffinityReport Count(string wish, Func<Node, bool> isMet, string otherRemedy = "")
+        AffinityReport Count(string wish, Func<Node, bool> isMet)
         {
             bool IsMetOn(TaskRecord task, string nodeId) => affinity.Without([task], () => isMet(state.Nodes[nodeId]));
             var met = tasks.Count(task => IsMetOn(task, task.NodeId));
             var text = tasks.Count == 0 ? $"{wish}." : FormattableString.Invariant($"{wish}: met by {met} of {tasks.Count} tasks.");
             if (met == tasks.Count)
-                return new(text, "");
+                return new(text, AffinityState.Met);
             if (service.Automation?.Moves.Count > 0)
-                return new(text, "wait for the tasks that are being moved");
+                return new(text, AffinityState.Moving);
             var suitable = state.Nodes.Values.Where(isMet).ToList();
             if (suitable.Count > 0 && suitable.TrueForAll(node => node.Status?.State != NodeStatus.Types.State.Ready))
-                return new(text, "the nodes that would meet it are down or not responding: `docker node ls`");
+                return new(text, AffinityState.NodesDown);
             if (Movability.Obstacle(state, service) is { } obstacle)
-                return new(text, $"its tasks are not moved, because {obstacle}{otherRemedy}");
+                return new(text, AffinityState.Immovable, obstacle);
             var canMove = moves.Value.Any(move => !IsMetOn(move.Task, move.Task.NodeId) && IsMetOn(move.Task, move.NodeId));
-            return new(text, (canMove
-                ? $"`skep cluster rebalance {name}` moves the others"
-                : "no better node can take the others: check its constraints, its other rules, and the room on the nodes") + otherRemedy);
+            return new(text, canMove ? AffinityState.CanMove : AffinityState.NoBetterNode);
         }
     }
 

@@ -129,7 +129,7 @@ public sealed class RunRule(RestartSupervisor restarts) : IRule
         }
         else if (deadline <= turn.Now)
         {
-            var reason = $"it exceeded its time limit of {service.Spec.Annotations.Label($"{AutomationLabels.Schedule}.timeout")}";
+            var reason = $"{ScheduleRule.TimedOut} of {service.Spec.Annotations.Label($"{AutomationLabels.Schedule}.timeout")}";
             edit.Tell("stopped a run", reason);
             // A run whose attempts keep failing, or whose node is gone, did not lack time.
             var middle = deadline - (timeout / 2);

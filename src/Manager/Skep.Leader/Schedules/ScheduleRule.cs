@@ -10,6 +10,9 @@ public sealed class ScheduleRule(RestartSupervisor restarts) : IRule
     /// <summary>The failure of a run that was due during a pause.</summary>
     public const string SkippedInPause = "it was skipped, because cron jobs were paused";
 
+    /// <summary>How the stored failure of a run begins that was stopped at its timeout.</summary>
+    public const string TimedOut = "it exceeded its time limit";
+
     private const string Unfinished = "the previous run has not finished";
 
     /// <summary>A run may begin so much later and is not missed. An election takes far less.</summary>

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Leader.Affinity;
 
 namespace Skep.Leader.Scheduling;
@@ -25,23 +26,28 @@ internal sealed class NodeFilters
         if (ofNode.Owner is { } owner)
             Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");
         if (spec.Resources?.Reservations is { } reserved && (reserved.NanoCpus != 0 || reserved.MemoryBytes != 0 || reserved.Generic.Count > 0))
-            AddTaken(Obstacle.Resources, node => node.HasEnough(reserved), node => $"lacks {node.ShortfallOf(reserved)}");
+            AddTaken(Obstacle.Resources, node => node.HasEnough(reserved), node =>
+                new(ObstacleKind.Resources, $"lacks {node.ShortfallOf(reserved)}"));
         if (RequiredPlugins.Of(ofNode) is { } plugins)
             Add(Obstacle.Plugins, node => plugins.AreOn(node.Node), _ => $"lacks one of the plugins {plugins}");
         if (Constraint.Of(spec.Placement?.Constraints) is { Count: > 0 } constraints)
-            Add(Obstacle.Constraints, node => Eligibility.Match(constraints, node.Node, node.Role), node => string.Join(" and ", constraints.Where(one => !Eligibility.Match([one], node.Node, node.Role)).Select(one => one.Fault)));
+            Add(Obstacle.Constraints, node => Eligibility.Match(constraints, node.Node, node.Role),
+                node => NodeObstacle.Of([.. constraints.Where(one => !Eligibility.Match([one], node.Node, node.Role))]));
         if (spec.Placement?.Platforms is { Count: > 0 } platforms)
             Add(Obstacle.Platform, node => platforms.Any(p => Runs(node.Node.Description?.Platform, p)), node => $"has {node.Node.Description?.Platform?.Architecture}, and the image is for {string.Join(", ", platforms.Select(p => p.Architecture).Distinct())}");
         var ports = NodeLoad.HostPorts(task.Endpoint).ToArray();
         if (ports.Length > 0)
-            AddTaken(Obstacle.Ports, node => !Array.Exists(ports, node.UsesHostPort), node => $"has port {string.Join(", ", ports.Where(node.UsesHostPort).Select(port => port.PublishedPort))} in use");
+            AddTaken(Obstacle.Ports, node => !Array.Exists(ports, node.UsesHostPort), node =>
+                PortsInUse([.. ports.Where(node.UsesHostPort).Select(port => (int)port.PublishedPort)]));
         if (spec.Placement is { MaxReplicas: > 0 and var max })
-            AddTaken(Obstacle.Replicas, node => (ulong)node.TasksOf(task.ServiceId) < max, _ => $"has {max} of its tasks already, which is the limit");
+            AddTaken(Obstacle.Replicas, node => (ulong)node.TasksOf(task.ServiceId) < max, _ =>
+                new(ObstacleKind.MaxReplicas, $"has {max} of its tasks already, which is the limit"));
         // Cluster (CSI) volumes are not supported yet, so no task that mounts one can run.
         if (ofNode.ClusterVolume)
             Add(Obstacle.Volumes, _ => false, _ => "cannot have cluster volumes");
         if (affinity is not null)
-            Add(Obstacle.Affinity, node => affinity.CostOn(node.Node).Violated == 0, node => affinity.ObstacleOn(node.Node));
+            Add(Obstacle.Affinity, node => affinity.CostOn(node.Node).Violated == 0, node =>
+                new NodeObstacle(ObstacleKind.Affinity, affinity.ObstacleOn(node.Node)));
     }
 
     /// <summary>Whether it matters what other tasks take of the nodes.</summary>
@@ -67,8 +73,9 @@ internal sealed class NodeFilters
         return string.Join("; ", _filters.Zip(failures).Where(f => f.Second > 0).OrderByDescending(f => f.Second).Select(f => f.First.Obstacle.On(f.Second)));
     }
 
-    /// <summary>All that keeps the tasks from a node, each in words that follow the node's name.</summary>
-    public IReadOnlyList<string> ObstaclesOn(NodeLoad node) => [.. _filters.Where(filter => !filter.Check(node)).Select(filter => filter.Describe(node))];
+    /// <summary>All that keeps the tasks from a node.</summary>
+    public IReadOnlyList<NodeObstacle> ObstaclesOn(NodeLoad node) =>
+        [.. _filters.Where(filter => !filter.Check(node)).Select(filter => filter.Describe(node))];
 
     private bool PassAll(NodeLoad node, bool ofWhatIsTaken)
     {
@@ -80,9 +87,17 @@ internal sealed class NodeFilters
         return true;
     }
 
-    private void Add(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, string> describe) => _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: false));
+    private static NodeObstacle PortsInUse(List<int> ports) =>
+        new(ObstacleKind.HostPort, $"has port {string.Join(", ", ports)} in use") { Port = ports[0] };
 
-    private void AddTaken(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, string> describe) => _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: true));
+    private void Add(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, string> describe) =>
+        Add(obstacle, check, node => new NodeObstacle(ObstacleKind.Other, describe(node)));
+
+    private void Add(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, NodeObstacle> describe) =>
+        _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: false));
+
+    private void AddTaken(Obstacle obstacle, Func<NodeLoad, bool> check, Func<NodeLoad, NodeObstacle> describe) =>
+        _filters.Add(new Filter(obstacle, check, describe, OfWhatIsTaken: true));
 
     public static bool Runs(Wire.Platform? node, Wire.Platform image) =>
         node is not null
@@ -96,5 +111,6 @@ internal sealed class NodeFilters
         _ => architecture,
     };
 
-    private sealed record Filter(Obstacle Obstacle, Func<NodeLoad, bool> Check, Func<NodeLoad, string> Describe, bool OfWhatIsTaken);
+    private sealed record Filter(Obstacle Obstacle, Func<NodeLoad, bool> Check, Func<NodeLoad, NodeObstacle> Describe,
+        bool OfWhatIsTaken);
 }

@@ -83,12 +83,15 @@ internal sealed class NodeLoad(Wire.Node node)
     }
 
     /// <summary>Why the node takes no new tasks.</summary>
-    public string WhyNotReady() => Node.Status?.State switch
+    public Docker.NodeObstacle WhyNotReady() => Node.Status?.State switch
     {
-        Wire.NodeStatus.Types.State.Ready when Node.Move != Wire.Node.Types.Move.Settled => "moves to another namespace",
-        Wire.NodeStatus.Types.State.Ready => Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Pause ? "is paused" : "is drained",
-        Wire.NodeStatus.Types.State.Down => "is down",
-        _ => "is not responding",
+        Wire.NodeStatus.Types.State.Ready when Node.Move != Wire.Node.Types.Move.Settled =>
+            new(Docker.ObstacleKind.Other, "moves to another namespace"),
+        Wire.NodeStatus.Types.State.Ready => Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Pause
+            ? Docker.NodeObstacle.Paused
+            : Docker.NodeObstacle.Drained,
+        Wire.NodeStatus.Types.State.Down => Docker.NodeObstacle.Down,
+        _ => Docker.NodeObstacle.NotResponding,
     };
 
     public List<Wire.GenericResource> ChooseGeneric(RepeatedField<Wire.GenericResource> asked) =>

@@ -22,7 +22,7 @@ public sealed class NodeRoom
     }
 
     /// <summary>All nodes that its namespace uses, each with everything that keeps the task from it. A node without obstacles will take it at the next turn.</summary>
-    public IReadOnlyList<(Wire.Node Node, IReadOnlyList<string> Obstacles)> ObstaclesOf(TaskRecord task)
+    public IReadOnlyList<(Wire.Node Node, IReadOnlyList<Docker.NodeObstacle> Obstacles)> ObstaclesOf(TaskRecord task)
     {
         var affinity = ServiceAffinity.Of(_state, _affinities.Value, task, () => new(_state));
         var filters = new NodeFilters(task, NodeDemand.Of(_state, task), affinity);

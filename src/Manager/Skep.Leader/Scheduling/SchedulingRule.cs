@@ -470,7 +470,7 @@ public sealed class SchedulingRule : IRule
         if (group.Key.Spec.ServiceAnnotations.Namespace.Length > 0 && node?.Node.Owner != filters.OfNode.Owner)
             obstacle = Docker.VolumeWait.NodeForeign;
         else
-            obstacle = node is null ? Docker.VolumeWait.NodeRemoved : string.Join(", and ", filters.ObstaclesOn(node));
+            obstacle = node is null ? Docker.VolumeWait.NodeRemoved : Docker.NodeObstacle.Format(filters.ObstaclesOn(node));
         return new Docker.VolumeWait(record.Volume, record.Hostname, obstacle).ToString();
     }
 

@@ -49,7 +49,7 @@ internal static class EdgeCommand
                 return;
             }
             TextTable.Write(["RULE", "SERVICE", "PORT", "CERTIFICATE"], addresses.Rows.Select(address => (string[])[address.Rule, address.Service, RoutesCommand.PortOf(address), address.Certificate]));
-            await RoutesCommand.ShowTroublesAsync(api, addresses, services, cancellation);
+            await RoutesCommand.ShowProblemsAsync(api, addresses, services, cancellation);
         }));
         return command;
     }

@@ -17,7 +17,7 @@ internal static class RoutesCommand
 
             Examples:
               skep edge routes
-              skep edge routes --json | jq '.[] | select(.trouble != "")'
+              skep edge routes --json | jq '.[] | select(.problem != "")'
             """) { json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
@@ -29,13 +29,14 @@ internal static class RoutesCommand
                 return;
             }
             TextTable.Write(["ADDRESS", "SERVICE", "PORT", "TASKS", "CERTIFICATE"], addresses.Rows.Select(address => (string[])[address.Address, address.Service, PortOf(address), $"{address.Running} of {address.Wanted}", address.Certificate]));
-            await ShowTroublesAsync(api, addresses, services, cancellation);
+            await ShowProblemsAsync(api, addresses, services, cancellation);
         });
     }
 
     public static string PortOf(AddressRow address) => address.Port > 0 ? $"{address.Port}" : "none";
 
-    public static async Task ShowTroublesAsync(DockerApi api, Addresses addresses, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
+    public static async Task ShowProblemsAsync(DockerApi api, Addresses addresses, IReadOnlyList<Types.Service> services,
+        CancellationToken cancellation)
     {
         var teams = services.Select(service => service.Spec.Name).Where(name => Wire.FullName.Short(name) == Routes.EdgeNames.Edge)
             .Select(Wire.FullName.NamespaceOf).Where(space => space.Length > 0).Order(StringComparer.Ordinal).ToList();
@@ -49,8 +50,9 @@ internal static class RoutesCommand
         // A deployer cannot read the verdict on the cluster, and a manager of 0.2.0 has none on routes.
         var verdict = (await api.PermitAsync(cancellation)).Project.Length > 0 ? null
             : await (await ClusterViews.OpenAsync(api, cancellation, isFresh: true)).OverviewAsync(null, cancellation);
-        VerdictOutput.Write(verdict?.Applications is null ? addresses.Troubles
-            : verdict.Troubles.Where(trouble => trouble.Conditions.Any(kind => kind is "route" or "certificate" or "proxy")), DateTimeOffset.UtcNow);
+        HealthOutput.Write(verdict?.Applications is null ? addresses.Problems
+            : verdict.Problems.Where(problem => problem.Conditions.Any(kind => kind is "route" or "certificate" or "proxy")),
+                DateTimeOffset.UtcNow);
     }
 
     public static JsonNode ToJson(AddressRow address) => new JsonObject
@@ -62,6 +64,6 @@ internal static class RoutesCommand
         ["running"] = address.Running,
         ["wanted"] = address.Wanted,
         ["certificate_until"] = address.Until?.ToString("O", System.Globalization.CultureInfo.InvariantCulture),
-        ["trouble"] = address.Trouble,
+        ["trouble"] = address.Problem,
     };
 }

@@ -46,7 +46,7 @@ internal static class DoctorCommand
         AnsiConsole.Profile.Width = short.MaxValue;
         foreach (var severity in findings.GroupBy(finding => finding.Severity))
         {
-            var (title, color) = severity.Key == Severity.Trouble ? ("problem", "red") : ("suggestion", "yellow");
+            var (title, color) = severity.Key == Severity.Problem ? ("problem", "red") : ("suggestion", "yellow");
             AnsiConsole.MarkupLine($"[bold {color}]{Amounts.Say((severity.Count(), title))}[/]");
             foreach (var finding in severity)
             {
@@ -57,7 +57,9 @@ internal static class DoctorCommand
         }
         var names = Checks.All.Where(check => check.NeedsHosts ? seen.Hosts.Count > 0 : seen.Cluster is not null).Select(check => check.Name).ToList();
         if (findings.Count == 0)
-            AnsiConsole.MarkupLine(seen.Verdict?.Health is null or "good" ? "[green]No problems found.[/]" : "[yellow]No problems found, but health is unknown.[/]");
+            AnsiConsole.MarkupLine(seen.Overview?.Health is null or "good"
+                ? "[green]No problems found.[/]"
+                : "[yellow]No problems found, but health is unknown.[/]");
         if (names.Count > 0)
             AnsiConsole.MarkupLineInterpolated(
                 $"Checked {(seen.Hosts.Count > 0 ? $"{seen.Hosts.Count} host{(seen.Hosts.Count == 1 ? "" : "s")}: " : "")}{string.Join(", ", names)}.");
@@ -67,12 +69,12 @@ internal static class DoctorCommand
 
     internal static JsonObject ToJson(DoctorResult result) => new()
     {
-        ["healthy"] = !result.HasProblems && result.Seen.Verdict?.Health is null or "good",
-        ["health"] = result.Seen.Verdict?.Health,
+        ["healthy"] = !result.HasProblems && result.Seen.Overview?.Health is null or "good",
+        ["health"] = result.Seen.Overview?.Health,
         ["hosts"] = result.Seen.Hosts.Count,
         ["findings"] = Json.Array(result.Findings.Select(finding => new JsonObject
         {
-            ["severity"] = finding.Severity == Severity.Trouble ? "trouble" : "advice",
+            ["severity"] = finding.Severity == Severity.Problem ? "trouble" : "advice",
             ["where"] = finding.Where,
             ["problem"] = finding.Problem,
             ["remedy"] = finding.Remedy,

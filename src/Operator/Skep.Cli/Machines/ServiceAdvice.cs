@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Skep.Cli.Release020;
 using Skep.Client;
 using Skep.Operations.Provisioning;
 

@@ -1,4 +1,5 @@
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Cli.Top;
 
@@ -29,12 +30,13 @@ internal abstract class Place(string title)
 /// <summary>The first screen: what is wrong, and what changes now.</summary>
 internal sealed class HomePlace() : Place("Overview")
 {
-    public IReadOnlyList<Trouble> Troubles { get; set; } = [];
+    public IReadOnlyList<Problem> Problems { get; set; } = [];
 
-    public override int Count => Troubles.Count;
+    public override int Count => Problems.Count;
 
-    public override TopRow? Row => Selected < Troubles.Count && Troubles[Selected] is var trouble
-        ? new TopRow(trouble.Name, Tone.Plain, [], trouble.Kind == "service" ? trouble.Id : "", trouble.Kind == "node" ? trouble.Id : "") : null;
+    public override TopRow? Row => Selected < Problems.Count && Problems[Selected] is var problem
+        ? new TopRow(problem.Subject.Name, Tone.Plain, [], problem.Subject.Kind == SubjectKind.Service ? problem.Subject.Id : "",
+            problem.Subject.Kind == SubjectKind.Node ? problem.Subject.Id : "") : null;
 }
 
 /// <summary>A list. The managers filter it, and only the rows around those that are seen are here.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Cli.Top;
 
@@ -52,8 +53,8 @@ internal static class TopDrawing
         {
             _ when isOld => (Tone.Critical,
                 $"No data since {overview.Time.ToLocalTime().ToString("T", CultureInfo.InvariantCulture)}"),
-            "critical" => (Tone.Critical, VerdictOutput.Headline(overview.Health, overview.TroublesTotal)),
-            "warning" => (Tone.Warning, VerdictOutput.Headline(overview.Health, overview.TroublesTotal)),
+            "critical" => (Tone.Critical, HealthOutput.Headline(overview.Health, overview.ProblemsTotal)),
+            "warning" => (Tone.Warning, HealthOutput.Headline(overview.Health, overview.ProblemsTotal)),
             "unknown" => (Tone.Warning, $"Health is unknown: {overview.Unknown.Select(condition => condition.Evidence).FirstOrDefault()}"),
             _ => (Tone.Good, "All is well"),
         };
@@ -118,26 +119,28 @@ internal static class TopDrawing
     private static IEnumerable<Line> Text(TextPlace place, int height) =>
         place.Lines.Skip(place.Top).Take(height).Select(line => new Line(line));
 
-    /// <summary>The troubles, with the selected one in sight, and then what changes now.</summary>
+    /// <summary>The problems, with the selected one in sight, and then what changes now.</summary>
     private static IEnumerable<Line> Home(HomePlace place, TopModel model, int width)
     {
         var lines = new List<Line>();
         var (from, to) = (0, 0);
-        for (var index = 0; index < place.Troubles.Count; index++)
+        for (var index = 0; index < place.Problems.Count; index++)
         {
-            var trouble = place.Troubles[index];
+            var problem = place.Problems[index];
             var isSelected = index == place.Selected;
             if (isSelected)
                 from = lines.Count;
             var edge = (isSelected ? "▌" : " ", Tone.Title);
-            var mark = ("● ", trouble.Severity == "critical" ? Tone.Critical : Tone.Warning);
-            foreach (var text in trouble.TextAt(model.Overview?.Time ?? default).Split('\n').SelectMany(text => Wrap(text, width - 4)))
+            var mark = ("● ", problem.Severity == Severity.Critical ? Tone.Critical : Tone.Warning);
+            foreach (var text in problem.TextAt(model.Overview?.Time ?? default).Split('\n').SelectMany(text => Wrap(text, width - 4)))
             {
                 lines.Add(new Line(edge, mark, (text, Tone.Plain)));
                 mark = ("  ", Tone.Plain);
             }
-            lines.AddRange((trouble.LastWords ?? []).Select(words => new Line(edge, ("  │ ", Tone.Faint), (Cut(words, width - 5), Tone.Faint))));
-            lines.AddRange(trouble.Remedy.Length == 0 ? [] : Wrap(trouble.Remedy, width - 6).Select((text, part) => new Line(edge, (part == 0 ? "  → " : "    ", Tone.Good), (text, Tone.Good))));
+            lines.AddRange(
+                (problem.LastWords ?? []).Select(words => new Line(edge, ("  │ ", Tone.Faint), (Cut(words, width - 5), Tone.Faint))));
+            lines.AddRange(problem.Remedy.IsEmpty ? [] : Wrap(problem.Remedy.Text, width - 6)
+                .Select((text, part) => new Line(edge, (part == 0 ? "  → " : "    ", Tone.Good), (text, Tone.Good))));
             if (isSelected)
                 to = lines.Count;
             lines.Add(Line.Empty);
@@ -146,9 +149,10 @@ internal static class TopDrawing
         {
             if (overview.Resting is { Length: > 0 } resting)
                 lines.AddRange([new Line((resting, Tone.Faint)), Line.Empty]);
-            if (overview.TroublesTotal > place.Troubles.Count)
-                lines.Add(new Line((string.Create(CultureInfo.InvariantCulture, $"… and {overview.TroublesTotal - place.Troubles.Count} more. See :svc and f."), Tone.Faint)));
-            if (overview.Troubles.Count == 0 && !model.IsOld)
+            if (overview.ProblemsTotal > place.Problems.Count)
+                lines.Add(new Line((string.Create(CultureInfo.InvariantCulture,
+                    $"… and {overview.ProblemsTotal - place.Problems.Count} more. See :svc and f."), Tone.Faint)));
+            if (overview.Problems.Count == 0 && !model.IsOld)
                 lines.AddRange([new Line(("All services have their tasks, and all nodes are ready.", Tone.Plain)), Line.Empty]);
             if (overview.Rollouts.Count > 0)
                 lines.Add(new Line(("In progress", Tone.Title)));

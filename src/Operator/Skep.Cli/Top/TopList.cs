@@ -37,7 +37,9 @@ internal sealed record TopList(string Title, IReadOnlyList<string> Names, IReadO
         async (view, query, _, cancellation) => Page(await view.ServicesAsync(query, cancellation), service => new TopRow(
             service.Name,
             service.Health switch { "critical" => Tone.Critical, "warning" => Tone.Warning, "off" => Tone.Faint, _ => Tone.Plain },
-            [service.Name, service.Standing.Replace(" of ", "/", StringComparison.Ordinal), Cores(service.Used), Memory(service.Used), service.Mode, service.Update.Replace('_', ' '), string.Join(' ', [.. service.Addresses, .. service.Ports]), service.Image],
+            [service.Name, service.Standing.Replace(" of ", "/", StringComparison.Ordinal), Cores(service.Used),
+                Memory(service.Used), service.Mode, service.Update.Replace('_', ' '),
+                string.Join(' ', [.. service.Addresses, .. service.Ports.Select(port => $"{port}")]), service.Image],
             ServiceId: service.Id)));
 
     public static readonly TopList Nodes = new("Nodes", ["nodes", "node", "no", "n"],

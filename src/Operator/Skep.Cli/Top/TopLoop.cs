@@ -5,6 +5,7 @@ using Skep.Client;
 using Skep.Dashboard;
 using Skep.Operations.Containers;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Cli.Top;
 
@@ -176,14 +177,16 @@ internal sealed class TopLoop(Terminal terminal, IClusterView view, IClusterApi 
                 place.Add($"{"Label",-14}{name}={value}", Tone.Plain);
             return place;
         }
-        foreach (var trouble in await view.WhyAsync(row.ServiceId, row.Task?.Name ?? "", CancellationToken.None))
+        foreach (var problem in await view.WhyAsync(row.ServiceId, row.Task?.Name ?? "", CancellationToken.None))
         {
-            foreach (var line in trouble.TextAt(DateTimeOffset.UtcNow).Split('\n').SelectMany(text => TopDrawing.Wrap(text, Terminal.Width - 1)))
-                place.Add(line, trouble.Severity switch { "critical" => Tone.Critical, "warning" => Tone.Warning, _ => Tone.Plain });
-            foreach (var words in trouble.LastWords ?? [])
+            foreach (var line in problem.TextAt(DateTimeOffset.UtcNow).Split('\n')
+                .SelectMany(text => TopDrawing.Wrap(text, Terminal.Width - 1)))
+                place.Add(line,
+                    problem.Severity switch { Severity.Critical => Tone.Critical, Severity.Warning => Tone.Warning, _ => Tone.Plain });
+            foreach (var words in problem.LastWords ?? [])
                 place.Add($"  │ {words}", Tone.Faint);
-            if (trouble.Remedy.Length > 0)
-                place.Add($"  → {trouble.Remedy}", Tone.Good);
+            if (!problem.Remedy.IsEmpty)
+                place.Add($"  → {problem.Remedy}", Tone.Good);
             place.Add("", Tone.Plain);
         }
         if (row.Task is null)

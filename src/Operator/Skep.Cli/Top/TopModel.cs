@@ -59,7 +59,7 @@ internal sealed class TopModel
 
     public void Show(Overview overview)
     {
-        (Overview, IsOld, _home.Troubles) = (overview, false, overview.Troubles);
+        (Overview, IsOld, _home.Problems) = (overview, false, overview.Problems);
         _home.Move(0, Height);
     }
 

@@ -35,9 +35,9 @@ internal static class VolumeListOutput
             row.IsCurrent switch { true => row.IsIncomplete ? "incomplete" : "yes", false => "no", null => "" },
             row.UsedBy,
         }));
-        foreach (var (text, command) in list.Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? [])
+        foreach (var fault in list.Rows.SelectMany(row => row.Backup?.Faults(row.Node, DateTimeOffset.UtcNow) ?? [])
             .Distinct())
-            Console.WriteLine($"{text}\n  -> {command}");
+            Console.WriteLine($"{fault.Text}\n  -> {fault.Command.Line}");
         if (list.Unknown.Length > 0)
             Console.WriteLine(list.Unknown);
     }

@@ -1,4 +1,5 @@
 using Skep.Docker.Access;
+using Skep.Hosts.Release020;
 
 namespace Skep.Hosts.Access;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Skep.Docker.Access;
+using Skep.Hosts.Release020;
 
 namespace Skep.Hosts.Access;
 
@@ -18,7 +19,8 @@ public sealed class ClusterUsers(DockerApi api)
     {
         var labels = access.Credentials.ToDictionary(user => UserList.LabelOf(user.Key), user => user.Value);
         labels[UserList.FileHostsLabel] = string.Join(' ', fileHosts);
-        return EnsureAsync(new() { Name = UserList.ConfigName, Labels = labels, Data = Encoding.UTF8.GetBytes(access.Authority) }, cancellation);
+        return api.ConfigRecords.TryCreateAsync(
+            new() { Name = UserList.ConfigName, Labels = labels, Data = Encoding.UTF8.GetBytes(access.Authority) }, cancellation);
     }
 
     /// <returns>The CA's certificate and key; null if the cluster does not have the key.</returns>
@@ -29,7 +31,8 @@ public sealed class ClusterUsers(DockerApi api)
 
     /// <inheritdoc cref="CreateAsync"/>
     public Task StoreKeyAsync(string authority, string key, CancellationToken cancellation) =>
-        EnsureAsync(new() { Name = UserList.KeyConfigName, Data = Encoding.UTF8.GetBytes(authority + key) }, cancellation);
+        api.ConfigRecords.TryCreateAsync(new() { Name = UserList.KeyConfigName, Data = Encoding.UTF8.GetBytes(authority + key) },
+            cancellation);
 
     /// <param name="former">The credential on which the grant is based; null for a new user.</param>
     /// <exception cref="AccessChangedException">Somebody else has changed that user meanwhile.</exception>
@@ -50,20 +53,8 @@ public sealed class ClusterUsers(DockerApi api)
         : throw new CommandException("only admins can manage access");
 
     private Task ChangeAsync(Action<Dictionary<string, string>> change, CancellationToken cancellation) =>
-        api.Configs.UpdateAsync(UserList.ConfigName, spec => change(spec.Labels ??= []), cancellation);
+        api.ConfigRecords.UpdateAsync(UserList.ConfigName, spec => change(spec.Labels ??= []), cancellation);
 
     private async Task<Types.Config?> FindAsync(string name, CancellationToken cancellation) =>
-        await api.Configs.FindByNameAsync(name, cancellation);
-
-    private async Task EnsureAsync(Types.ConfigSpec spec, CancellationToken cancellation)
-    {
-        try
-        {
-            await api.Configs.CreateAsync(spec, cancellation);
-        }
-        catch (DockerException e) when (e.Error == DockerError.NameTaken)
-        {
-            // The caller reads what the other one stored.
-        }
-    }
+        await api.ConfigRecords.FindAsync(name, cancellation);
 }

@@ -11,6 +11,7 @@ public static class Checks
     public static IReadOnlyList<Check> All { get; } =
     [
         new("managers and quorum", false, ManagerChecks.Quorum),
+        new("health of applications", false, HealthChecks.Find),
         new("number of managers", false, ManagerChecks.Number),
         new("nodes and engines", false, HostChecks.Engines),
         new("machines", false, HostChecks.Machines),
@@ -42,13 +43,12 @@ public static class Checks
         new("free addresses in subnets", false, NetworkChecks.Subnets),
         new("overlapping subnets", false, OverlapChecks.Find),
         new("built-in registry", false, RegistryChecks.Find),
-        new("health of applications", false, HealthChecks.Find),
         new("data locality", false, ServiceChecks.Sites),
         new("backups", false, DataChecks.Backups),
         new("backup of the cluster", false, DataChecks.ClusterBackup),
     ];
 
-    /// <summary>Returns everything that is wrong, troubles first.</summary>
+    /// <summary>Returns everything that is wrong, problems first.</summary>
     public static IReadOnlyList<Finding> Run(Examination seen) => [.. All.SelectMany(check => check.Find(seen)).OrderBy(finding => finding.Severity)];
 
     /// <summary>Lists a few names, or shortens a long list.</summary>

@@ -45,7 +45,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             Unreachable = unreachable,
             Silent = silent.Keys.ToHashSet(),
             Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true })], cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
-            Verdict = cluster is null ? null : await JudgeAsync(cluster, unseen, cancellation),
+            Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
             Unseen = unseen,
         };
     }
@@ -81,11 +81,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         return ([.. specs.Where(host => seen.ContainsKey(host.Target)).Select(host => seen[host.Target])], failures);
     }
 
-    private async Task<View.Overview?> JudgeAsync(ClusterFacts cluster, List<string> unseen, CancellationToken cancellation)
+    private async Task<View.Overview?> JudgeAsync(List<string> unseen, CancellationToken cancellation)
     {
-        // For stock managers, it is made from the list of all tasks.
-        if (!cluster.IsSkep && cluster.Data is null)
-            return null;
         try
         {
             var verdict = await (await ClusterViews.OpenAsync(Api!, cancellation, isFresh: true)).OverviewAsync(null, cancellation);

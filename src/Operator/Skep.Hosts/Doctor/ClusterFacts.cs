@@ -23,9 +23,6 @@ public sealed record ClusterFacts
     /// <summary>Whether skepd manages the cluster, and not stock managers.</summary>
     public bool IsSkep { get; init; }
 
-    /// <summary>Whether some node takes tasks.</summary>
-    public bool HasRoom => Nodes.Any(node => node is { IsReady: true, Availability: "active" });
-
     /// <summary>The node's name for commands: its id where another node has the same host name.</summary>
     public string NameOf(NodeFacts node) => Nodes.Count(other => other.Hostname == node.Hostname) > 1 ? node.Id : node.Hostname;
 

@@ -25,8 +25,8 @@ public sealed record Examination
     /// <summary>The facts from the managers; null if none of them answers.</summary>
     public ClusterFacts? Cluster { get; init; }
 
-    /// <summary>The verdict on health; null if it could not be read.</summary>
-    public View.Overview? Verdict { get; init; }
+    /// <summary>The health that skep status shows; null if it could not be read.</summary>
+    public View.Overview? Overview { get; init; }
 
     /// <summary>What the built-in registry holds; null if it was not asked.</summary>
     public View.RegistryCopies? Registry { get; init; }

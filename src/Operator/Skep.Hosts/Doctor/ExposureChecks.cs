@@ -11,7 +11,7 @@ internal static class ExposureChecks
         var open = seen.Hosts.Where(host => host.Facts.Network.FirewallMark is null or HostNetwork.Unloaded).ToList();
         if (seen.Spec?.HasFirewall == true && open.Count > 0)
         {
-            yield return new(Severity.Trouble, Checks.Some(open.Select(host => host.Name)),
+            yield return new(Severity.Problem, Checks.Some(open.Select(host => host.Name)),
                 "Skep's firewall is not loaded, or will not be after a reboot. Something may have flushed all nftables rules", "skep apply");
         }
         else if (open.FindAll(host => host.Facts.Addresses.Any(IsPublicIPv4)) is [_, ..] exposed)
@@ -49,12 +49,13 @@ internal static class ExposureChecks
             var outdated = NetworkPlan.Changes(spec, ObservationOf(seen, cluster), scope: new HashSet<SshTarget>())
                 .Where(change => change is HostChange.SetPeers || (change is HostChange.SetFirewall && HasRules(change.Host.Target)));
             return outdated.Select(change => seen.Hosts.First(host => host.Target == change.Host.Target).Name).ToList() is [_, ..] hosts
-                ? [new(Severity.Trouble, Checks.Some(hosts), "WireGuard is down or disabled, or its peers or the firewall's rules do not match cluster.yaml", "skep apply")]
+                ? [new(Severity.Problem, Checks.Some(hosts),
+                    "WireGuard is down or disabled, or its peers or the firewall's rules do not match cluster.yaml", "skep apply")]
                 : [];
         }
         catch (CommandException e)
         {
-            return [new(Severity.Trouble, "cluster.yaml", e.Message, "correct the file")];
+            return [new(Severity.Problem, "cluster.yaml", e.Message, "correct the file")];
         }
 
         bool HasRules(SshTarget target) => seen.Hosts.First(host => host.Target == target).Facts.Network.FirewallMark is not (null or HostNetwork.Unloaded);
@@ -68,7 +69,8 @@ internal static class ExposureChecks
             || (host.Facts.SkepdTls is { } skepd && access.Users.FileHosts.Contains(host.Target.ToString())
                 && !access.HasUsers(skepd, CaFile.Everyone) && !access.HasUsers(skepd, CaFile.Copy))).ToList();
         if (outdated.Count > 0)
-            yield return new(Severity.Trouble, Checks.Some(outdated.Select(host => host.Name)), "its list of TLS users is outdated, so it may accept revoked ones", "skep apply");
+            yield return new(Severity.Problem, Checks.Some(outdated.Select(host => host.Name)),
+                "its list of TLS users is outdated, so it may accept revoked ones", "skep apply");
     }
 
     private static bool IsPublicIPv4(string address) => !address.Contains(':', StringComparison.Ordinal) && PublicAddresses.Contains(address);

@@ -11,18 +11,19 @@ internal static class FaultyEngines
 
     private static readonly Fault[] Faults =
     [
-        new(new(26, 1, 0), new(28, 1, 99), Severity.Trouble, cluster => cluster.Services.Any(service => service.HasClusterVolume),
+        new(new(26, 1, 0), new(28, 1, 99), Severity.Problem, cluster => cluster.Services.Any(service => service.HasClusterVolume),
             "cluster volumes (CSI) do not work", "upgrade it to 28.2.0 or newer", 48133),
-        new(new(28, 2, 2), new(28, 2, 2), Severity.Trouble, IsLarge,
+        new(new(28, 2, 2), new(28, 2, 2), Severity.Problem, IsLarge,
             "service discovery fails, and overlay networks have no routes", "install another version", 50129),
         new(new(29, 0, 0), new(29, 7, 2), Severity.Advice, IsLarge,
             "after a network outage of 10 to 30 s, containers on this node can no longer resolve service names",
                 "when that happens, run: docker service update --force SERVICE. Versions after 29.7.2 are not affected", 53141),
         new(new(29, 6, 0), new(29, 6, 2), Severity.Advice, _ => true,
             "when the registry responds \"unauthorized\", tasks are rejected even if the node has their image", "upgrade it to 29.7.0 or newer", 0),
-        new(new(0, 0), new(29, 7, 2), Severity.Trouble, cluster => cluster.Nodes.Any(node => node.Address.Contains(':', StringComparison.Ordinal)) && cluster.Services.Any(service => service.IsPublished),
+        new(new(0, 0), new(29, 7, 2), Severity.Problem, cluster => cluster.Nodes.Any(node =>
+            node.Address.Contains(':', StringComparison.Ordinal)) && cluster.Services.Any(service => service.IsPublished),
             "published ports are unreachable over IPv6", "upgrade to a version after 29.7.2, or use IPv4", 53091),
-        new(new(29, 8, 0), new(29, 8, 0), Severity.Trouble, _ => true, "containers cannot reach their own host's address",
+        new(new(29, 8, 0), new(29, 8, 0), Severity.Problem, _ => true, "containers cannot reach their own host's address",
             "install another version", 53713),
     ];
 
@@ -46,7 +47,7 @@ internal static class FaultyEngines
         var encrypted = cluster.Networks.Where(network => network.IsEncrypted).Select(network => network.Name).ToList();
         if (odd.Count > 0 && odd.Count < engines.Count && encrypted.Count > 0)
         {
-            yield return new Finding(Severity.Trouble, Checks.Some(odd.Select(node => node.Hostname)),
+            yield return new Finding(Severity.Problem, Checks.Some(odd.Select(node => node.Hostname)),
                 $"on encrypted networks ({Checks.Some(encrypted)}), containers on this node cannot reach those on "
                 + $"other nodes: Docker Engine {Checks.Some(odd.Select(node => node.EngineVersion))} is incompatible "
                 + $"with {Checks.Some(engines.Except(odd).Select(node => node.EngineVersion))}",

@@ -3,7 +3,7 @@ namespace Skep.Hosts.Doctor;
 public enum Severity
 {
     /// <summary>Something does not work, or will soon stop working.</summary>
-    Trouble,
+    Problem,
 
     /// <summary>Everything works, but could be safer or faster.</summary>
     Advice,

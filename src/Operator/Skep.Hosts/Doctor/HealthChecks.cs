@@ -1,23 +1,17 @@
+using Skep.View.Health;
+
 namespace Skep.Hosts.Doctor;
 
-/// <summary>Takes the problems of applications from the verdict that skep status and the dashboard show.</summary>
+/// <summary>Shows the problems that skep status and the dashboard show.</summary>
 internal static class HealthChecks
 {
-    public static IEnumerable<Finding> Find(Examination seen)
-    {
-        var troubles = seen.Verdict?.Troubles ?? [];
-        // Other checks know more of these, because they have looked at the hosts or the registry.
-        var isExplained = NetworkChecks.Ports(seen).Concat(NetworkChecks.BlackHoles(seen)).Any();
-        var isRegistryExplained = RegistryChecks.Find(seen).Any(finding => finding.Severity == Severity.Trouble);
-        return
-            from trouble in troubles
-            where trouble.Kind is not ("managers" or "node" or "network")
-            where !(isExplained && trouble.Conditions.Contains("network")) && !(isRegistryExplained && trouble.Name == BuiltInRegistry.Service)
-            select new Finding(Severity.Trouble, trouble.Name, trouble.Text, WithoutDoctor(trouble.Remedy));
-    }
+    public static IEnumerable<Finding> Find(Examination seen) =>
+        from problem in seen.Overview?.Problems ?? []
+        let name = problem.Subject.Name.Length > 0 ? problem.Subject.Name : "nodes"
+        select new Finding(Severity.Problem, name, problem.Text, RemedyOf(problem, seen));
 
-    /// <summary>Its reader is running skep doctor.</summary>
-    private static string WithoutDoctor(string remedy) =>
-        string.Join(". ", remedy.Split(". ").Where(sentence => !sentence.Contains("`skep doctor`", StringComparison.Ordinal)))
-            .Replace("`", "", StringComparison.Ordinal);
+    /// <summary>The reader is running skep doctor already. Only cluster.yaml tells how a node becomes a manager.</summary>
+    private static string RemedyOf(Problem problem, Examination seen) => problem.Cause == Cause.TwoManagers
+        ? ManagerChecks.Promote(seen, 1)
+        : problem.Remedy.Without(CommandKind.Doctor).Text.Replace("`", "", StringComparison.Ordinal);
 }

@@ -20,43 +20,34 @@ internal static class HostChecks
         var hosts = seen.HostsOfNodes();
         var leader = seen.Cluster?.Nodes.FirstOrDefault(node => node.IsLeader)?.Id ?? "";
         foreach (var (host, reason) in seen.Unreachable)
-            yield return new Finding(Severity.Trouble, host.ToString(), $"cannot inspect the host: {reason}",
+            yield return new Finding(Severity.Problem, host.ToString(), $"cannot inspect the host: {reason}",
                 $"check that 'ssh {host}' works, then run skep doctor again");
         foreach (var host in seen.Hosts.Where(host => !host.HasWorkingEngine))
         {
             var leads = hosts.GetValueOrDefault(leader) == host;
             yield return host.Facts.EngineVersion is null
-                ? new Finding(Severity.Trouble, host.Name, "Docker Engine is not installed", "skep apply")
-                : new Finding(Severity.Trouble, host.Name,
+                ? new Finding(Severity.Problem, host.Name, "Docker Engine is not installed", "skep apply")
+                : new Finding(Severity.Problem, host.Name,
                     "Docker Engine is not "
                     + $"responding{(leads ? ", although this host is the leader. The cluster may look healthy while this host's containers are down" : "")}", $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker", new Repair.Run(host.Target, HostScripts.StartEngine));
         }
         var outside = seen.Hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.State: "inactive", Spec.Machine: null }).ToList();
         if (seen.Cluster is not null && outside.Count > 0)
-            yield return new Finding(Severity.Trouble, Checks.Some(outside.Select(host => host.Name)), "in cluster.yaml, but not in the cluster", "skep apply");
+            yield return new Finding(Severity.Problem, Checks.Some(outside.Select(host => host.Name)),
+                "in cluster.yaml, but not in the cluster", "skep apply");
         foreach (var node in seen.Cluster?.Nodes.Where(node => !node.IsReady) ?? [])
         {
-            // The reason was named above.
-            if (hosts.GetValueOrDefault(node.Id) is { HasWorkingEngine: false } || seen.Unreachable.Keys.Any(host => host.ToString() == node.Host))
+            if (hosts.GetValueOrDefault(node.Id) is not { HasWorkingEngine: true } host)
                 continue;
-            var problem = node.Reachability == "reachable"
-                ? "its manager is reachable, so it may even be the leader while its containers are down: its engine "
-                + "sends no heartbeats" : "its engine sends no heartbeats to the managers";
-            if (node.Message.Length > 0)
-                problem = $"{problem} ({node.Message})";
-            yield return hosts.GetValueOrDefault(node.Id) is { } host
-                ? new Finding(Severity.Trouble, node.Hostname, $"{problem}, although the engine responds locally",
-                    $"check its log: ssh {host.Target} journalctl -u docker -n 50")
-                : new Finding(Severity.Trouble, node.Hostname, problem,
-                    "check the engine on that host: systemctl status docker. If the machine is permanently lost: "
-                    + (node.Role == HostRole.Manager ? $"docker node demote {seen.Cluster!.NameOf(node)} && " : "")
-                    + $"docker node rm --force {seen.Cluster!.NameOf(node)}");
+            yield return new Finding(Severity.Problem, node.Hostname,
+                "its engine responds locally, but sends no heartbeats to the managers",
+                $"check its log: ssh {host.Target} journalctl -u docker -n 50");
         }
     }
 
     /// <summary>Finds machines of providers that should be nodes and are not.</summary>
     public static IEnumerable<Finding> Machines(Examination seen) => seen.LostMachines.GroupBy(machine => machine.Value.Replace(machine.Key, "NAME", StringComparison.Ordinal))
-        .Select(machines => new Finding(Severity.Trouble, Checks.Some(machines.Select(machine => machine.Key)),
+        .Select(machines => new Finding(Severity.Problem, Checks.Some(machines.Select(machine => machine.Key)),
             $"{(machines.Count() == 1 ? "this machine is" : "these machines are")} in cluster.yaml but not in the cluster", machines.First().Value));
 
     public static IEnumerable<Finding> Availability(Examination seen)
@@ -64,17 +55,14 @@ internal static class HostChecks
         if (seen.Cluster is not { } cluster)
             yield break;
         var ready = cluster.Nodes.Where(node => node.IsReady).OrderBy(node => node.Role).ToList();
-        if (ready.Count > 0 && !cluster.HasRoom)
-            yield return new Finding(Severity.Trouble, "nodes",
-                "no node can run tasks: all ready nodes are drained or paused", $"docker node update --availability active {cluster.NameOf(ready[0])}");
         // Managers stay drained as long as there are enough workers.
         foreach (var node in ready.Where(node => node is { Role: HostRole.Worker, Formerly: not null }))
-            yield return new Finding(Severity.Trouble, node.Hostname,
+            yield return new Finding(Severity.Problem, node.Hostname,
                 "skep drained it temporarily and has not reactivated it. Unless a skep command is still running, that "
                 + "command was interrupted", seen.Hosts.Count > 0 ? "skep apply" : $"docker node update --availability {node.Formerly} --label-rm {NodeFacts.DrainedLabel} {cluster.NameOf(node)}");
         foreach (var node in ready
             .Where(node => node.Role == HostRole.Manager && node.Labels.ContainsKey(SpareManagers.MaintenanceLabel)))
-            yield return new Finding(Severity.Trouble, node.Hostname,
+            yield return new Finding(Severity.Problem, node.Hostname,
                 "skep drained it for maintenance, so no deployment can use it. Unless a skep command is still running, "
                 + "that command was interrupted",
                 seen.Hosts.Count > 0
@@ -95,7 +83,7 @@ internal static class HostChecks
         {
             var ahead = clock.Middle - right;
             if (ahead.Duration() - clock.Doubt > MostAhead)
-                yield return new Finding(Severity.Trouble, name, string.Create(CultureInfo.InvariantCulture,
+                yield return new Finding(Severity.Problem, name, string.Create(CultureInfo.InvariantCulture,
                     $"its clock is {ahead.Duration().TotalSeconds:0} s "
                     + $"{(ahead > TimeSpan.Zero ? "ahead of" : "behind")} the others. Certificates and logs depend on "
                     + $"the correct time"), remedy);
@@ -107,12 +95,12 @@ internal static class HostChecks
         foreach (var host in seen.Hosts)
         {
             if (host.Signs.Sync > SlowSync)
-                yield return new Finding(Severity.Trouble, host.Name, string.Create(CultureInfo.InvariantCulture,
+                yield return new Finding(Severity.Problem, host.Name, string.Create(CultureInfo.InvariantCulture,
                     $"a synced write to the Raft log's disk takes {host.Signs.Sync.Value.TotalMilliseconds:0} ms, "
                     + $"which delays every change to the cluster"),
                         "move the manager to a faster disk (SSD), or move other write-heavy workloads off this disk");
             if (host.Signs.Free < LeastFree)
-                yield return new Finding(Severity.Trouble, host.Name,
+                yield return new Finding(Severity.Problem, host.Name,
                     $"only {host.Signs.Free.Value / 1024} MiB free on the engine's or the manager's disk",
                         $"ssh {host.Target} docker system prune, or enlarge the disk");
         }
@@ -128,7 +116,7 @@ internal static class HostChecks
                 continue;
             // The remedy lowers none of them.
             var limit = new[] { needed, UsualNeighbours, first * 8, second * 2, third }.Max();
-            yield return new Finding(Severity.Trouble, host.Name,
+            yield return new Finding(Severity.Problem, host.Name,
                 "the kernel's neighbour (ARP) table is too small for a cluster of this size (gc_thresh1 to 3 are "
                 + $"{string.Join(", ", host.Signs.Thresholds)}), which causes intermittent connection failures",
                 $"ssh {host.Target} sysctl -w net.ipv4.neigh.default.gc_thresh3={limit} net.ipv4.neigh.default.gc_thresh2={limit / 2} net.ipv4.neigh.default.gc_thresh1={limit / 8}", new Repair.Run(host.Target, HostScripts.RaiseNeighbourLimit, limit.ToString(CultureInfo.InvariantCulture)));
@@ -136,7 +124,7 @@ internal static class HostChecks
     }
 
     public static IEnumerable<Finding> Firewall(Examination seen) => seen.Hosts.Where(host => host.Signs.WantsNftables).Select(host =>
-        new Finding(Severity.Trouble, host.Name,
+        new Finding(Severity.Problem, host.Name,
             "its engine uses the nftables firewall backend, which does not support Swarm mode",
             "remove \"firewall-backend\": \"nftables\" from /etc/docker/daemon.json on that host or, with Docker "
             + "Engine 29.6 or newer, add \"features\": {\"swarm-nftables\": true}. Then run: systemctl restart docker"));
@@ -144,14 +132,14 @@ internal static class HostChecks
     public static IEnumerable<Finding> Certificates(Examination seen)
     {
         if (seen.Cluster is { } cluster && cluster.RootEnd - seen.Now < TimeSpan.FromDays(180))
-            yield return new Finding(Severity.Trouble, "managers",
+            yield return new Finding(Severity.Problem, "managers",
                 $"the cluster's CA certificate {End(cluster.RootEnd, seen.Now)}. Without a valid one, nodes cannot "
                 + "authenticate each other", "docker swarm ca --rotate");
         foreach (var host in seen.Hosts)
         {
             var life = host.Signs.Certificates.Where(certificate => certificate.End - seen.Now < (certificate.End - certificate.Begin) * LeastLife).MinBy(certificate => certificate.End);
             if (life is not null)
-                yield return new Finding(Severity.Trouble, host.Name,
+                yield return new Finding(Severity.Problem, host.Name,
                     $"its certificate {End(life.End, seen.Now)} and was not renewed in time. Without a valid one, the "
                     + "node cannot connect to the cluster",
                         $"check that it can reach the managers: ssh {host.Target} journalctl -u docker -u skepd. To "

@@ -14,30 +14,16 @@ internal static class ManagerChecks
     public static IEnumerable<Finding> Quorum(Examination seen)
     {
         if (seen.Silence is { } reason)
-            yield return new Finding(Severity.Trouble, "managers",
+            yield return new Finding(Severity.Problem, "managers",
                 $"no manager is available, so the cluster cannot be changed: {reason}", WakeManagers(seen));
-        if (seen.Cluster is not { } cluster)
-            yield break;
-        var count = cluster.Managers.Count();
-        var lost = cluster.Managers.Where(manager => manager.Reachability != "reachable").ToList();
-        var spare = count - lost.Count - (count / 2 + 1);
-        foreach (var manager in lost)
-        {
-            yield return new Finding(Severity.Trouble, manager.Hostname,
-                "the other managers cannot reach it. "
-                + $"{(spare <= 0 ? "The quorum is at risk: if one more manager fails, the cluster cannot be changed" : $"The cluster can tolerate the loss of {spare} more")}",
-                $"start it again. If it is permanently lost: docker node demote {cluster.NameOf(manager)} && docker "
-                + $"node rm --force {cluster.NameOf(manager)}, then promote another node");
-        }
     }
 
     public static IEnumerable<Finding> Number(Examination seen)
     {
         var count = seen.Cluster?.Managers.Count() ?? 0;
-        if (count > 0 && count % 2 == 0)
-            yield return new Finding(Severity.Trouble, "managers",
-                $"there are {count}, an even number, which tolerates no more failures than "
-                + $"{count - 1}{(count == 2 ? ": if either one fails, the cluster cannot be changed" : "")}", Promote(seen, 1));
+        if (count > 2 && count % 2 == 0)
+            yield return new Finding(Severity.Advice, "managers",
+                $"there are {count}, an even number, which tolerates no more failures than {count - 1}", Promote(seen, 1));
         else if (count == 1 && seen.Cluster!.Nodes.Count >= 3)
             yield return new Finding(Severity.Advice, "managers",
                 "there is only one. While it is down, the cluster cannot be changed", Promote(seen, 2));
@@ -111,7 +97,7 @@ internal static class ManagerChecks
     }
 
     /// <summary>What makes managers of so many workers.</summary>
-    private static string Promote(Examination seen, int count)
+    internal static string Promote(Examination seen, int count)
     {
         var cluster = seen.Cluster!;
         var hosts = seen.HostsOfNodes();

@@ -12,11 +12,12 @@ internal static class NetworkChecks
     private const double MostTaken = 0.8;
 
     public static IEnumerable<Finding> Forwarding(Examination seen) => seen.Hosts.Where(host => host.Signs.LacksForwarding).Select(host =>
-        new Finding(Severity.Trouble, host.Name, "IP forwarding is off, so its containers and their published ports are cut off from other hosts",
+        new Finding(Severity.Problem, host.Name,
+            "IP forwarding is off, so its containers and their published ports are cut off from other hosts",
             $"ssh {host.Target} sysctl -w net.ipv4.ip_forward=1, and remove the setting that turns it off from /etc/sysctl.conf or /etc/sysctl.d"));
 
     public static IEnumerable<Finding> Bridges(Examination seen) => seen.Hosts.Where(host => host.Signs.BridgeOverlap is not null).Select(host =>
-        new Finding(Severity.Trouble, host.Name,
+        new Finding(Severity.Problem, host.Name,
             $"its route to {host.Signs.BridgeOverlap} overlaps the subnet of docker_gwbridge, so containers there get no answers from other hosts",
             $"ssh {host.Target} ip route del {host.Signs.BridgeOverlap}, and remove it from whatever sets it, such as a VPN"));
 
@@ -28,7 +29,7 @@ internal static class NetworkChecks
             if (shut.Count == 0)
                 continue;
             var parts = port.Key.Port.Split('/');
-            yield return new Finding(Severity.Trouble, port.First().To.Name,
+            yield return new Finding(Severity.Problem, port.First().To.Name,
                 $"port {port.Key.Port} is unreachable from {Checks.Some(shut)}. "
                 + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : port.Key.Port == DataPort ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
                 Routing(seen, port.First(connection => connection.Time is null)) + Opening(seen, port.First().To, parts[1], parts[0]));
@@ -38,7 +39,7 @@ internal static class NetworkChecks
         {
             // The host with the closed port hears none of the others, so its engine complains about the most hosts.
             var most = complaining.MaxBy(host => host.Signs.Complaints)!;
-            yield return new Finding(Severity.Trouble, most.Name,
+            yield return new Finding(Severity.Problem, most.Name,
                 "port 7946/udp seems to be blocked on this host or a peer: in the last minute, the "
                 + $"engine{(complaining.Count == 1 ? "" : "s")} of "
                 + $"{Checks.Some(complaining.Select(host => host.Name))} reached peers over TCP but not UDP",
@@ -49,7 +50,7 @@ internal static class NetworkChecks
     public static IEnumerable<Finding> BlackHoles(Examination seen) =>
         from lost in seen.Connections
         where lost is { Port: Connections.FullSize, Time: null }
-        select new Finding(Severity.Trouble, lost.From.Name,
+        select new Finding(Severity.Problem, lost.From.Name,
             $"small packets reach {lost.To.Name}, but those of the overlay networks' full size do not: the path between them has a "
             + "smaller MTU. Small requests work, and large responses hang",
             $"find that MTU with: ssh {lost.From.Target} tracepath {lost.To.Facts.Addresses.ElementAtOrDefault(0)}. Have the provider correct it, or "
@@ -88,7 +89,7 @@ internal static class NetworkChecks
                 continue;
             var first = hosts.First();
             var all = seen.Hosts.All(host => host.Signs.Mtu <= hosts.Key);
-            yield return new Finding(Severity.Trouble, Checks.Some(hosts.Select(host => host.Name)),
+            yield return new Finding(Severity.Problem, Checks.Some(hosts.Select(host => host.Name)),
                 $"the MTU of {first.Signs.Device} is {hosts.Key}, but packets of up to "
                 + $"{large.Max(network => network.Mtu)} bytes are sent on "
                 + $"{Checks.Some(large.Select(network => network.Name))}. Small requests work, but large responses are "
@@ -114,7 +115,7 @@ internal static class NetworkChecks
                     ? $"which is not one of the host's addresses ({Checks.Some(host.Facts.Addresses)})"
                 : null;
             if (problem is not null)
-                yield return new Finding(Severity.Trouble, host.Name,
+                yield return new Finding(Severity.Problem, host.Name,
                     $"its engine advertises the address {advertised}, {problem}. Containers on other nodes cannot "
                     + "reach those on this one", Rejoin(host.Name));
         }
@@ -124,7 +125,7 @@ internal static class NetworkChecks
         {
             // Where all have such an address, all are on one machine.
             if (seen.Cluster!.Nodes.Any(other => IPAddress.TryParse(other.Address, out var there) && !IPAddress.IsLoopback(there) && !there.Equals(IPAddress.Any)))
-                yield return new Finding(Severity.Trouble, node.Hostname,
+                yield return new Finding(Severity.Problem, node.Hostname,
                     $"its advertise address is {node.Address}, which no other host can reach", Rejoin(node.Hostname));
         }
 
@@ -144,7 +145,7 @@ internal static class NetworkChecks
             var nodes = network.IsIngress ? cluster.Nodes.Count : tasks.Select(task => task.NodeId).Distinct().Count();
             var taken = tasks.Count + nodes + cluster.Services.Sum(service => service.VirtualAddresses.Count(id => id == network.Id));
             if (network.Addresses is { } addresses && taken > addresses * MostTaken)
-                yield return new Finding(Severity.Trouble, network.Name,
+                yield return new Finding(Severity.Advice, network.Name,
                     $"{Math.Min(taken, addresses)} of this network's {addresses} addresses are in use. When none are "
                     + "left, new tasks cannot start",
                     network.Name.StartsWith($"{Routes.EdgeNames.Stack}_", StringComparison.Ordinal)

@@ -33,7 +33,7 @@ internal static class OverlapChecks
                 var effect = network.IsIngress
                     ? "Clients in this subnet cannot reach published ports"
                     : "Its containers and machines in this subnet cannot reach each other";
-                yield return new Finding(inside.Count > 0 ? Severity.Trouble : Severity.Advice, network.Name,
+                yield return new Finding(inside.Count > 0 ? Severity.Problem : Severity.Advice, network.Name,
                     $"its subnet {subnet} {overlap}. {effect}",
                     NetworkMove.Advice(cluster, network, subnet, free?.ToString() ?? "SUBNET"));
             }

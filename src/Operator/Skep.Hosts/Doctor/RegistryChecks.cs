@@ -21,7 +21,7 @@ internal static class RegistryChecks
             : "";
         if (!registry.Copies.Any(copy => copy.IsRunning))
         {
-            yield return new Finding(Severity.Trouble, BuiltInRegistry.Service,
+            yield return new Finding(Severity.Problem, BuiltInRegistry.Service,
                 "no replica of the built-in registry is running, so nodes cannot pull its images", $"{recovery}run: skep image up");
         }
         foreach (var users in cluster.Services.Where(service => registry.Lacks(service.Image)).GroupBy(service => service.Image.Split('@')[0]))
@@ -29,7 +29,7 @@ internal static class RegistryChecks
             // Hosts can have the system image without the registry.
             var (severity, remedy) = users.Key.StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal)
                 ? (Severity.Advice, "run 'skep image up', and for an add-on also its own command: skep edge up, skep volume up or skep monitor up")
-                : (Severity.Trouble, "run 'skep deploy' for the project, or 'skep image push' if the image was pushed by hand");
+                : (Severity.Problem, "run 'skep deploy' for the project, or 'skep image push' if the image was pushed by hand");
             yield return new Finding(severity, Checks.Some(users.Select(service => service.Name)),
                 $"the built-in registry lacks the image {users.Key}. Tasks start only on nodes that still have it", recovery + remedy);
         }

@@ -60,10 +60,9 @@ public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode 
         var folders =
             from service in services
             let moved = new Types.ServiceSpec { TaskTemplate = new() { Placement = new() { Constraints = Redirected(service, successors) } } }
-            from mount in service.Spec.Mounts()
-            where mount is { Type: "bind", BindOptions.CreateMountpoint: true }
+            from folder in service.Spec.FoldersToCreate()
             from node in nodes.Where(moved.Fits)
-            group mount.Source by node.Spec.Labels![DockerLabels.Host];
+            group folder by node.Spec.Labels![DockerLabels.Host];
         foreach (var host in folders)
             await ssh.RunAsync(SshTarget.Parse(host.Key), RecoveryScripts.CreateFolders, [.. host.Distinct()], cancellation: cancellation);
     }

@@ -8,7 +8,7 @@ namespace Skep.Operations.Clusters;
 /// <param name="Repairs">The outcome of each repair, as text.</param>
 public sealed record DoctorResult(Examination Seen, IReadOnlyList<Finding> Findings, IReadOnlyList<string> Repairs)
 {
-    public bool HasProblems => Findings.Any(finding => finding.Severity == Severity.Trouble);
+    public bool HasProblems => Findings.Any(finding => finding.Severity == Severity.Problem);
 }
 
 /// <summary>Checks a cluster and its hosts, and on request makes the repairs that cause no disruption.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Skep.Client;
+using Skep.Client.Objects;
 using Skep.Planning;
 using static Skep.Wire.FollowedRepository;
 
@@ -52,10 +53,10 @@ public static class CommitDeployment
     {
         try
         {
-            return JsonSerializer.Deserialize(text,
-                FollowJson.Default.FollowSettings) is { Url: not null, Branch: not null, Arguments: not null } settings
-                ? settings
-                : null;
+            var settings = JsonSerializer.Deserialize(text, FollowJson.Default.FollowSettings);
+            if (settings?.Version > FollowSettings.CurrentVersion)
+                throw new NewerRecordException("a newer version of Skep has stored this repository's settings. Run: skep upgrade");
+            return settings is { Url: not null, Branch: not null, Arguments: not null } ? settings : null;
         }
         catch (JsonException)
         {
@@ -91,7 +92,7 @@ public static class CommitDeployment
     {
         try
         {
-            await api.Secrets.UpdateAsync(
+            await api.SecretRecords.UpdateAsync(
                 $"{Prefix}{name}",
                 spec => (spec.Labels![ProjectLabel], spec.Labels[ReleaseLabel]) = (plan.Project, $"{plan.Number}"),
                 cancellation);

@@ -86,7 +86,8 @@ public static class FollowOperation
             secret.Labels[ProjectLabel] = known;
         await (present is null
             ? api.Secrets.CreateAsync(secret, cancellation)
-            : api.Secrets.UpdateAsync(secret.Name, spec => (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
+            : api.SecretRecords.UpdateAsync(secret.Name, spec =>
+                (spec.Labels, spec.Data) = (secret.Labels, secret.Data), cancellation));
         if (present is null)
             context.Report($"Webhook, on managers that run with --hook-addr: POST /follow/{hook}");
         return new(found.Plan, await WaitAsync(context, api, name, cancellation));
@@ -113,7 +114,7 @@ public static class FollowOperation
         return new(address, request.Branch, StoredArguments.Of(request.Deploy), request.Token, request.SopsKey, request.Forge)
         {
             ForgeUrl = forgeUrl,
-            Version = 1,
+            Version = FollowSettings.CurrentVersion,
         };
     }
 

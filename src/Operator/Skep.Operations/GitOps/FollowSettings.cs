@@ -11,6 +11,8 @@ namespace Skep.Operations.GitOps;
 public sealed record FollowSettings(string Url, string Branch, IReadOnlyList<string> Arguments, string? Token, string? SopsKey,
     string? Forge)
 {
+    public const int CurrentVersion = 1;
+
     /// <summary>The forge's own URL, if it is served under a path.</summary>
     public string? ForgeUrl { get; init; }
 

@@ -66,7 +66,7 @@ public static class FollowedRepositories
     }
 
     internal static Task PauseAsync(DockerApi api, string name, bool isPaused, CancellationToken cancellation) =>
-        api.Secrets.UpdateAsync($"{Prefix}{name}", spec =>
+        api.SecretRecords.UpdateAsync($"{Prefix}{name}", spec =>
         {
             if (isPaused)
                 spec.Labels![PausedLabel] = "true";

@@ -21,7 +21,7 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
             .OrderBy(service => service.Name, StringComparer.Ordinal),
     ];
 
-    public Overview? Verdict { get; init; }
+    public Overview? Overview { get; init; }
 
     /// <summary>Global services that lack tasks. The Docker API does not count a task that waits to replace a failed one.</summary>
     public IReadOnlyList<ServiceRow> Short { get; init; } = [];
@@ -87,7 +87,7 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
         return new(await api.Nodes.ListAsync(cancellation), services, await ErrandsAsync(api, cancellation),
             StockAddresses.HasEdges(services) ? await StockAddresses.ReadAsync(api, services, cancellation) : Addresses.None)
         {
-            Verdict = verdict,
+            Overview = verdict,
             Short = verdict.Services.Whole == verdict.Services.Total ? []
                 : (await view.ServicesAsync(new(Filter: "global", Faults: true, Take: RowQuery.MaxTake), cancellation)).Rows,
             IsDrill = swarm.Spec.Labels?.GetValueOrDefault(Docker.VolumeLabels.Recovery) == Docker.VolumeLabels.Drill,

@@ -1,6 +1,6 @@
 using Skep.Client;
 using Skep.Hosts;
-using Skep.Hosts.Access;
+using Skep.Hosts.Release020;
 using Skep.Machines;
 using Skep.Operations.Clusters;
 using Skep.Planning.Nodes;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Client.View;
 
@@ -45,8 +46,9 @@ public sealed class SkepView(DockerApi api, bool isFresh = false) : IClusterView
 
     public Task<byte[]> MapAsync(string label, CancellationToken cancellation) => api.ReadBytesAsync($"{Root}/map?label={Uri.EscapeDataString(label)}", cancellation);
 
-    public Task<IReadOnlyList<Trouble>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
-        api.ReadAsync($"{Root}/why/{Uri.EscapeDataString(serviceId)}?task={Uri.EscapeDataString(task)}", ViewJson.Default.IReadOnlyListTrouble, cancellation);
+    public Task<IReadOnlyList<Problem>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
+        api.ReadAsync($"{Root}/why/{Uri.EscapeDataString(serviceId)}?task={Uri.EscapeDataString(task)}",
+            ViewJson.Default.IReadOnlyListProblem, cancellation);
 
     private static string PathOf(string list, RowQuery query) => string.Create(CultureInfo.InvariantCulture,
         $"{Root}/{list}?filter={Uri.EscapeDataString(query.Filter)}&service={Uri.EscapeDataString(query.Service)}&node={Uri.EscapeDataString(query.Node)}&stack={Uri.EscapeDataString(query.Stack)}&hide-system={(query.HidesSystem ? 1 : 0)}&faults={(query.Faults ? 1 : 0)}&skip={query.Skip}&take={query.Take}&sort={Uri.EscapeDataString(query.Sort)}");

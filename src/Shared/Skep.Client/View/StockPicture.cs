@@ -172,7 +172,8 @@ internal sealed class StockPicture : ClusterPicture
             spec.Labels?.GetValueOrDefault(DockerLabels.Stack) ?? "",
             running.Count,
             wanted,
-            [.. (service.Endpoint.Ports ?? []).Select(port => $"{(port.PublishMode == "host" ? "host" : "*")}:{port.PublishedPort}->{port.TargetPort}/{port.Protocol}")],
+            [.. (service.Endpoint.Ports ?? [])
+                .Select(port => new PublishedPort(port.PublishMode == "host", port.PublishedPort, port.TargetPort, port.Protocol))],
             service.UpdateStatus?.State ?? "",
             service.UpdateStatus?.Message ?? "",
             running.Count(task => task.Spec.ContainerSpec?.Image == image && task.Spec.ForceUpdate == spec.TaskTemplate.ForceUpdate),

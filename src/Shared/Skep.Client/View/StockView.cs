@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Client.View;
 
@@ -57,12 +58,12 @@ public sealed class StockView : IClusterView, IDisposable
 
     public async Task<ApplicationDetails?> ApplicationAsync(string name, CancellationToken cancellation) =>
         (await LookAsync(cancellation)).Application(name) is { } found
-            ? found with { Troubles = await _words.AddToAsync(found.Troubles, Age, cancellation) }
+            ? found with { Problems = await _words.AddToAsync(found.Problems, Age, cancellation) }
             : null;
 
     public async Task<byte[]> MapAsync(string label, CancellationToken cancellation) => (await LookAsync(cancellation)).MapAsJson(label);
 
-    public async Task<IReadOnlyList<Trouble>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
+    public async Task<IReadOnlyList<Problem>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
         await _words.AddToAsync((await LookAsync(cancellation)).Why(serviceId, task), Listening, cancellation);
 
     public void Dispose() => _pictures.Dispose();

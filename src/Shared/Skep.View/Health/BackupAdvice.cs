@@ -1,39 +1,40 @@
-using System.Text.RegularExpressions;
 using Skep.Docker;
 
 namespace Skep.View.Health;
 
+/// <summary>Something that is wrong with the backups of a volume, or of the cluster.</summary>
+/// <param name="Text">A clause.</param>
+/// <param name="Command">The one that retries or explains it.</param>
+/// <param name="Error">Why the command has failed, if it should be retried; otherwise null.</param>
+public sealed record BackupFault(Cause Cause, string Text, RemedyCommand Command, string? Error = null);
+
 /// <summary>What helps a backup that has failed or is late.</summary>
-internal static partial class BackupAdvice
+internal static class BackupAdvice
 {
-    public const string SchedulerLogs = $"docker service logs {VolumeLabels.Scheduler}";
+    public static readonly RemedyCommand SchedulerLogs = Run.Logs(VolumeLabels.Scheduler);
 
-    private const string Unlock = "if that restic no longer runs, wait 30 minutes until its lock is stale, or remove it with "
-        + "`restic unlock --remove-all` (see 'Read backups without Skep' in docs/guides/backups.md). Then";
-
-    /// <param name="fault">A clause, with any error behind a colon.</param>
-    /// <param name="command">The one that retries or explains it.</param>
     /// <param name="node">That of the volume; null if it is not known.</param>
-    public static (string Remedy, SharedCause? Shared) For(string fault, string command, string volume, string? node)
+    public static (Remedy Remedy, SharedCause? Shared) For(BackupFault fault, string volume, string? node)
     {
-        if (command == SchedulerLogs)
+        if (fault.Cause == Cause.BackupOverdue)
         {
-            return ($"`{command}` shows what it waits for. If it hangs, `docker service update --force {VolumeLabels.Scheduler}` restarts it",
-                new(command, volume, Retry: null));
+            var restart = Remedy.Of($"{fault.Command} shows what it waits for")
+                .Then($"If it hangs, {Run.Restart(VolumeLabels.Scheduler)} restarts it");
+            return (restart, new(fault.Cause.Name, volume, Retry: null));
         }
-        if (command.Split(' ') is not [_, _, "backup" or "verify", ..])
-            return ($"`{command}`", null);
-        var error = fault.Split(": ", 2)[^1].TrimEnd('.');
-        var fix = error.Contains("already locked", StringComparison.Ordinal) ? Unlock
-            : Refusal().IsMatch(error) ? $"if the storage has new credentials, give them to `{VolumeLabels.UpCommand}`. Then"
-            : StorageError().IsMatch(error) ? "check that the storage works and is not full, then"
-            : "fix the cause, then";
-        return ($"{fix} retry with `{command}`", SharedCause.Of(error, volume, $"`{command}`", node, VolumeLabels.ClusterRepository));
+        if (fault.Error?.TrimEnd('.') is not { } error)
+            return (fault.Command, null);
+        Remedy retry = $"retry with {fault.Command}";
+        var remedy = BackupErrors.Classify(error) switch
+        {
+            BackupError.Locked => Remedy.Of($"if that restic no longer runs, wait 30 minutes until its lock is stale, or remove it "
+                + $"with {Run.AsAdmin("restic unlock --remove-all")} (see 'Read backups without Skep' in docs/guides/backups.md)")
+                .Then($"Then {retry}"),
+            BackupError.Denied => Remedy.Of($"if the storage has new credentials, give them to {Run.AsAdmin(VolumeLabels.UpCommand)}")
+                .Then($"Then {retry}"),
+            BackupError.Storage => Remedy.Of($"check that the storage works and is not full, then {retry}"),
+            _ => Remedy.Of($"fix the cause, then {retry}"),
+        };
+        return (remedy, SharedCause.Of(error, volume, fault.Command, node, VolumeLabels.ClusterRepository));
     }
-
-    [GeneratedRegex(@"\b40[13]\b|unauthorized|forbidden|access ?denied|access ?key|credentials|signature|publickey", RegexOptions.IgnoreCase)]
-    private static partial Regex Refusal();
-
-    [GeneratedRegex(@"\(50\d\)|\b50\d [A-Z]|[Qq]uota")]
-    private static partial Regex StorageError();
 }

@@ -12,10 +12,11 @@ internal static class BackupConditions
 
     public static IEnumerable<Condition> OfVolumes(HealthFacts facts)
     {
-        Trouble[] stopped = facts.Named(VolumeLabels.Scheduler) is not { Wanted: 0, Mode: "replicated" } scheduler ? [] :
+        Problem[] stopped = facts.Named(VolumeLabels.Scheduler) is not { Wanted: 0, Mode: "replicated" } scheduler ? [] :
         [
-            new("warning", "service", scheduler.Id, scheduler.Name, $"{scheduler.Name} is scaled to 0, so no scheduled backup is made.",
-                $"`docker service scale {scheduler.Name}=1`", Since: scheduler.UpdatedAt),
+            new(Cause.ScaledToZero, Severity.Warning, Subject.Of(scheduler),
+                $"{scheduler.Name} is scaled to 0, so no scheduled backup is made.",
+                Run.Scale(scheduler.Name, 1), scheduler.UpdatedAt),
         ];
         return
             from volume in facts.Data.Volumes
@@ -27,17 +28,30 @@ internal static class BackupConditions
                 saved is null ? "Its first backup is not due yet." : $"The last backup succeeded {facts.Ago(saved.Value)}.", saved ?? facts.Now);
     }
 
-    public static Condition OfCluster(BackupState backup, HealthFacts facts)
+    public static IEnumerable<Condition> OfCluster(HealthFacts facts)
     {
-        static Trouble About(string text, string command)
+        if (facts.ClusterBackup is not { } backup)
+            yield break;
+        Problem[] causes = [];
+        if (ClusterFault(backup, facts) is { } fault)
         {
-            var (remedy, shared) = BackupAdvice.For(text, command, "the cluster's own backup", node: null);
-            return new("warning", "cluster", "", "cluster", text, remedy) { IsAboutData = true, Shared = shared };
+            var (remedy, shared) = BackupAdvice.For(fault, "the cluster's own backup", node: null);
+            causes = [new(fault.Cause, Severity.Warning, Subject.Cluster, $"{fault.Text}.",
+                remedy) { IsAboutData = true, Shared = shared }];
         }
-        Trouble[] causes = backup.Failure is { } failure ? [About($"The last backup of the cluster failed: {failure.Reason.TrimEnd('.')}.", "skep cluster backup")]
-            : facts.Now - backup.Saved > s_clusterAge ? [About($"The last backup of the cluster was {facts.Ago(backup.Saved!.Value)}.", BackupAdvice.SchedulerLogs)]
-            : [];
-        return Condition.Of(Kind, "cluster", "", causes, doubt: null,
-            backup.Saved is { } saved ? $"The last backup succeeded {facts.Ago(saved)}." : "Its first backup is not due yet.", backup.Saved ?? facts.Now);
+        var evidence = backup.Saved is { } saved
+            ? $"The last backup succeeded {facts.Ago(saved)}."
+            : "Its first backup is not due yet.";
+        yield return Condition.Of(Kind, "cluster", "", causes, doubt: null, evidence, backup.Saved ?? facts.Now);
+    }
+
+    private static BackupFault? ClusterFault(BackupState backup, HealthFacts facts)
+    {
+        if (backup.Failure?.Reason.TrimEnd('.') is { } reason)
+            return new(Cause.BackupFailed, $"The last backup of the cluster failed: {reason}", Run.AsAdmin("skep cluster backup"),
+                reason);
+        return backup.Saved is { } saved && facts.Now - saved > s_clusterAge
+            ? new(Cause.BackupOverdue, $"The last backup of the cluster was {facts.Ago(saved)}", BackupAdvice.SchedulerLogs)
+            : null;
     }
 }

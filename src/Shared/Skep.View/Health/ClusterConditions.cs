@@ -7,30 +7,31 @@ internal sealed class ClusterConditions
 {
     public const string Managers = "managers";
 
-    private readonly List<Trouble> _managers;
-    private readonly List<Trouble> _nodes;
+    private readonly List<Problem> _managers;
+    private readonly List<Problem> _nodes;
     private readonly HealthFacts _facts;
 
-    /// <param name="pausesEvictions">Stock managers do not.</param>
-    public ClusterConditions(IReadOnlyList<ManagerRow> managers, HealthFacts facts, bool pausesEvictions)
+    public ClusterConditions(HealthFacts facts)
     {
-        var nodes = facts.Nodes;
+        var (managers, nodes) = (facts.Managers, facts.Nodes);
         // The advice for a service whose data is on a lost node says more than that for the node.
         var waiting = facts.Causes.SelectMany(causes => causes).Where(cause => cause.LostNode is not null).ToLookup(cause => cause.LostNode);
         _facts = facts;
-        _managers = [.. ClusterTroubles.Of(managers, nodes)];
+        _managers = [.. ClusterProblems.Of(managers, nodes)];
         _nodes =
         [
-            .. ClusterTroubles.Of(nodes, facts.Now).Select(trouble => waiting[trouble.Name].FirstOrDefault() ?? trouble),
-            .. pausesEvictions ? ClusterTroubles.PausedEvictions(nodes) : [],
-            .. facts.Causes.Count == 0 && facts.Services.Count > 0 ? ClusterTroubles.NoRoom(nodes) : [],
+            .. ClusterProblems.Of(nodes, facts.Now).Select(problem => waiting[problem.Subject.Name].FirstOrDefault() ?? problem),
+            .. facts.IsSkep ? ClusterProblems.PausedEvictions(nodes) : [],
+            .. facts.Causes.Count == 0 && facts.Services.Count > 0 ? ClusterProblems.NoRoom(nodes) : [],
         ];
         var absent = nodes.Where(node => node.State != "ready").Select(node => node.Name).ToList();
         Conditions =
         [
             Condition.Of(Managers, "quorum", "", _managers, doubt: null,
                 managers.Count > 1 ? $"All {managers.Count} managers are reachable." : "The manager answers.", facts.Now),
-            Condition.Of("nodes", "heartbeats", "", _nodes, absent.Count > 0 ? $"The managers have lost contact with {ServiceTroubles.Names(absent)}." : null,
+            Condition.Of("nodes", "heartbeats", "", _nodes, absent.Count > 0
+                ? $"The managers have lost contact with {ServiceProblems.Names(absent)}."
+                : null,
                 "All nodes send heartbeats.", facts.Now),
         ];
     }
@@ -41,8 +42,9 @@ internal sealed class ClusterConditions
     public IEnumerable<NodeRow> Silent => _facts.Nodes.Where(node => SilentNodes.Includes(node.State, node.Message));
 
     /// <summary>The entry that tells of a node which is down; null if there is none yet.</summary>
-    public Trouble? CauseOf(NodeRow node) => _nodes.Find(trouble => trouble.Id == node.Id || trouble.LostNode == node.Name)
-        ?? (node.Manager == "unreachable" ? _managers.FirstOrDefault() : null) ?? _nodes.Find(trouble => trouble.Id.Length == 0);
+    public Problem? CauseOf(NodeRow node) => _nodes.Find(problem => problem.Subject.Id == node.Id || problem.LostNode == node.Name)
+        ?? (node.Manager == "unreachable" ? _managers.FirstOrDefault() : null)
+            ?? _nodes.Find(problem => problem.Subject.Id.Length == 0);
 
     /// <summary>Without a leader the state stands still, so nothing else is known.</summary>
     public IReadOnlyList<Condition> WithoutLeader(IEnumerable<Condition> conditions, DateTimeOffset? lastKnown) =>

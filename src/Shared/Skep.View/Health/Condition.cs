@@ -19,13 +19,15 @@ public sealed record Condition(string Kind, string Subject, string State, string
 
     /// <summary>Why it is not good. Conditions with the same root cause have the same object.</summary>
     [JsonIgnore]
-    public IReadOnlyList<Trouble> Causes { get => field ?? []; init; }
+    public IReadOnlyList<Problem> Causes { get => field ?? []; init; }
 
     /// <summary>Bad if there are causes; otherwise unknown if there is a doubt.</summary>
     /// <param name="doubt">Why there is no evidence that it is good; null if there is.</param>
     internal static Condition Of(
-        string kind, string subject, string application, IReadOnlyList<Trouble> causes, string? doubt, string evidence, DateTimeOffset? at) =>
-        new(kind, subject, causes.Count > 0 ? Bad : doubt is null ? Good : Unknown, causes.Count > 0 ? causes[0].Text.Split('\n')[0] : doubt ?? evidence, at)
+        string kind, string subject, string application, IReadOnlyList<Problem> causes, string? doubt, string evidence,
+            DateTimeOffset? at) =>
+        new(kind, subject, causes.Count > 0 ? Bad : doubt is null ? Good : Unknown, causes.Count > 0 ? causes[0].Summary : doubt
+            ?? evidence, at)
         {
             Application = application,
             Causes = causes,

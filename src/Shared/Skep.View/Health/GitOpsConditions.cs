@@ -3,17 +3,20 @@ namespace Skep.View.Health;
 /// <summary>Whether the followed commit is what runs.</summary>
 internal static class GitOpsConditions
 {
-    /// <param name="repository">How its last commit stands.</param>
-    public static Condition Of(Trouble repository, HealthFacts facts)
-    {
-        var standing = repository.Text.Split('\n')[0];
-        Trouble[] causes = repository.Severity == "warning" ? [repository] : repository.Severity == Condition.Good ? Drift(repository, facts) : [];
-        return Condition.Of("gitops", repository.Id, repository.Name, causes, repository.Severity == Condition.Unknown ? standing : null, standing, facts.Now);
-    }
+    public static IEnumerable<Condition> Judge(HealthFacts facts) =>
+        from repository in facts.Repositories
+        let causes = repository.Severity switch
+        {
+            Severity.Warning => new[] { repository },
+            Severity.Good => Drift(repository, facts),
+            _ => [],
+        }
+        let doubt = repository.Severity == Severity.Unknown ? repository.Summary : null
+        select Condition.Of("gitops", repository.Subject.Id, repository.Subject.Name, causes, doubt, repository.Summary, facts.Now);
 
-    private static Trouble[] Drift(Trouble repository, HealthFacts facts)
+    private static Problem[] Drift(Problem repository, HealthFacts facts)
     {
-        var project = repository.Name;
+        var project = repository.Subject.Name;
         if (facts.Releases.IsLocked(project) || facts.Releases.Of(project).FirstOrDefault() is { IsMixed: true } or { Outcome: "deploying" }
             || facts.Releases.Current(project) is not { } release)
             return [];
@@ -27,10 +30,12 @@ internal static class GitOpsConditions
         [
             repository with
             {
-                Severity = "warning",
+                Cause = Cause.ReleaseDrift,
+                Severity = Severity.Warning,
                 Text = $"{project} no longer runs its followed commit: the image, command or environment of "
-                    + $"{ServiceTroubles.Names([.. changed.Select(service => service.Name)])} was changed by hand.",
-                Remedy = $"`skep rollback {project} --to {release.Number}` restores the commit. If the change is wanted, commit it",
+                    + $"{ServiceProblems.Names([.. changed.Select(service => service.Name)])} was changed by hand.",
+                Remedy = Remedy.Of($"{Run.RollBackProject(project, release.Number)} restores the commit")
+                    .Then($"If the change is wanted, commit it"),
                 Since = changed.Min(service => service.UpdatedAt),
             },
         ];

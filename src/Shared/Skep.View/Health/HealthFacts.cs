@@ -1,3 +1,5 @@
+using Skep.Routes;
+
 namespace Skep.View.Health;
 
 /// <summary>A config, without its content.</summary>
@@ -25,12 +27,47 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
     /// <summary>By skep cluster pause.</summary>
     public required bool IsPaused { get; init; }
 
-    public required ReleaseRecords Releases { get; init; }
+    /// <summary>Whether the cluster is the copy of a recovery drill.</summary>
+    public required bool IsDrill { get; init; }
 
-    public required DataTroubles Data { get; init; }
+    public required bool IsSkep { get; init; }
+
+    public required IReadOnlyList<ManagerRow> Managers { get; init; }
+
+    public required IReadOnlyList<ConfigRow> Configs { get; init; }
+
+    public required IReadOnlyList<ScheduleRow> Schedules { get; init; }
+
+    /// <summary>How the last commit of each followed repository stands.</summary>
+    public required IReadOnlyList<Problem> Repositories { get; init; }
+
+    /// <summary>Null unless the cluster backs itself up.</summary>
+    public required BackupState? ClusterBackup { get; init; }
+
+    public required IReadOnlyList<Problem> FullNetworks { get; init; }
+
+    /// <summary>Reads the routes of a namespace, by the suffix of its objects.</summary>
+    public required Func<string, Addresses> ReadAddresses { get; init; }
+
+    /// <summary>The conditions that <see cref="ConditionTable"/> has judged so far.</summary>
+    public IReadOnlyList<Condition> Judged { get; set; } = [];
+
+    public ReleaseRecords Releases => field ??= new(Configs, now);
+
+    public ClusterConditions Cluster => field ??= new(this);
+
+    /// <summary>The cluster and each namespace have their own. One that routes need is listed even if it does not run.</summary>
+    public IReadOnlyList<ProxyConditions> Proxies => field ??=
+    [
+        .. services.Where(service => service.Labels.ContainsKey(RouteLabels.Ports) || Split(service.Name).Name == EdgeNames.Edge)
+            .GroupBy(service => Split(service.Name).Suffix)
+            .Select(routed => new ProxyConditions(this, routed.Key, [.. routed])),
+    ];
+
+    public required DataProblems Data { get; init; }
 
     /// <summary>Why the tasks of a service do not run, by its ID.</summary>
-    public required ILookup<string, Trouble> Causes { get; init; }
+    public required ILookup<string, Problem> Causes { get; init; }
 
     public required Func<string, IEnumerable<TaskRow>> TasksOfService { get; init; }
 
@@ -43,8 +80,9 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
     public static (string Name, string Suffix) Split(string name) =>
         name.LastIndexOf('@') is >= 0 and var at ? (name[..at], name[at..]) : (name, "");
 
-    /// <summary>A skep command between backticks, with the namespace that the suffix names.</summary>
-    public static string Skep(string suffix, string arguments) => suffix.Length == 0 ? $"`skep {arguments}`" : $"`SKEP_NAMESPACE={suffix[1..]} skep {arguments}`";
+    /// <summary>The IDs of the services that have a problem already.</summary>
+    public HashSet<string> Explained() =>
+        [.. Judged.SelectMany(condition => condition.Causes).Where(cause => !cause.IsAboutData).Select(cause => cause.Subject.Id)];
 
     public ServiceRow? Named(string name) => Applications[""].FirstOrDefault(service => service.Name == name);
 
@@ -54,5 +92,5 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
     public List<TaskRow> RunningTasks(ServiceRow service) =>
         [.. TasksOfService(service.Id).Where(task => task is { State: "running", DesiredState: "running" })];
 
-    public string Ago(DateTimeOffset time) => $"{ServiceTroubles.Ago(now - time)} ago";
+    public string Ago(DateTimeOffset time) => $"{ServiceProblems.Ago(now - time)} ago";
 }

@@ -17,42 +17,48 @@ internal sealed class ProxyConditions
 
     private readonly HealthFacts _facts;
     private readonly List<string> _lost = [];
-    private readonly List<Trouble> _silence = [];
+    private readonly List<Problem> _silence = [];
 
     /// <param name="suffix">That of a namespace's objects; empty for the reader's own.</param>
-    public ProxyConditions(HealthFacts facts, ClusterConditions cluster, string suffix, RouteProbes? probes)
+    /// <param name="services">Its own, and those with routes.</param>
+    public ProxyConditions(HealthFacts facts, string suffix, IReadOnlyList<ServiceRow> services)
     {
-        _facts = facts;
+        (_facts, Suffix, Services) = (facts, suffix, services);
         var space = suffix.Length > 0 || facts.Namespace.Length == 0 ? suffix : $"@{facts.Namespace}";
-        var start = HealthFacts.Skep(space, "edge up");
+        var start = Run.AsAdmin("skep edge up").In(space);
         if (facts.Named(EdgeNames.Edge + suffix) is not { } edge)
         {
-            Causes = [new("critical", "proxy", "", "proxy", "The reverse proxy is not running, so no route answers.", start)];
+            Causes = [new(Cause.ProxyStopped, Severity.Critical, Subject.Proxy,
+                "The reverse proxy is not running, so no route answers.", start)];
             return;
         }
 
+        Addresses = facts.ReadAddresses(suffix);
+        var probes = Addresses.Probes;
         IsFresh = facts.Now - probes?.At < s_maxAge;
-        var links = IsFresh ? new LinkTroubles(edge, facts, cluster).Of(probes!.Links) : [];
-        Overlay = links.FindAll(link => link.Cause == LinkFailure.Overlay);
+        var links = IsFresh ? new LinkProblems(edge, facts).Of(probes!.Links) : [];
+        Overlay = links.FindAll(LinkProblems.BreaksOverlay);
         var lost = LostNodes(edge);
         var isNotable = lost.Count + edge.Wanted - edge.Running >= NotableShare * (edge.Wanted + lost.Count);
-        List<Trouble> own = [.. facts.Causes[edge.Id], .. links.Except(Overlay)];
+        List<Problem> own = [.. facts.Causes[edge.Id], .. links.Except(Overlay)];
         if (edge.Wanted == 0 && own.Count == 0 && lost.Count == 0)
         {
-            own.Add(new("critical", "service", edge.Id, edge.Name, "The reverse proxy runs on no node, so no route answers.",
-                $"{HealthFacts.Skep(space, "edge up --constraint ''")} runs it on all active nodes"));
+            own.Add(new(Cause.ProxyStopped, Severity.Critical, Subject.Of(edge),
+                "The reverse proxy runs on no node, so no route answers.",
+                $"{Run.AsAdmin("skep edge up --constraint ''").In(space)} runs it on all active nodes"));
         }
         if (facts.Now - edge.UpdatedAt >= Grace && Array.Find(s_ports, port => edge.Publishing(port) is null) is > 0 and var closed)
-            own.Add(new("critical", "service", edge.Id, edge.Name, $"The reverse proxy no longer publishes port {closed}.", start, Since: edge.UpdatedAt));
+            own.Add(new(Cause.ProxyPortClosed, Severity.Critical, Subject.Of(edge),
+                $"The reverse proxy no longer publishes port {closed}.", start, Since: edge.UpdatedAt));
         _lost = isNotable ? [.. lost.Select(node => node.Name)] : [];
-        Causes = [.. own, .. Overlay, .. isNotable ? lost.Select(cluster.CauseOf).OfType<Trouble>().Distinct() : []];
+        Causes = [.. own, .. Overlay, .. isNotable ? lost.Select(_facts.Cluster.CauseOf).OfType<Problem>().Distinct() : []];
 
         var stale = IsFresh ? null : probes?.At is { } at ? $"The proxy's controller last reported {facts.Ago(at)}."
-            : $"The proxy's controller has not reported yet. One of an older version never does: {start} upgrades it.";
+            : $"The proxy's controller has not reported yet. One of an older version never does: `{start.Line}` upgrades it.";
         Doubt = stale ?? (isNotable && (lost.Count > 0 || !edge.IsWhole) ? $"The proxy runs on {edge.Running} of {edge.Wanted + lost.Count} nodes." : null)
             ?? (probes!.Links is [_, ..] && probes.Links.Count >= NotableShare * edge.Wanted ? $"A connection to {facts.NodeName(probes.Links[0].To)} has just failed." : null);
         var proxy = Condition.Of("proxy", edge.Name, "", own, stale, $"It runs on {edge.Running} of {edge.Wanted} nodes.", probes?.At);
-        _silence = probes?.At is { } last && !IsFresh ? SilenceOf(cluster, space, last, start) : [];
+        _silence = probes?.At is { } last && !IsFresh ? SilenceOf(space, last, start) : [];
         Conditions =
         [
             proxy with { Causes = [.. own, .. _silence], State = _silence.Count > 0 ? Condition.Bad : proxy.State },
@@ -60,25 +66,34 @@ internal sealed class ProxyConditions
         ];
     }
 
+    public string Suffix { get; }
+
+    public IReadOnlyList<ServiceRow> Services { get; }
+
+    /// <summary>Null if it does not run.</summary>
+    public Addresses? Addresses { get; }
+
     public IReadOnlyList<Condition> Conditions { get; } = [];
 
     /// <summary>What makes requests to every route fail.</summary>
-    public IReadOnlyList<Trouble> Causes { get; }
+    public IReadOnlyList<Problem> Causes { get; }
 
     /// <summary>Those of them that also keep tasks from each other.</summary>
-    public IReadOnlyList<Trouble> Overlay { get; } = [];
+    public IReadOnlyList<Problem> Overlay { get; } = [];
 
     /// <summary>Why no route is known to answer; null if that depends on the route.</summary>
     public string? Doubt { get; }
 
     public bool IsFresh { get; }
 
+    public static IEnumerable<Condition> Judge(HealthFacts facts) => facts.Proxies.SelectMany(proxy => proxy.Conditions);
+
     /// <summary>Adds to a route's condition what only the proxy knows.</summary>
     public Condition Explain(Condition route) => route switch
     {
         // The entry of a lost manager tells of the quorum, which is not what its routes lack.
-        { Causes: [{ Kind: "managers" }, ..] } when _lost.Count > 0 =>
-            route with { Evidence = $"The proxy on {ServiceTroubles.Names(_lost)} is down with its node." },
+        { Causes: [{ Subject.Kind: SubjectKind.Managers }, ..] } when _lost.Count > 0 =>
+            route with { Evidence = $"The proxy on {ServiceProblems.Names(_lost)} is down with its node." },
         { State: Condition.Unknown, Causes: [] } => route with { Causes = _silence },
         _ => route,
     };
@@ -91,23 +106,25 @@ internal sealed class ProxyConditions
     ];
 
     /// <summary>Nothing is wrong while the controller starts or moves.</summary>
-    private List<Trouble> SilenceOf(ClusterConditions cluster, string space, DateTimeOffset last, string start)
+    private List<Problem> SilenceOf(string space, DateTimeOffset last, RemedyCommand start)
     {
         var name = EdgeNames.ControlOf(space.TrimStart('@'));
         var control = _facts.Named(name);
         if (control is not null && _facts.Causes.Contains(control.Id))
             return [.. _facts.Causes[control.Id]];
         var node = control is null ? null : _facts.RunningTasks(control).Select(task => _facts.NodesById.GetValueOrDefault(task.NodeId)).FirstOrDefault();
-        if (node is { Manager: "unreachable" } && cluster.CauseOf(node) is { } isolation)
+        if (node is { Manager: "unreachable" } && _facts.Cluster.CauseOf(node) is { } isolation)
             return [isolation];
         if (control is { Wanted: > 0 } && !_facts.RunningTasks(control).Exists(task => _facts.Now - task.Since > s_maxAge))
             return [];
         var isStopped = control?.Wanted == 0 || (control is null && _facts.Namespace.Length == 0);
         return
         [
-            new("warning", "service", control?.Id ?? "", name,
+            new(Cause.ControllerSilent, Severity.Warning, Subject.Service(control?.Id ?? "", name),
                 $"The proxy's controller {(isStopped ? "is stopped" : "does not report")}, so routes are not checked, and neither they nor certificates are updated.",
-                isStopped ? start : $"`docker service update --force {name}` restarts it. If that does not help, `skep doctor` checks the managers' clocks", Since: last),
+                isStopped ? start : Remedy.Of($"{Run.Restart(name)} restarts it")
+                    .Then($"If that does not help, {Run.Doctor} checks the managers' clocks"),
+                last),
         ];
     }
 }

@@ -3,19 +3,21 @@ using Skep.Docker;
 namespace Skep.View.Health;
 
 /// <summary>Whether each application runs as it was deployed.</summary>
-/// <param name="proxies">The routes of each reverse proxy that runs, by the suffix of its namespace.</param>
-internal sealed class ReleaseConditions(HealthFacts facts, IEnumerable<NodeRow> silentNodes, IReadOnlyDictionary<string, Addresses> proxies)
+internal sealed class ReleaseConditions(HealthFacts facts)
 {
     /// <summary>The tasks of more nodes are not looked at. The nodes' own condition is bad then.</summary>
     private const int MaxSilentNodes = 100;
 
     /// <summary>By service ID.</summary>
-    private readonly ILookup<string, string> _onSilentNodes = silentNodes.Take(MaxSilentNodes).SelectMany(node => facts.TasksOnNode(node.Id))
+    private readonly ILookup<string,
+        string> _onSilentNodes = facts.Cluster.Silent.Take(MaxSilentNodes).SelectMany(node => facts.TasksOnNode(node.Id))
         .Where(task => task is { State: "running", DesiredState: "running" }).ToLookup(task => task.ServiceId, task => task.Node);
 
-    private readonly ReleaseDrift _drift = new(facts.Data, proxies);
+    private readonly ReleaseDrift _drift = new(facts);
 
-    public IEnumerable<Condition> All() => facts.Applications.SelectMany(application =>
+    public static IEnumerable<Condition> Judge(HealthFacts facts) => new ReleaseConditions(facts).All();
+
+    private IEnumerable<Condition> All() => facts.Applications.SelectMany(application =>
         application.Key.Length > 0 ? [Of(application.Key, [.. application])] : OfAddons(application));
 
     /// <summary>It belongs to one command, which reports its failure.</summary>
@@ -32,10 +34,11 @@ internal sealed class ReleaseConditions(HealthFacts facts, IEnumerable<NodeRow> 
     {
         var (latest, current) = (facts.Releases.Of(application).FirstOrDefault(), facts.Releases.Current(application));
         var isLocked = facts.Releases.IsLocked(application);
-        List<Trouble> causes =
+        List<Problem> causes =
         [
-            .. services.Where(service => !service.IsScheduled).SelectMany(service => facts.Causes[service.Id]).Distinct<Trouble>(ReferenceEqualityComparer.Instance),
-            .. services.Select(facts.Data.Stopped).OfType<Trouble>(),
+            .. services.Where(service => !service.IsScheduled)
+            .SelectMany(service => facts.Causes[service.Id]).Distinct<Problem>(ReferenceEqualityComparer.Instance),
+            .. services.Select(facts.Data.Stopped).OfType<Problem>(),
             .. isLocked || latest is null ? [] : Differences(application, services, latest, current),
         ];
         var (running, wanted) = (services.Sum(service => service.IsJob ? 0 : service.Running), services.Sum(service => service.IsJob ? 0 : service.Wanted));
@@ -52,36 +55,43 @@ internal sealed class ReleaseConditions(HealthFacts facts, IEnumerable<NodeRow> 
     private string? DoubtOf(ServiceRow service) =>
         facts.Data.Paused(service.Id) is { } paused ? paused.Text
         : !service.IsWhole && service.Running == 0 ? $"{service.Name} has no running task yet."
-        : _onSilentNodes.Contains(service.Id) ? $"The tasks of {service.Name} on {ServiceTroubles.Names([.. _onSilentNodes[service.Id].Distinct()])} may have stopped."
+        : _onSilentNodes.Contains(service.Id)
+            ? $"The tasks of {service.Name} on {ServiceProblems.Names([.. _onSilentNodes[service.Id].Distinct()])} may have stopped."
         : (!service.IsWhole || service.Update is "updating" or "rollback_started") && SlowStart(service) is { } began
-            ? $"A task of {service.Name} has been starting for {ServiceTroubles.Ago(facts.Now - began)}. See: skep why {service.Name}"
+            ? $"A task of {service.Name} has been starting for {ServiceProblems.Ago(facts.Now - began)}. See: skep why {service.Name}"
         : null;
 
     /// <returns>When a task began that still does not run; null if none takes long.</returns>
     private DateTimeOffset? SlowStart(ServiceRow service) => facts.CaseOf(service).Groups
-        .Where(group => (TaskStates.IsStarting(group.State) || TaskStates.IsWaiting(group.State)) && facts.Now - group.Began > ServiceTroubles.UsualStart)
+        .Where(group => (TaskStates.IsStarting(group.State) || TaskStates.IsWaiting(group.State))
+        && facts.Now - group.Began > ServiceProblems.UsualStart)
         .Min(group => (DateTimeOffset?)group.Began);
 
-    private IEnumerable<Trouble> Differences(string application, List<ServiceRow> services, ReleaseRow latest, ReleaseRow? current)
+    private IEnumerable<Problem> Differences(string application, List<ServiceRow> services, ReleaseRow latest, ReleaseRow? current)
     {
         var (project, suffix) = HealthFacts.Split(application);
-        var restore = current is null ? "" : $"{HealthFacts.Skep(suffix, $"rollback {project} --to {current.Number}")} restores release {current.Number}";
-        Trouble About(string severity, string text, string remedy) => new(severity, "application", application, application, text, remedy) { Cause = "release" };
+        var subject = Subject.Application(application);
+        var restore = current is null
+            ? Remedy.None
+            : Remedy.Of($"{Run.RollBackProject(project, current.Number).In(suffix)} restores release {current.Number}");
         if (latest.Outcome == "deploying" || latest.IsMixed)
         {
             var (what, remedy) = latest.Action == "rollback"
-                ? ($"rollback of {application} to release {latest.Restored}", $"{HealthFacts.Skep(suffix, $"rollback {project} --to {latest.Restored}")} finishes it")
-                : ($"deployment of release {latest.Number} of {application}", $"{(current is null ? "" : $"{restore}; or ")}deploy again");
-            yield return About("warning", $"The {what} was interrupted and not undone, so its services may be of two releases.", remedy) with
-            { Since = latest.Time };
+                ? ($"rollback of {application} to release {latest.Restored}",
+                    Remedy.Of($"{Run.RollBackProject(project, latest.Restored).In(suffix)} finishes it"))
+                : ($"deployment of release {latest.Number} of {application}",
+                    Remedy.Of($"{Remedy.If(!restore.IsEmpty, $"{restore}; or ")}deploy again"));
+            yield return new(Cause.ReleaseInterrupted, Severity.Warning, subject,
+                $"The {what} was interrupted and not undone, so its services may be of two releases.", remedy, latest.Time);
             yield break;
         }
         if (current is null)
             yield break;
         if (_drift.Of(current, services, suffix) is var (severity, change))
         {
-            yield return About(severity, $"{application} no longer runs release {current.Number}: {change}.",
-                $"{restore}. If the change is wanted, make it in the Compose file, and deploy");
+            yield return new(Cause.ReleaseDrift, severity, subject,
+                $"{application} no longer runs release {current.Number}: {change}.",
+                restore.Then($"If the change is wanted, make it in the Compose file, and deploy"));
         }
     }
 }

@@ -4,15 +4,16 @@ using Skep.Docker;
 namespace Skep.View.Health;
 
 /// <summary>Finds what a release had, and somebody has removed by hand. Nothing fails for that, because it is gone.</summary>
-/// <param name="proxies">The routes of each reverse proxy that runs, by the suffix of its namespace.</param>
-internal sealed class ReleaseDrift(DataTroubles data, IReadOnlyDictionary<string, Addresses> proxies)
+internal sealed class ReleaseDrift(HealthFacts facts)
 {
     private readonly Dictionary<string, HashSet<string>> _hosts =
-        proxies.ToDictionary(proxy => proxy.Key, proxy => proxy.Value.Rows.SelectMany(row => row.Hosts).ToHashSet(StringComparer.OrdinalIgnoreCase));
+        facts.Proxies.Where(proxy => proxy.Addresses is not null).ToDictionary(
+            proxy => proxy.Suffix, proxy =>
+                proxy.Addresses!.Rows.SelectMany(row => row.Hosts).ToHashSet(StringComparer.OrdinalIgnoreCase));
 
     /// <param name="suffix">That of the application's namespace.</param>
     /// <returns>The worst change, as a clause; null if there is none.</returns>
-    public (string Severity, string Change)? Of(ReleaseRow release, List<ServiceRow> services, string suffix)
+    public (Severity Severity, string Change)? Of(ReleaseRow release, List<ServiceRow> services, string suffix)
     {
         ServiceRow? Named(string name) => services.Find(service => service.Name == name + suffix);
         IEnumerable<string> Lacking(string names, Func<ServiceRow, bool> has) =>
@@ -23,18 +24,22 @@ internal sealed class ReleaseDrift(DataTroubles data, IReadOnlyDictionary<string
             where int.TryParse(parts[^1], CultureInfo.InvariantCulture, out var number) && Named(parts[0])?.Publishing(number) is null
             select $"port {parts[^1]} of {parts[0]}{suffix}";
         var unrouted = _hosts.TryGetValue(suffix, out var routed) ? Words(release.Hosts).Where(host => !routed.Contains(host)) : [];
-        return Say("critical", Lacking(release.Services, _ => true), "was removed", "were removed")
-            ?? Say("critical", unrouted, "has no route any more", "have no route any more")
-            ?? Say("critical", unpublished, "is not published any more", "are not published any more")
-            ?? Say("critical", Lacking(release.WithVolumes, service => data.HasVolumes(service.Id)), "has no volume any more", "have no volume any more")
-            ?? Say("critical", Lacking(release.Schedules, HasCron), "is not scheduled any more", "are not scheduled any more")
-            ?? Say("warning", Lacking(release.Backups, service => VolumeLabels.HasSchedule(service.Labels)), "is not backed up any more", "are not backed up any more");
+        return Say(Severity.Critical, Lacking(release.Services, _ => true), "was removed", "were removed")
+            ?? Say(Severity.Critical, unrouted, "has no route any more", "have no route any more")
+            ?? Say(Severity.Critical, unpublished, "is not published any more", "are not published any more")
+            ?? Say(Severity.Critical, Lacking(release.WithVolumes, service => facts.Data.HasVolumes(service.Id)),
+                "has no volume any more", "have no volume any more")
+            ?? Say(Severity.Critical, Lacking(release.Schedules, HasCron), "is not scheduled any more", "are not scheduled any more")
+            ?? Say(Severity.Warning, Lacking(release.Backups, service => VolumeLabels.HasSchedule(service.Labels)),
+                "is not backed up any more", "are not backed up any more");
     }
 
     private static string[] Words(string list) => list.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private static bool HasCron(ServiceRow service) => service.Labels.Keys.Any(label => label.StartsWith("skep.schedule", StringComparison.Ordinal));
 
-    private static (string, string)? Say(string severity, IEnumerable<string> subjects, string ofOne, string ofMany) =>
-        subjects.ToList() is [_, ..] names ? (severity, $"{ServiceTroubles.Names(names)} {(names.Count == 1 ? ofOne : ofMany)}") : null;
+    private static (Severity, string)? Say(Severity severity, IEnumerable<string> subjects, string ofOne, string ofMany) =>
+        subjects.ToList() is [_, ..] names
+            ? (severity, $"{ServiceProblems.Names(names)} {(names.Count == 1 ? ofOne : ofMany)}")
+            : null;
 }

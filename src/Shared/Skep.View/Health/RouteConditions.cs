@@ -19,12 +19,21 @@ internal sealed class RouteConditions(
     private readonly Dictionary<string, RequestFailure> _requests =
         (proxy.IsFresh ? addresses.Probes!.Requests : []).ToDictionary(failure => failure.Service + suffix);
 
-    private readonly Dictionary<(string Service, int Port), (IReadOnlyList<Trouble> Causes, string? Doubt)> _judged = [];
-    private readonly Dictionary<Trouble, Trouble> _adapted = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<string, Trouble> _stopped = [];
-    private readonly Lazy<Trouble?> _cutOff = new(() => CutOff(facts, addresses, suffix));
+    private readonly Dictionary<(string Service, int Port), (IReadOnlyList<Problem> Causes, string? Doubt)> _judged = [];
+    private readonly Dictionary<Problem, Problem> _adapted = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, Problem> _stopped = [];
+    private readonly Lazy<Problem?> _cutOff = new(() => CutOff(facts, addresses, suffix));
 
-    public IEnumerable<Condition> All()
+    public static IEnumerable<Condition> Judge(HealthFacts facts)
+    {
+        var releases = facts.Judged.Where(condition => condition.Kind == "release").ToDictionary(release => release.Application);
+        return facts.Proxies.SelectMany(proxy => proxy.Addresses is { } addresses
+            ? new RouteConditions(facts, proxy, proxy.Suffix, addresses, releases).All()
+            : proxy.Services.Select(service =>
+                Condition.Of(Kind, service.Name, service.Application, proxy.Causes, doubt: null, "", facts.Now)));
+    }
+
+    private IEnumerable<Condition> All()
     {
         var routed = addresses.Rows.ToLookup(row => row.ServiceId);
         foreach (var row in addresses.Rows)
@@ -35,7 +44,7 @@ internal sealed class RouteConditions(
             var evidence = row.Port == 0 ? "The proxy answers it." : service.Running == 0 ? $"{service.Name} is idle." : "Its tasks accept connections from the proxy.";
             yield return proxy.Explain(Condition.Of(Kind, row.Address, service.Application,
                 [.. Shadowed(service, row), .. own.Causes.Union(proxy.Causes)], own.Doubt ?? proxy.Doubt, evidence, addresses.Probes?.OldestProbe));
-            if (row.Certificate != Addresses.HttpOnly)
+            if (row.IsHttps)
                 yield return CertificateOf(row, service);
         }
         // Labels that cannot be read make no route.
@@ -49,26 +58,32 @@ internal sealed class RouteConditions(
         {
             if (_requests.GetValueOrDefault(service.Name) is { Counts.Failed: >= RequestFailure.MinFailures, Traits: (404, FailureTraits.Edge) } requests
                 && releases.GetValueOrDefault(service.Application) is { Causes: [] } && !facts.Releases.IsLocked(service.Application))
-                yield return Condition.Of(Kind, service.Name, service.Application, [Failing(service, requests, []) with { Severity = "warning" }], doubt: null, "", facts.Now);
+                yield return Condition.Of(Kind, service.Name, service.Application,
+                    [Failing(service, requests, []) with { Severity = Severity.Warning }], doubt: null, "", facts.Now);
         }
         if (addresses.NewRoot is { } root)
             yield return Condition.Of("certificate", "internal CA", "", [Adapt(root)], doubt: null, "", facts.Now);
     }
 
-    private static Trouble About(ServiceRow service, string severity, string text, string remedy, DateTimeOffset? since) =>
-        new(severity, "service", service.Id, service.Name, text, remedy, Since: since) { Cause = Kind };
+    private static Problem About(ServiceRow service, Cause cause, Severity severity, string text, Remedy remedy,
+        DateTimeOffset? since) =>
+        new(cause, severity, Subject.Of(service), text, remedy, since);
 
     /// <returns>Null unless the same edges reach none of several applications, so that they are to blame themselves.</returns>
-    private static Trouble? CutOff(HealthFacts facts, Addresses addresses, string suffix)
+    private static Problem? CutOff(HealthFacts facts, Addresses addresses, string suffix)
     {
         var rows = addresses.Rows.Where(row => row is { Port: > 0, Running: > 0 }).ToList();
         if (rows.DistinctBy(row => facts.ServicesById[row.ServiceId].Application).Count() < 2 || addresses.FailureOf(rows[0])?.Nodes is not { } nodes
             || !rows.TrueForAll(row => addresses.FailureOf(row) is { IsPartial: false, Cause: not ProbeFailure.Refused } one && one.Nodes.SequenceEqual(nodes)))
             return null;
-        var names = ServiceTroubles.Names([.. nodes.Select(facts.NodeName)]);
-        return new("critical", "proxy", "", "proxy", $"The reverse proxy{(nodes.Count > 0 ? $" on {names}" : "")} reaches the tasks of none of its routes.",
-            nodes.Count == 0 ? $"{HealthFacts.Skep(suffix, "edge up")} restores its networks and settings. If that does not help, `skep doctor` checks the nodes"
-            : $"`docker service update --force {EdgeNames.Edge}{suffix}` replaces it. If that does not help, restart Docker on {names}");
+        var names = ServiceProblems.Names([.. nodes.Select(facts.NodeName)]);
+        return new(Cause.ProxyCutOff, Severity.Critical, Subject.Proxy,
+            $"The reverse proxy{(nodes.Count > 0 ? $" on {names}" : "")} reaches the tasks of none of its routes.",
+            nodes.Count == 0
+                ? Remedy.Of($"{Run.AsAdmin("skep edge up").In(suffix)} restores its networks and settings")
+                    .Then($"If that does not help, {Run.Doctor} checks the nodes")
+                : Remedy.Of($"{Run.Restart(EdgeNames.Edge + suffix)} replaces it")
+                    .Then($"If that does not help, restart Docker on {names}"));
     }
 
     private static string Describe(RequestFailure requests)
@@ -84,35 +99,45 @@ internal sealed class RouteConditions(
     }
 
     /// <summary>A deployment that renames a service runs both for a while.</summary>
-    private Trouble[] Shadowed(ServiceRow service, AddressRow row) => row.ShadowedBy is not { } other || facts.Releases.IsLocked(service.Application) ? [] :
+    private Problem[] Shadowed(ServiceRow service, AddressRow row) =>
+        row.ShadowedBy is not { } other || facts.Releases.IsLocked(service.Application) ? [] :
     [
-        About(service, "critical", $"{service.Name} gets no requests for {row.Address}, because {other}{suffix} has the same route.",
-            "give one of the two another hostname or path, or remove the one that is not needed", since: null),
+        About(service, Cause.RouteShadowed, Severity.Critical,
+            $"{service.Name} gets no requests for {row.Address}, because {other}{suffix} has the same route.",
+            $"give one of the two another hostname or path, or remove the one that is not needed", since: null),
     ];
 
     private Condition CertificateOf(AddressRow row, ServiceRow service) => Condition.Of(
-        "certificate", row.Address, service.Application, (row.CertificateTrouble ?? NewRootOf(row)) is { } trouble ? [Adapt(trouble)] : [],
-        row.Certificate.Contains(Addresses.Ordered, StringComparison.Ordinal) ? $"The certificate for {row.Address} is being ordered." : null,
+        "certificate", row.Address, service.Application, (row.CertificateProblem ?? NewRootOf(row)) is { } problem
+            ? [Adapt(problem)]
+            : [],
+        row.IsOrdered ? $"The certificate for {row.Address} is being ordered." : null,
         row.Until is { } until ? FormattableString.Invariant($"It is valid until {until:yyyy-MM-dd}.") : "It is chosen by the requested hostname.", facts.Now);
 
-    private Trouble? CertificateTroubleOf(ServiceRow service) => addresses.Rows.Where(row => row.ServiceId == service.Id)
-        .Select(row => row.CertificateTrouble ?? NewRootOf(row)).OfType<Trouble>().Select(Adapt).FirstOrDefault();
+    private Problem? CertificateProblemOf(ServiceRow service) => addresses.Rows.Where(row => row.ServiceId == service.Id)
+        .Select(row => row.CertificateProblem ?? NewRootOf(row)).OfType<Problem>().Select(Adapt).FirstOrDefault();
 
     /// <summary>Nobody knows when its clients have the new root, so after a day only the cluster is warned.</summary>
-    private Trouble? NewRootOf(AddressRow row) => row.UsesInternalCa && facts.Now - addresses.NewRoot?.Since < TimeSpan.FromDays(1) ? addresses.NewRoot : null;
+    private Problem? NewRootOf(AddressRow row) =>
+        row.UsesInternalCa && facts.Now - addresses.NewRoot?.Since < TimeSpan.FromDays(1) ? addresses.NewRoot : null;
 
     /// <summary>The advice of a namespace's routes is for use inside it.</summary>
-    private Trouble Adapt(Trouble trouble)
+    private Problem Adapt(Problem problem)
     {
-        if (suffix.Length > 0 && !_adapted.ContainsKey(trouble))
-            _adapted[trouble] = trouble with { Name = trouble.Name + suffix, Remedy = HealthFacts.Skep(suffix, $"why {trouble.Name}"), Shared = null };
-        return _adapted.GetValueOrDefault(trouble, trouble);
+        if (suffix.Length > 0 && !_adapted.ContainsKey(problem))
+            _adapted[problem] = problem with
+            {
+                Subject = problem.Subject with { Name = problem.Subject.Name + suffix },
+                Remedy = Run.AsViewer($"skep why {problem.Subject.Name}").In(suffix),
+                Shared = null,
+            };
+        return _adapted.GetValueOrDefault(problem, problem);
     }
 
-    private (IReadOnlyList<Trouble> Causes, string? Doubt) Judge(ServiceRow service, AddressRow row)
+    private (IReadOnlyList<Problem> Causes, string? Doubt) Judge(ServiceRow service, AddressRow row)
     {
         var errors = addresses.Errors[service.Id].Select(Adapt).ToList();
-        if (row.Port == 0 || errors.Exists(error => error.Severity == "critical"))
+        if (row.Port == 0 || errors.Exists(error => error.Severity == Severity.Critical))
             return (errors, null);
         var failed = _requests.GetValueOrDefault(service.Name);
         var requests = failed?.Counts.Failed >= RequestFailure.MinFailures ? failed : null;
@@ -120,25 +145,27 @@ internal sealed class RouteConditions(
         return ([.. causes, .. errors], doubt ?? (failed == requests ? null : $"Requests to {service.Name} may be failing: {Describe(failed!)}."));
     }
 
-    private (IEnumerable<Trouble>, string?) WithoutTasks(ServiceRow service, AddressRow row, RequestFailure? requests)
+    private (IEnumerable<Problem>, string?) WithoutTasks(ServiceRow service, AddressRow row, RequestFailure? requests)
     {
         if (facts.Causes.Contains(service.Id))
             return (facts.Causes[service.Id], null);
         if (facts.Data.Paused(service.Id) is { } paused)
-            return (releases[service.Application].Causes.Where(cause => cause.Id == service.Id), paused.Text);
+            return (releases[service.Application].Causes.Where(cause => cause.Subject.Id == service.Id), paused.Text);
         if (service.Wanted == 0 && requests is null && (service.IsJob || service.Labels.GetValueOrDefault("skep.scale.min") == "0"))
             return ([], null);
         if (service is { Wanted: 0, Mode: "replicated", IsJob: false })
             return ([Stopped(service, $"{row.Address} does not answer", requests)], null);
         if (requests is null)
             return ([], $"{service.Name} has no running task yet.");
-        var why = ServiceTroubles.Of(facts.CaseOf(service) with { TellsAll = true }).FirstOrDefault(trouble => trouble.Severity != "good");
+        var why = ServiceProblems.Of(facts.CaseOf(service) with { IsVerbose = true })
+            .FirstOrDefault(problem => problem.Severity != Severity.Good);
         var text = $"{service.Name} has no running task, and {Describe(requests)}.";
-        return ([why is null ? About(service, "critical", text, $"`docker service ps {service.Name}`", requests.Since)
+        return ([why is null ? About(service, Cause.RequestsFail, Severity.Critical, text,
+            Run.AsViewer($"docker service ps {service.Name}"), requests.Since)
             : why with { Text = $"{text} {why.Text}", Remedy = new ServiceAdvice(facts, service, requests.Since).OrRollBack(why.Remedy) }], null);
     }
 
-    private (IEnumerable<Trouble>, string?) WithTasks(ServiceRow service, AddressRow row, RequestFailure? requests)
+    private (IEnumerable<Problem>, string?) WithTasks(ServiceRow service, AddressRow row, RequestFailure? requests)
     {
         var failure = proxy.IsFresh ? addresses.FailureOf(row) : null;
         if (failure is null && requests is null)
@@ -153,13 +180,14 @@ internal sealed class RouteConditions(
             return (facts.Causes[service.Id], null);
         var isRefused = failure?.Cause == ProbeFailure.Refused;
         // What ails the nodes or the network explains everything but a closed port.
-        if (!isRefused && proxy.Causes.Any(cause => cause.Kind != "service" && cause.Cause is LinkFailure.Overlay or ""))
+        if (!isRefused && proxy.Causes.Any(cause =>
+            cause.Subject.Kind is not (SubjectKind.Service or SubjectKind.Link) || LinkProblems.BreaksOverlay(cause)))
             return ([], null);
         if (failure is not null && (isLasting || isRefused))
             return ([(isRefused ? null : _cutOff.Value) ?? Unreachable(service, failure, tasks)], null);
         if (failure is { IsPartial: false } || proxy.Doubt is not null || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
             return ([], $"Requests to {service.Name} fail: {Describe(requests!)}.");
-        if (requests.Traits.Status == FailureTraits.FailedHandshake && CertificateTroubleOf(service) is { } certificate)
+        if (requests.Traits.Status == FailureTraits.FailedHandshake && CertificateProblemOf(service) is { } certificate)
             return ([certificate], null);
         return (CausesInApplication(service, requests) is [_, ..] causes ? causes : [Failing(service, requests, tasks)], null);
     }
@@ -169,46 +197,53 @@ internal sealed class RouteConditions(
         && (facts.Data.Paused(other.Id) is not null || (other.Wanted > 0 && (other.Update == "updating" || facts.Now - other.UpdatedAt < s_restart))));
 
     /// <summary>A server that answers with errors often lacks its database.</summary>
-    private List<Trouble> CausesInApplication(ServiceRow service, RequestFailure requests)
+    private List<Problem> CausesInApplication(ServiceRow service, RequestFailure requests)
     {
-        if (releases.GetValueOrDefault(service.Application)?.Causes.Where(cause => cause.Severity == "critical").ToList() is [_, ..] known)
+        if (releases.GetValueOrDefault(service.Application)?.Causes.Where(cause => cause.Severity == Severity.Critical)
+            .ToList() is [_, ..] known)
             return known;
         var others = facts.Applications[service.Application].Where(other => other.Id != service.Id && other is { IsJob: false, Running: 0, HasEnded: false }).ToList();
         return
         [
             .. others.Where(other => other.Mode == "replicated" || other.Wanted > 0).Take(1).Select(other => other.Wanted == 0 && facts.Data.Paused(other.Id) is null
                 ? Stopped(other, $"requests to {service.Name} fail", requests)
-                : About(other, "warning", $"Requests to {service.Name} fail while {other.Name} has no running task.", $"`skep why {other.Name}`", requests.Since)),
+                : About(other, Cause.RequestsFail, Severity.Warning,
+                    $"Requests to {service.Name} fail while {other.Name} has no running task.",
+                    Run.AsViewer($"skep why {other.Name}"), requests.Since)),
         ];
     }
 
-    private Trouble Stopped(ServiceRow service, string effect, RequestFailure? requests)
+    private Problem Stopped(ServiceRow service, string effect, RequestFailure? requests)
     {
-        _stopped.TryAdd(service.Id, About(service, requests is null ? "warning" : "critical", $"{service.Name} is scaled to 0, and {effect}.",
-            $"`docker service scale {service.Name}=1`", service.UpdatedAt));
+        _stopped.TryAdd(service.Id, About(service, Cause.ScaledToZero, requests is null ? Severity.Warning : Severity.Critical,
+            $"{service.Name} is scaled to 0, and {effect}.",
+            Run.Scale(service.Name, 1), service.UpdatedAt));
         return _stopped[service.Id];
     }
 
-    private Trouble Unreachable(ServiceRow service, ProbeFailure failure, List<TaskRow> tasks)
+    private Problem Unreachable(ServiceRow service, ProbeFailure failure, List<TaskRow> tasks)
     {
         var nodes = failure.Nodes.Select(facts.NodeName).ToList();
-        var text = $"The proxy{(nodes.Count > 0 ? $" on {ServiceTroubles.Names(nodes)}" : "")} cannot reach {service.Name}: "
+        var text = $"The proxy{(nodes.Count > 0 ? $" on {ServiceProblems.Names(nodes)}" : "")} cannot reach {service.Name}: "
             + (failure.Cause == ProbeFailure.NoTasks ? "the engine's DNS does not know its tasks." : $"{failure.Text}.");
         var advice = new ServiceAdvice(facts, service, failure.Since);
-        var remedy = failure.Cause == ProbeFailure.Refused ? advice.ForClosedPort($"{failure.Port}", "the route names")
-            : $"{advice.Replace}. If that does not help, `skep doctor` checks the network between the nodes";
-        return About(service, failure.IsPartial ? "warning" : "critical", text, remedy, failure.Since) with
+        var remedy = failure.Cause == ProbeFailure.Refused ? advice.ForClosedPort(failure.Port, "the route names")
+            : advice.Replace.Then($"If that does not help, {Run.Doctor} checks the network between the nodes");
+        return About(service, Cause.TasksUnreachable, failure.IsPartial
+            ? Severity.Warning
+            : Severity.Critical, text, remedy, failure.Since) with
         { LogOf = failure.IsPartial ? null : tasks.FirstOrDefault()?.Id };
     }
 
-    private Trouble Failing(ServiceRow service, RequestFailure requests, List<TaskRow> tasks)
+    private Problem Failing(ServiceRow service, RequestFailure requests, List<TaskRow> tasks)
     {
         var (counts, source) = (requests.Counts, requests.Traits.Source);
         // If all requests fail, the other tasks are not known to be any better.
         var only = tasks.Count > 1 && counts.Failed < counts.Total ? tasks.Find(task => task.Id == source) : null;
         var which = only is not null ? $" All of those went to {only.Name} on {only.Node}."
             : source == FailureTraits.Edge && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "";
-        return About(service, 2 * counts.Failed >= counts.Total ? "critical" : "warning", $"Requests to {service.Name} fail: {Describe(requests)}.{which}",
+        return About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
+            $"Requests to {service.Name} fail: {Describe(requests)}.{which}",
             new ServiceAdvice(facts, service, requests.Since).ForRequests(requests, only), requests.Since) with
         { LogOf = source == FailureTraits.Edge ? null : (tasks.Find(task => task.Id == source) ?? tasks.FirstOrDefault())?.Id };
     }

@@ -5,6 +5,10 @@ public sealed record ScheduleRow(string ServiceId, string Service, string Cron)
 {
     public DateTimeOffset? Next { get; init; }
 
+    /// <summary>The same, in the schedule's time zone.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public string NextText { get; init; } = "";
+
     /// <summary>When the run began that is under way.</summary>
     public DateTimeOffset? Started { get; init; }
 
@@ -24,6 +28,10 @@ public sealed record ScheduleRow(string ServiceId, string Service, string Cron)
     [System.Text.Json.Serialization.JsonIgnore]
     public bool WasPaused { get; init; }
 
+    /// <summary>Whether the failure is that the run was stopped at its timeout.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool HasTimedOut { get; init; }
+
     /// <summary>Why the schedule cannot be used; empty if it can.</summary>
     public string Error { get; init; } = "";
 }
@@ -39,10 +47,13 @@ internal static class ScheduleConditions
     /// <summary>Longer than the usual grace periods.</summary>
     private static readonly TimeSpan s_stop = TimeSpan.FromMinutes(2);
 
-    private static readonly Trouble s_paused =
-        new("warning", "cluster", "", "cluster", "Scheduled runs are skipped, because cron jobs are paused.", "`skep cluster resume`") { Cause = "schedule" };
+    private static readonly Problem s_paused =
+        new(Cause.AutomationPaused, Severity.Warning, Subject.Cluster,
+            "Scheduled runs are skipped, because cron jobs are paused.", Run.AsAdmin("skep cluster resume"));
 
-    public static Condition Of(ScheduleRow schedule, HealthFacts facts)
+    public static IEnumerable<Condition> Judge(HealthFacts facts) => facts.Schedules.Select(schedule => Of(schedule, facts));
+
+    private static Condition Of(ScheduleRow schedule, HealthFacts facts)
     {
         var service = facts.ServicesById[schedule.ServiceId];
         var evidence = !service.IsScheduled ? "It is restarted by its schedule."
@@ -57,42 +68,48 @@ internal static class ScheduleConditions
         : facts.TasksOfService(schedule.ServiceId).FirstOrDefault(task => facts.NodesById.GetValueOrDefault(task.NodeId)?.State == "ready"
             && (task.DesiredState is "shutdown" or "remove") is var isGivenUp && (task.State == "running"
                 ? isGivenUp && facts.Now - task.Since > s_stop
-                : TaskStates.IsStarting(task.State) && (isGivenUp || schedule.Skipped > 0) && facts.Now - task.Since > ServiceTroubles.UsualStart));
+                : TaskStates.IsStarting(task.State) && (isGivenUp || schedule.Skipped > 0)
+                    && facts.Now - task.Since > ServiceProblems.UsualStart));
 
-    private static List<Trouble> CausesOf(ScheduleRow schedule, ServiceRow service, HealthFacts facts)
+    private static List<Problem> CausesOf(ScheduleRow schedule, ServiceRow service, HealthFacts facts)
     {
-        var name = service.Name;
-        Trouble About(string text, string remedy, DateTimeOffset? since = null) =>
-            new("warning", "service", service.Id, name, text, remedy, Since: since) { Cause = "schedule" };
+        var (name, timeout) = (service.Name, Run.AsDeveloper("timeout"));
+        Problem About(Cause cause, string text, Remedy remedy, DateTimeOffset? since = null) =>
+            new(cause, Severity.Warning, Subject.Of(service), text, remedy, since);
         if (schedule.Error.Length > 0)
-            return [About($"{name} never runs: {schedule.Error}.", "")];
+            return [About(Cause.BadSchedule, $"{name} never runs: {schedule.Error}.", Remedy.None)];
         if (!service.IsScheduled)
             return [];
         if (schedule.WasPaused && facts.IsPaused)
             return [s_paused];
-        var (own, run) = (facts.Causes[service.Id].ToList(), $"`docker service update --detach --force {name}`");
+        var (own, run) = (facts.Causes[service.Id].ToList(), Run.Update(name, "--detach --force"));
         if (StuckTask(schedule, facts) is { } stuck)
         {
             var state = stuck.State == "running" ? "does not stop" : $"is still {stuck.State}";
-            return [About($"A run of {name} is stuck on {stuck.Node}: its task {state}, so no later run starts.", ServiceTroubles.ForStuckTask(stuck.Node), stuck.Since)];
+            return [About(Cause.RunStuck, $"A run of {name} is stuck on {stuck.Node}: its task {state}, so no later run starts.",
+                ServiceProblems.ForStuckTask(stuck.Node), stuck.Since)];
         }
         var isStuck = !schedule.HasTimeout && (schedule.Skipped >= MaxSkipped || (schedule.Skipped > 0 && facts.Now - schedule.Started > s_long));
         if (own.Count > 0 && (schedule.Failed is null || own.TrueForAll(cause => cause.LogOf is null)))
             return own;
         if (isStuck)
         {
-            return [About($"A run of {name} does not end, and {schedule.Skipped} later {(schedule.Skipped == 1 ? "run was" : "runs were")} skipped.",
-                $"{run} replaces it. To prevent this, set a time limit: `timeout` in x-schedule, or the label skep.schedule.timeout", schedule.Started)];
+            return [About(Cause.RunStuck, $"A run of {name} does not end, and {schedule.Skipped} later "
+                + $"{(schedule.Skipped == 1 ? "run was" : "runs were")} skipped.",
+                Remedy.Of($"{run} replaces it")
+                    .Then($"To prevent this, set a time limit: {timeout} in x-schedule, or the label skep.schedule.timeout"),
+                schedule.Started)];
         }
         if (schedule.Failed is not { } failed)
             return [];
         var task = facts.TasksOfService(service.Id).Where(task => task.Error.Length > 0 && task.Error.StartsWith(schedule.Failure, StringComparison.Ordinal)).MaxBy(task => task.Since);
-        var (why, remedy) = task is not null ? FailureCause.Of(facts.CaseOf(service), task)
-            : (schedule.Failure, schedule.Failure.Contains("time limit", StringComparison.Ordinal)
-                ? $"`docker service logs --tail 20 {name}` shows how far it got. If it needs longer, raise its `timeout`" : "");
-        var next = schedule.Started is null ? $"{(remedy.Length > 0 ? $"{remedy}. Then " : "")}{run} runs it now"
-            : $"{(remedy.Length > 0 ? $"{remedy}. A" : "a")} new run is under way";
-        return [About($"The last run of {name} failed {facts.Ago(failed)}: {why}.", next) with
+        var (_, why, remedy) = task is not null ? FailureCause.Of(facts.CaseOf(service), task)
+            : new(Cause.RunFailed, schedule.Failure, Remedy.If(schedule.HasTimedOut,
+                Remedy.Of($"{Run.LastLogs(name)} shows how far it got").Then($"If it needs longer, raise its {timeout}")));
+        var next = schedule.Started is null
+            ? remedy.Then($"{(remedy.IsEmpty ? "" : "Then ")}{run} runs it now")
+            : remedy.Then($"{(remedy.IsEmpty ? "a" : "A")} new run is under way");
+        return [About(Cause.RunFailed, $"The last run of {name} failed {facts.Ago(failed)}: {why}.", next) with
         { LogOf = task?.ContainerId is null ? null : task.Id }];
     }
 }

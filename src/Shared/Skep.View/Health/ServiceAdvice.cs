@@ -14,84 +14,109 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
 
     private readonly (string Project, string Suffix) _application = HealthFacts.Split(service.Application);
 
-    public string Replace => $"`docker service update --force {service.Name}` replaces its tasks";
+    public Remedy Replace => $"{Run.Restart(service.Name)} replaces its tasks";
 
-    private string Logs => service.Stack.Length > 0
-        ? HealthFacts.Skep(_application.Suffix, $"logs --tail 20 {_application.Project}") : $"`docker service logs --tail 20 {service.Name}`";
+    private RemedyCommand Logs => service.Stack.Length > 0
+        ? Run.AsLogViewer($"skep logs --tail 20 {_application.Project}").In(_application.Suffix)
+        : Run.LastLogs(service.Name);
+
+    private RemedyCommand Restart => service.Stack.Length > 0
+        ? Run.AsDeveloper($"skep restart -p {_application.Project}").In(_application.Suffix)
+        : Run.Restart(service.Name);
 
     /// <param name="port">That of the container.</param>
     /// <param name="source">What must name it, as the subject and verb of a sentence.</param>
-    public string ForClosedPort(string port, string source) => HasNeverWorked(service)
+    public Remedy ForClosedPort(long port, string source) => HasNeverWorked(service)
         ? OrRollBack($"check that {source} the container's port, and that the application listens on 0.0.0.0:{port}")
-        : $"it has stopped listening: {Replace}. To find out why, first check the logs: {Logs}";
+        : Remedy.Of($"it has stopped listening: {Replace}").Then($"To find out why, first check the logs: {Logs}");
 
     /// <param name="task">The only one of several tasks that fails; null if that is not so.</param>
-    public string ForRequests(RequestFailure requests, TaskRow? task)
+    public Remedy ForRequests(RequestFailure requests, TaskRow? task)
     {
         var (counts, (status, source)) = (requests.Counts, requests.Traits);
         if (status == FailureTraits.FailedHandshake)
         {
-            return "for a custom one, `skep edge certificate add FILE KEY` with the intermediate certificates in FILE. Otherwise clients do "
-                + "not trust its CA: if that was changed, `skep edge up --authority CA` changes it back";
+            var (add, change) = (Run.AsAdmin("skep edge certificate add FILE KEY"), Run.AsAdmin("skep edge up --authority CA"));
+            return Remedy.Of($"for a custom one, {add} with the intermediate certificates in FILE")
+                .Then($"Otherwise clients do not trust its CA: if that was changed, {change} changes it back");
         }
         if (task is not null)
         {
-            var own = $"{Replace}. If that does not help, check its files and data on {task.Node}, and its log: `docker service logs --tail 20 {task.Id}`";
+            var own = Replace.Then(
+                $"If that does not help, check its files and data on {task.Node}, and its log: {Run.LastLogs(task.Id)}");
             return OrRollBack(own, mayDepend: true);
         }
-        var restart = service.Stack.Length > 0
-            ? HealthFacts.Skep(_application.Suffix, $"restart -p {_application.Project}") : $"`docker service update --force {service.Name}`";
         if (counts.Unanswered > counts.Errors + counts.Missing)
-            return OrRollBack($"if it hangs, {restart} restarts it. If it is overloaded, add replicas. Check the logs: {Logs}. "
-                + "If they show that it answers, `skep doctor` checks the network");
-        return OrRollBack((source, status) switch
         {
-            (FailureTraits.Edge, 429) => "unless this is an attack, raise the rate limit or the limit on concurrent requests of its route",
-            (FailureTraits.Edge, 413) => "unless this is meant, raise the limit on request bodies of its route, such as skep.edge.max-body",
-            (FailureTraits.Edge, >= 300 and < 400) => "correct the redirect of its route",
+            return OrRollBack(Remedy.Of($"if it hangs, {Restart} restarts it")
+                .Then($"If it is overloaded, add replicas")
+                .Then($"Check the logs: {Logs}")
+                .Then($"If they show that it answers, {Run.Doctor} checks the network"));
+        }
+        var routes = Run.AsViewer("skep edge routes").In(_application.Suffix);
+        Remedy remedy = (source, status) switch
+        {
+            (FailureTraits.Edge, 429) =>
+                $"unless this is an attack, raise the rate limit or the limit on concurrent requests of its route",
+            (FailureTraits.Edge, 413) =>
+                $"unless this is meant, raise the limit on request bodies of its route, such as skep.edge.max-body",
+            (FailureTraits.Edge, >= 300 and < 400) => $"correct the redirect of its route",
             (FailureTraits.Edge, 404) =>
-                $"unless this is meant, correct the hostname, path or rule of its route{FormerHosts()}: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
-            (FailureTraits.Edge, >= 400 and < 500) => "unless this is meant, correct the allow list, login or rule of its route",
-            (FailureTraits.Edge, >= 500) => $"check the route, and any authentication service that it asks: {HealthFacts.Skep(_application.Suffix, "edge routes")}",
+                $"unless this is meant, correct the hostname, path or rule of its route{FormerHosts()}: {routes}",
+            (FailureTraits.Edge, >= 400 and < 500) => $"unless this is meant, correct the allow list, login or rule of its route",
+            (FailureTraits.Edge, >= 500) => $"check the route, and any authentication service that it asks: {routes}",
             _ when counts.Missing > counts.Errors => $"check its files, data and settings, and the logs: {Logs}",
-            _ => $"check the logs, and what it depends on: {Logs}. If they show nothing, it may be out of disk space, memory, processes or connections: "
-                + $"{restart} restarts it. If it cannot connect to a service that runs, `skep doctor` checks the network",
-        }, mayDepend: source != FailureTraits.Edge);
+            _ => Remedy.Of($"check the logs, and what it depends on: {Logs}")
+                .Then($"If they show nothing, it may be out of disk space, memory, processes or connections: {Restart} restarts it")
+                .Then($"If it cannot connect to a service that runs, {Run.Doctor} checks the network"),
+        };
+        return OrRollBack(remedy, mayDepend: source != FailureTraits.Edge);
     }
 
-    /// <summary>Adds a rollback to the advice if the failure began after an update that was no rollback or restart itself.</summary>
+    /// <summary>Adds the change that may have caused the failure, and how to undo it.</summary>
     /// <param name="mayDepend">Whether the update of another service of the application can be the cause.</param>
-    public string OrRollBack(string remedy, bool mayDepend = false)
+    public Remedy OrRollBack(Remedy remedy, bool mayDepend = false)
     {
-        var updated = facts.Applications[service.Application]
-            .Where(other => other.Id == service.Id || (mayDepend && other is { IsJob: false, Update: "completed", Application.Length: > 0 }))
-            .Where(other => since - other.UpdatedAt <= s_afterUpdate)
-            .OrderByDescending(other => other.UpdatedAt)
-            // A restart, which the reader may just have tried, must not hide the update before it.
-            .FirstOrDefault(other => other.Update.StartsWith("rollback", StringComparison.Ordinal) || facts.CaseOf(other).Needs().HasPrevious) ?? service;
-        var release = facts.Releases.Current(service.Application);
-        var isDeployed = release?.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace;
-        if (since - updated.UpdatedAt >= s_atOnce && remedy.Length > 0 && ChangedMeanwhile() is { } other)
-            remedy = $"{remedy}. It began when {other.Name} was changed: `skep history {other.Name}`";
-        // After a deployment has undone itself, the previous settings are those of the release that failed.
-        if (facts.Releases.Of(service.Application).FirstOrDefault() is { Outcome: "failed" or "interrupted" } undone
-            && undone.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace)
+        var updated = LastUpdated(mayDepend);
+        if (since - updated.UpdatedAt >= s_atOnce && !remedy.IsEmpty && ChangedMeanwhile() is { } other)
+            remedy = remedy.Then($"It began when {other.Name} was changed: {Run.AsViewer($"skep history {other.Name}")}");
+        if (remedy.Has(CommandKind.Rollback) || UndoOf(updated) is not var (update, command))
             return remedy;
-        if (since - updated.UpdatedAt > s_afterUpdate || updated.Update.StartsWith("rollback", StringComparison.Ordinal)
-            || (isDeployed && release!.Action != "deploy") || !facts.CaseOf(updated).Needs().HasPrevious || remedy.Contains(" rollback ", StringComparison.Ordinal))
-            return remedy;
-        var command = isDeployed && release!.Number > 1
-            ? HealthFacts.Skep(_application.Suffix, $"rollback {_application.Project}") : $"`docker service rollback {updated.Name}`";
-        var update = updated.Id == service.Id || isDeployed ? "the last update" : $"the update of {updated.Name}";
-        return remedy.Length == 0 || HasNeverWorked(updated)
-            ? $"if it began with {update}, {command}{(remedy.Length > 0 ? $"; otherwise {remedy}" : "")}"
-            : $"{remedy}. If it began with {update}, {command}";
+        return remedy.IsEmpty || HasNeverWorked(updated)
+            ? Remedy.Of($"if it began with {update}, {command}{Remedy.If(!remedy.IsEmpty, $"; otherwise {remedy}")}")
+            : remedy.Then($"If it began with {update}, {command}");
+    }
+
+    private static bool IsRolledBack(ServiceRow service) =>
+        service.Update is "rollback_started" or "rollback_paused" or "rollback_completed";
+
+    private ServiceRow LastUpdated(bool mayDepend) => facts.Applications[service.Application]
+        .Where(other =>
+        other.Id == service.Id || (mayDepend && other is { IsJob: false, Update: "completed", Application.Length: > 0 }))
+        .Where(other => since - other.UpdatedAt <= s_afterUpdate)
+        .OrderByDescending(other => other.UpdatedAt)
+        // A restart, which the reader may just have tried, must not hide the update before it.
+        .FirstOrDefault(other => IsRolledBack(other) || facts.CaseOf(other).Needs().HasPrevious) ?? service;
+
+    /// <summary>
+    /// Only a recent step forward is undone. The state before a rollback, or before a release's own undo, is known to be
+    /// bad.
+    /// </summary>
+    private (string Update, RemedyCommand Command)? UndoOf(ServiceRow updated)
+    {
+        var release = facts.Releases.Of(service.Application)
+            .FirstOrDefault(release => release.Outcome != "deploying" && release.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace);
+        var isForward = !IsRolledBack(updated) && release is null or { Outcome: ReleaseRecords.Succeeded, Action: "deploy" };
+        if (!isForward || since - updated.UpdatedAt > s_afterUpdate || !facts.CaseOf(updated).Needs().HasPrevious)
+            return null;
+        return (updated.Id == service.Id || release is not null ? "the last update" : $"the update of {updated.Name}",
+            release?.Number > 1 ? Run.RollBackProject(_application.Project).In(_application.Suffix) : Run.RollBack(updated.Name));
     }
 
     private string FormerHosts() =>
         facts.Releases.Of(service.Application).Where(release => release.Outcome == ReleaseRecords.Succeeded).Take(2).ToList() is [var current, var former]
         && former.Hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries).Except(current.Hosts.Split(' ')).ToList() is [_, ..] lost
-            ? $" (release {former.Number} had {ServiceTroubles.Names(lost)})" : "";
+            ? $" (release {former.Number} had {ServiceProblems.Names(lost)})" : "";
 
     /// <summary>The only other service that somebody has changed or created just before the failure, such as a shared database.</summary>
     private ServiceRow? ChangedMeanwhile() => facts.Services

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Simulation.Deployments.Volumes;
 
@@ -23,9 +24,10 @@ internal static partial class Advice
             node.Id, node.Description?.Hostname ?? "", $"{node.Status.State}".ToLowerInvariant(), "active", "", "", "",
             new Dictionary<string, string>(), 0, 0, 0, 0, 0, "")).ToList();
         var backups = BackupState.ByVolume(cluster.State.Secrets.Values.Select(secret => secret.Spec.Annotations.Labels));
-        var troubles = new DataTroubles(services, backups, nodes, hasScheduler: true, cluster.Clock.Wall);
-        return string.Join('\n', services.Select(service => troubles.LostNode(service.Id)).OfType<Trouble>().Concat(troubles.Volumes.SelectMany(volume => volume.Faults))
-            .Select(trouble => $"{trouble.Text} {trouble.Remedy}"));
+        var problems = new DataProblems(services, backups, nodes, hasScheduler: true, cluster.Clock.Wall);
+        return string.Join('\n', services.Select(service => problems.LostNode(service.Id)).OfType<Problem>()
+            .Concat(problems.Volumes.SelectMany(volume => volume.Faults))
+            .Select(problem => $"{problem.Text} {problem.Remedy.Text}"));
     }
 
     [GeneratedRegex(@"If its data was lost, restore first: skep volume restore (\w+)")]

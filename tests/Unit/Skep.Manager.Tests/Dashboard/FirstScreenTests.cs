@@ -2,13 +2,14 @@ using Microsoft.Extensions.Time.Testing;
 using Skep.Dashboard;
 using Skep.Sample;
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.Dashboard;
 
 public sealed class FirstScreenTests
 {
-    private static readonly IReadOnlyList<Trouble> Fire = Scenes.Make("fire").Overview.Troubles;
+    private static readonly IReadOnlyList<Problem> Fire = Scenes.Make("fire").Overview.Problems;
 
     /// <summary>These six are what people are called for most.</summary>
     [Theory]
@@ -19,10 +20,12 @@ public sealed class FirstScreenTests
     [InlineData("Tasks of shop_checkout fail repeatedly", "docker service logs shop_checkout")]
     [InlineData("If one more manager fails, the cluster loses its quorum", "docker node promote h4")]
     public void Each_fault_stands_there_in_words_with_its_remedy(string text, string command) =>
-        Assert.Contains($"`{command}", Assert.Single(Fire, trouble => trouble.Text.Contains(text, StringComparison.Ordinal)).Remedy, StringComparison.Ordinal);
+        Assert.Contains($"`{command}", Assert.Single(Fire, problem =>
+            problem.Text.Contains(text, StringComparison.Ordinal)).Remedy.Text, StringComparison.Ordinal);
 
     [Fact]
-    public void The_worst_comes_first() => Assert.Equal(Fire.OrderByDescending(trouble => trouble.Severity == "critical"), Fire);
+    public void The_worst_comes_first() =>
+        Assert.Equal(Fire.OrderByDescending(problem => problem.Severity == Severity.Critical), Fire);
 
     [Fact]
     public async Task However_many_pages_wait_the_managers_get_one_question()
@@ -89,6 +92,7 @@ public sealed class FirstScreenTests
             return Task.FromResult(new byte[1]);
         }
 
-        public Task<IReadOnlyList<Trouble>> WhyAsync(string serviceId, string task, CancellationToken cancellation) => throw new NotSupportedException();
+        public Task<IReadOnlyList<Problem>> WhyAsync(string serviceId, string task, CancellationToken cancellation) =>
+            throw new NotSupportedException();
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.View;
@@ -13,7 +14,7 @@ public sealed class LastWordsTests
     private readonly List<string> _asked = [];
 
     [Fact]
-    public async Task A_trouble_keeps_its_words_until_the_next_task_has_said_something()
+    public async Task A_problem_keeps_its_words_until_the_next_task_has_said_something()
     {
         var words = new LastWords(ReadAsync, _time);
         _logs["t1"] = ["starting", "no SMTP_HOST"];
@@ -54,5 +55,6 @@ public sealed class LastWordsTests
     private static async Task<IReadOnlyList<string>?> HearAsync(LastWords words, string task) =>
         Assert.Single(await words.AddToAsync([Failure(task)], Patience, CancellationToken.None)).LastWords;
 
-    private static Trouble Failure(string task) => new("warning", "service", "s", "web", "web.1 failed.", LogOf: task) { Cause = "failed" };
+    private static Problem Failure(string task) =>
+        new(Cause.TaskFailed, Severity.Warning, Subject.Service("s", "web"), "web.1 failed.", Remedy.None) { LogOf = task };
 }

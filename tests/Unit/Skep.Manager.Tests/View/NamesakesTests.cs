@@ -1,4 +1,5 @@
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.View;
@@ -30,5 +31,6 @@ public sealed class NamesakesTests
         Assert.Empty(Of(s_web, s_routedWeb, s_api, s_stack with { NetworkId = "shop_default" }));
     }
 
-    private static IEnumerable<Trouble> Of(params NetworkUse[] attachments) => Namesakes.Of(attachments, new HashSet<string> { Shared });
+    private static IEnumerable<Problem> Of(params NetworkUse[] attachments) =>
+        Namesakes.Of(attachments, new HashSet<string> { Shared });
 }

@@ -11,48 +11,49 @@ public sealed class StockPictureTests
     private static readonly DateTimeOffset Now = new(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void A_healthy_cluster_has_no_troubles()
+    public void A_healthy_cluster_has_no_problems()
     {
         var overview = Picture(tasks: [Task("1", 1), Task("2", 2)]).Overview;
         Assert.Equal("good", overview.Health);
-        Assert.Empty(overview.Troubles);
+        Assert.Empty(overview.Problems);
         Assert.Equal(new TaskCounts(2, 2, 0, 0), overview.Tasks);
         Assert.Equal("h1", Assert.Single(overview.Managers).Name);
     }
 
     [Fact]
-    public void The_worst_trouble_comes_first_and_gives_the_cluster_its_health()
+    public void The_worst_problem_comes_first_and_gives_the_cluster_its_health()
     {
         var overview = Picture(tasks: [Task("1", 1, "rejected", "No such image: x"), Task("2", 1, "rejected", "No such image: x")], nodeState: "down").Overview;
         Assert.Equal("critical", overview.Health);
-        Assert.StartsWith("Tasks of web cannot start", overview.Troubles[0].Text, StringComparison.Ordinal);
-        Assert.Equal("w1 is down.", overview.Troubles[1].Text);
+        Assert.StartsWith("Tasks of web cannot start", overview.Problems[0].Text, StringComparison.Ordinal);
+        Assert.Equal("w1 is down.", overview.Problems[1].Text);
     }
 
     [Fact]
-    public void Managers_that_do_not_answer_are_a_trouble_and_the_last_lists_stay()
+    public void Managers_that_do_not_answer_are_a_problem_and_the_last_lists_stay()
     {
         var overview = Picture(tasks: [Task("1", 1), Task("2", 2)], silence: "The swarm does not have a leader").Overview;
         Assert.Equal("critical", overview.Health);
-        Assert.StartsWith("The cluster has no leader", overview.Troubles[0].Text, StringComparison.Ordinal);
+        Assert.StartsWith("The cluster has no leader", overview.Problems[0].Text, StringComparison.Ordinal);
         Assert.Equal(2, overview.Tasks.Running);
     }
 
     [Fact]
-    public void A_nearly_full_network_is_a_trouble()
+    public void A_nearly_full_network_is_a_problem()
     {
         var tasks = Enumerable.Range(1, 12).Select(number => Task($"{number}", number, network: "net")).ToArray();
         // 12 tasks, a virtual address and a node use all that a /28 has but its own three: 13.
         var network = Assert.Single(Picture(tasks: tasks).Networks);
         Assert.Equal((13, 14), (network.Size, network.Used));
-        Assert.Contains("docker network create", Picture(tasks: tasks).Overview.Troubles[0].Remedy, StringComparison.Ordinal);
+        Assert.Contains("docker network create", Picture(tasks: tasks).Overview.Problems[0].Remedy.Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_full_network_is_one_trouble_whatever_became_of_its_tasks()
+    public void A_full_network_is_one_problem_whatever_became_of_its_tasks()
     {
         string[] tasks = [.. Enumerable.Range(1, 12).Select(number => Task($"{number}", number, network: "net")), Task("13", 13, "new"), Task("14", 14, "rejected", "node is missing network attachments, ip addresses may be exhausted"), Task("15", 14, "rejected", "node is missing network attachments, ip addresses may be exhausted")];
-        Assert.Equal("The network front (10.0.1.0/28) is full: a task of web cannot get an address.", Assert.Single(Picture(tasks: tasks).Overview.Troubles).Text);
+        Assert.Equal("The network front (10.0.1.0/28) is full: a task of web cannot get an address.",
+            Assert.Single(Picture(tasks: tasks).Overview.Problems).Text);
     }
 
     [Fact]
@@ -86,7 +87,8 @@ public sealed class StockPictureTests
     public void Two_tasks_that_write_to_one_volume_are_a_warning()
     {
         var picture = Picture(tasks: [Task("1", 1), Task("2", 2)], mounts: """{"Type":"volume","Source":"data"}""");
-        Assert.Contains(picture.Why("s"), trouble => trouble.Text.StartsWith("Several tasks of web write to data on w1", StringComparison.Ordinal));
+        Assert.Contains(picture.Why("s"), problem =>
+            problem.Text.StartsWith("Several tasks of web write to data on w1", StringComparison.Ordinal));
     }
 
     private static StockPicture Picture(string[] tasks, string nodeState = "ready", string silence = "", string mounts = "") => new(

@@ -78,12 +78,13 @@ public sealed class UsageTests
     [Theory]
     [InlineData(95, 1)]
     [InlineData(80, 0)]
-    public async Task A_full_disk_is_on_the_first_screen(int taken, int troubles)
+    public async Task A_full_disk_is_on_the_first_screen(int taken, int problems)
     {
         var view = new SampleView(Scenes.Make("five"));
         var node = (await view.NodesAsync(new RowQuery(), default)).Rows[1];
         var overview = await new MeasuredView(view, new OneMinute(new(Noon, node.Id, Node with { Disk = taken, DiskLimit = 100 }, []))).OverviewAsync(null, default);
-        Assert.Equal(troubles, overview.Troubles.Count(trouble => trouble.Text.StartsWith($"The disk of {node.Name} is {taken} % full", StringComparison.Ordinal)));
+        Assert.Equal(problems, overview.Problems.Count(problem =>
+            problem.Text.StartsWith($"The disk of {node.Name} is {taken} % full", StringComparison.Ordinal)));
     }
 
     private static NodeMinute Minute(string node, int minute, params (string Service, string Task, double Cores)[] tasks) =>

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Skep.Cli;
 using Skep.Cli.Help;
 using Skep.Cli.Machines;
+using Skep.Cli.Release020;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;

@@ -1,8 +1,9 @@
 using Skep.Cli.Top;
 using Skep.Dashboard;
-using Skep.Sample;
 using Skep.History;
+using Skep.Sample;
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.Cli;
@@ -17,7 +18,8 @@ public sealed class TopTests
     [Fact]
     public void The_first_screen_says_what_is_wrong_and_what_helps()
     {
-        _model.Show(Overview(new Trouble("critical", "service", "s", "web", "2 tasks of web wait for a node. None of 3 can take them:\n    w1 lacks 3 CPUs", "docker service scale web=1")));
+        _model.Show(Overview(new Problem(Cause.TaskFailed, Severity.Critical, Subject.Service("s", "web"),
+            "2 tasks of web wait for a node. None of 3 can take them:\n    w1 lacks 3 CPUs", $"docker service scale web=1")));
         var screen = Screen(60);
         Assert.Contains("● 1 problem", screen[0], StringComparison.Ordinal);
         Assert.Equal(["▌● 2 tasks of web wait for a node. None of 3 can take them:", "▌      w1 lacks 3 CPUs", "▌  → docker service scale web=1"], screen[3..6]);
@@ -42,9 +44,11 @@ public sealed class TopTests
     }
 
     [Fact]
-    public void The_last_words_of_a_task_stand_between_the_trouble_and_what_helps()
+    public void The_last_words_of_a_task_stand_between_the_problem_and_what_helps()
     {
-        _model.Show(Overview(new Trouble("critical", "service", "s", "web", "web.1 failed.", "help") { LastWords = ["SMTP_HOST is not set"] }));
+        _model.Show(Overview(new Problem(Cause.TaskFailed, Severity.Critical, Subject.Service("s", "web"), "web.1 failed.",
+            $"help")
+        { LastWords = ["SMTP_HOST is not set"] }));
         Assert.Equal(["▌● web.1 failed.", "▌  │ SMTP_HOST is not set", "▌  → help"], Screen(60)[3..6]);
     }
 
@@ -125,7 +129,9 @@ public sealed class TopTests
     [Fact]
     public void Nodes_are_drained_and_services_rolled_back()
     {
-        _model.Show(Overview(new("critical", "node", "n", "w1", "w1 is down."), new("critical", "service", "s", "web", "web fails.")));
+        _model.Show(Overview(
+            new(Cause.Status, Severity.Critical, new(SubjectKind.Node, "n", "w1"), "w1 is down.", Remedy.None),
+            new(Cause.Status, Severity.Critical, new(SubjectKind.Service, "s", "web"), "web fails.", Remedy.None)));
         Assert.Equal(new ChangeRequest("drain", "n"), Assert.IsType<Wish.Plan>(Type("x")).Request);
         Press(ConsoleKey.DownArrow);
         Assert.Equal(new ChangeRequest("rollback", "s"), Assert.IsType<Wish.Plan>(Type("b")).Request);
@@ -181,8 +187,10 @@ public sealed class TopTests
         Assert.Contains("line 60", Screen(40)[^3], StringComparison.Ordinal);
     }
 
-    private static Overview Overview(params Trouble[] troubles) =>
-        new("1", "c", IsSkep: true, Now, troubles.Length > 0 ? "critical" : "good", troubles, troubles.Length, [], new(3, 3, 0, 0, 0), new(1, 1), new(3, 3, 0, 0), []);
+    private static Overview Overview(params Problem[] problems) =>
+        new("1", "c", IsSkep: true, Now, problems.Length > 0
+            ? "critical"
+            : "good", problems, problems.Length, [], new(3, 3, 0, 0, 0), new(1, 1), new(3, 3, 0, 0), []);
 
     private async Task LoadAsync(int total)
     {

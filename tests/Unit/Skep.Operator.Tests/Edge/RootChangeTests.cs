@@ -4,6 +4,7 @@ using Skep.Edge.Certificates;
 using Skep.Routes;
 using Skep.UnitTests.Api.Swarm;
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.Edge;
@@ -22,20 +23,20 @@ public sealed class RootChangeTests
             var pem = (await store.NeedAuthorityAsync(cancellation)).Give("shop.test", now);
             await store.PutAsync(new KeptCertificate("shop.test", now, now.AddDays(90), KeptCertificate.Internal), pem, cancellation);
         }
-        async Task<IReadOnlyList<Trouble>> TroublesAsync(int days)
+        async Task<IReadOnlyList<Problem>> ProblemsAsync(int days)
         {
             var web = new EdgeService("s", "web", new Dictionary<string, string> { ["skep.ports"] = "shop.test:80" }, true, 1, 1);
             var configs = await StockAddresses.ConfigsAsync(api, cancellation);
-            return new Addresses([web], configs.Select(config => config.Spec.Labels), now.AddDays(days)).Troubles;
+            return new Addresses([web], configs.Select(config => config.Spec.Labels), now.AddDays(days)).Problems;
         }
 
         await IssueAsync();
-        Assert.Empty(await TroublesAsync(days: 0));
+        Assert.Empty(await ProblemsAsync(days: 0));
 
         foreach (var config in await StockAddresses.ConfigsAsync(api, cancellation))
             await store.RemoveAsync(config.ID, cancellation);
         await IssueAsync();
-        Assert.Contains("has a new root", Assert.Single(await TroublesAsync(days: 13)).Text);
-        Assert.Empty(await TroublesAsync(days: 15));
+        Assert.Contains("has a new root", Assert.Single(await ProblemsAsync(days: 13)).Text);
+        Assert.Empty(await ProblemsAsync(days: 15));
     }
 }

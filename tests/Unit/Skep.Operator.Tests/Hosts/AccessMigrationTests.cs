@@ -3,6 +3,7 @@ using Skep.Client;
 using Skep.Docker.Access;
 using Skep.Hosts;
 using Skep.Hosts.Access;
+using Skep.Hosts.Release020;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;

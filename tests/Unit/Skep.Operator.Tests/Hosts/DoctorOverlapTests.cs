@@ -42,7 +42,7 @@ public sealed class DoctorOverlapTests
     public void An_ingress_network_with_a_node_in_it_is_a_problem()
     {
         var finding = Assert.Single(Find("10.0.0.1"));
-        Assert.Equal((Severity.Trouble, "ingress"), (finding.Severity, finding.Where));
+        Assert.Equal((Severity.Problem, "ingress"), (finding.Severity, finding.Where));
         Assert.StartsWith("its subnet 10.0.0.0/24 contains the address of h1 (10.0.0.1).", finding.Problem);
         Assert.Contains("update --force --publish-rm target=80,protocol=tcp web &&", finding.Remedy);
         Assert.Contains("docker network create -d overlay --ingress --subnet 10.128.0.0/24 ingress;", finding.Remedy);

@@ -29,7 +29,7 @@ public sealed class DoctorRegistryTests
     {
         var copies = new RegistryCopies([new("a", "a", false, null), new("b", "b", true, [])], []);
         var finding = Assert.Single(RegistryChecks.Find(Seen([Node("a", "drain"), Node("b")], 1, copies)));
-        Assert.Equal((Severity.Trouble, "shop_web"), (finding.Severity, finding.Where));
+        Assert.Equal((Severity.Problem, "shop_web"), (finding.Severity, finding.Where));
         Assert.Contains("lacks the image 127.0.0.1:9326/shop/web:1.", finding.Problem);
         Assert.StartsWith("make a ready and active again", finding.Remedy);
     }

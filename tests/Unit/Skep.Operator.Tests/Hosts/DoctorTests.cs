@@ -15,10 +15,8 @@ public sealed class DoctorTests
     {
         ["no manager answers"] = (seen => seen with { Cluster = null, Silence = "there is no leader" }, "managers", "there is no leader", "ssh m1 journalctl -u skepd"),
         ["a locked manager"] = (seen => Host(seen, "m2", host => host with { Facts = host.Facts with { Skepd = new SwarmPart("locked", "", false, "") } }) with { Cluster = null, Silence = "m2 says \"locked\"" }, "managers", "locked", "ssh m2 docker swarm unlock"),
-        ["a manager is lost"] = (seen => Node(seen, "m2", node => node with { Reachability = "unreachable" }), "m2", "The quorum is at risk", "docker node demote m2"),
         ["four managers"] = (seen => Node(seen, "w1", node => node with { Role = HostRole.Manager, Reachability = "reachable", Availability = "drain" }), "managers", "an even number", "set 'role: manager' for w2"),
         ["a machine that never came up"] = (seen => seen with { LostMachines = new Dictionary<string, string> { ["swarm-worker7"] = "the machine was created but did not start. Recreate it with: skep machine rm swarm-worker7 && skep apply" } }, "swarm-worker7", "not in the cluster", "skep machine rm swarm-worker7"),
-        ["no node takes tasks"] = (seen => Tasks(new[] { "w1", "w2", "w3" }.Aggregate(seen, (all, name) => Node(all, name, node => node with { Availability = "drain" })), Task("web", "") with { State = "pending", Error = "no suitable node" }), "nodes", "no node can run tasks", "docker node update --availability active w1"),
         ["an upgrade that was cut off"] = (seen => Node(seen, "w1", node => node with { Availability = "drain", Labels = new Dictionary<string, string> { [NodeFacts.HostLabel] = "w1", [NodeFacts.DrainedLabel] = "active" } }), "w1", "skep drained it", "skep apply"),
         ["an upgrade of a manager that was cut off"] = (seen => Node(seen, "m1", node => node with
         {
@@ -123,15 +121,14 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public void The_problems_of_applications_are_those_of_the_verdict()
+    public void It_shows_every_problem_of_skep_status_without_advising_itself()
     {
-        var verdict = Sample.Scenes.Make("fire").Overview;
-        var findings = Checks.Run(Healthy() with { Verdict = verdict });
-        Assert.Equal(["shop_checkout", "shop_recommend", "shop_reports"], findings.Select(finding => finding.Where).Order());
-        Assert.All(findings, finding => Assert.Contains(verdict.Troubles, trouble => trouble.Text == finding.Problem));
-        var overlay = verdict with { Troubles = [new("critical", "link", "", "w1", "", "`skep doctor` finds a blocked port. Restart `docker`")] };
-        Assert.Equal("Restart docker", Assert.Single(Checks.Run(Healthy() with { Verdict = overlay })).Remedy);
-        Assert.Empty(Checks.Run(Healthy() with { Verdict = Sample.Scenes.Make("healthy").Overview }));
+        var overview = Sample.Scenes.Make("fire").Overview;
+        var findings = Checks.Run(Healthy() with { Overview = overview });
+        Assert.Equal(overview.Problems.Select(problem => problem.Text), findings.Select(finding => finding.Problem));
+        Assert.Contains(overview.Problems, problem => problem.Remedy.Has(Skep.View.Health.CommandKind.Doctor));
+        Assert.All(findings, finding => Assert.DoesNotMatch("skep doctor|`", finding.Remedy));
+        Assert.Empty(Checks.Run(Healthy() with { Overview = Sample.Scenes.Make("healthy").Overview }));
     }
 
     [Theory]
@@ -159,16 +156,28 @@ public sealed class DoctorTests
     [Fact]
     public void A_lost_manager_is_demoted_before_its_removal()
     {
-        var seen = Node(Healthy() with { Hosts = [] }, "m2", node => node with { IsReady = false, Reachability = "unreachable" });
-        var remedies = Checks.Run(seen).Where(finding => finding.Where == "m2").Select(finding => finding.Remedy).ToList();
-        Assert.Equal(2, remedies.Count(remedy => remedy.Contains("docker node demote m2 && docker node rm", StringComparison.Ordinal)));
+        var cluster = Managers().Node("m3", "reachable", "down");
+        Assert.Contains("docker node demote m3 && docker node rm", Diagnose(cluster).Remedy, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Nodes_of_the_same_name_are_named_by_their_ids()
+    public void A_lost_manager_is_named_by_its_id_if_another_node_has_its_name()
     {
-        var seen = Node(Node(Healthy(), "m2", node => node with { Reachability = "unreachable" }), "w2", node => node with { Hostname = "m2" });
-        Assert.Contains("x7k", Checks.Run(Node(seen, "m2", node => node with { Id = "x7k" }))[0].Remedy, StringComparison.Ordinal);
+        var cluster = Managers().Node("m3", "unreachable").Node("m3");
+        var finding = Diagnose(cluster);
+        Assert.Contains("loses its quorum", finding.Problem, StringComparison.Ordinal);
+        Assert.EndsWith($"docker node demote {cluster.Nodes[2].Id}", finding.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_third_manager_is_added_in_the_cluster_file() =>
+        Assert.Contains("set 'role: manager' for w1", Diagnose(Managers()).Remedy, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_cluster_without_an_active_node_is_a_problem()
+    {
+        var cluster = new Sample.SampleCluster().Node("m1", "leader", availability: "drain").Service("web", "web:1", 0);
+        Assert.Equal("docker node update --availability active m1", Diagnose(cluster).Remedy);
     }
 
     [Fact]
@@ -176,9 +185,13 @@ public sealed class DoctorTests
     {
         var seen = Healthy() with { Hosts = [], Connections = [] };
         Assert.Empty(Checks.Run(seen));
-        Assert.Contains("may even be the leader", Assert.Single(Checks.Run(Node(seen, "m1", node => node with { IsReady = false }))).Problem, StringComparison.Ordinal);
         Assert.Contains("which no other host can reach", Assert.Single(Checks.Run(Node(seen, "w1", node => node with { Address = "127.0.0.1" }))).Problem, StringComparison.Ordinal);
     }
+
+    private static Sample.SampleCluster Managers() => new Sample.SampleCluster().Node("m1", "leader").Node("m2", "reachable");
+
+    private static Finding Diagnose(Sample.SampleCluster cluster) =>
+        Assert.Single(Checks.Run(Healthy() with { Overview = cluster.Overview }));
 
     /// <summary>Hosts that begin with m are managers. There are the services web and db, which keeps data, in the network web.</summary>
     private static Examination Healthy()

@@ -1,6 +1,5 @@
 using Skep.History;
 using Skep.Leader.Schedules;
-using Skep.View;
 using Skep.View.Health;
 using Skep.Wire;
 
@@ -10,24 +9,25 @@ namespace Skep.Api.Swarm.Automation;
 internal static class AutomationWords
 {
     /// <param name="task">The task that is meant, like web.2; empty for the whole service.</param>
-    public static IReadOnlyList<Trouble> Of(ClusterState state, string serviceId, string task, DateTimeOffset now)
+    public static IReadOnlyList<Problem> Of(ClusterState state, string serviceId, string task, DateTimeOffset now)
     {
         if (state.Services.GetValueOrDefault(serviceId) is not { Automation: { } notes } service)
             return [];
-        var (name, words) = (service.Spec.Annotations.Name, new List<Trouble>());
-        void Say(string severity, string text, string remedy = "") => words.Add(new(severity, "service", serviceId, name, text, remedy));
+        var (name, words) = (service.Spec.Annotations.Name, new List<Problem>());
+        void Say(Cause cause, string text, Remedy remedy) =>
+            words.Add(new(cause, remedy.IsEmpty ? Severity.Good : Severity.Warning, Subject.Service(serviceId, name), text, remedy));
         if (state.Cluster.IsPaused())
-            Say("warning", "Rebalancing, cron jobs and autoscaling are paused.", "`skep cluster resume`");
+            Say(Cause.AutomationPaused, "Rebalancing, cron jobs and autoscaling are paused.", Run.AsAdmin("skep cluster resume"));
         if (notes.RebalanceFailure.Length > 0)
-            Say("warning", $"{name} is not rebalanced, because {notes.RebalanceFailure}.",
-                $"fix that, then run `skep cluster rebalance {name}`");
-        if (ScheduleOf(service, now) is { Next: { } next } && Schedule.Of(service.Spec)!.Times is var times)
-            Say("good", $"Its next run is at {times.Show(next)}, by the schedule {times.Text}.");
+            Say(Cause.RebalanceFailed, $"{name} is not rebalanced, because {notes.RebalanceFailure}.",
+                $"fix that, then run {Run.AsAdmin($"skep cluster rebalance {name}")}");
+        if (ScheduleOf(service, now) is { Next: not null } schedule)
+            Say(Cause.Status, $"Its next run is at {schedule.NextText}, by the schedule {schedule.Cron}.", Remedy.None);
         var decisions = Decisions.Of(service).Where(entry => task.Length == 0 || entry.Name == task).ToList();
         if (decisions.Count > 0)
-            Say("good",
+            Say(Cause.Status,
                 "Latest automatic "
-                + $"decisions:{string.Concat(decisions.Select(entry => $"\n  {entry.At:u}  {entry.Describe()}"))}");
+                + $"decisions:{string.Concat(decisions.Select(entry => $"\n  {entry.At:u}  {entry.Describe()}"))}", Remedy.None);
         return words;
     }
 
@@ -38,9 +38,13 @@ internal static class AutomationWords
         try
         {
             var notes = service.Automation;
-            return Schedule.Of(service.Spec) is not { } schedule ? null : new(service.Id, service.Spec.Annotations.Name, schedule.Times.Text)
+            if (Schedule.Of(service.Spec) is not { } schedule)
+                return null;
+            var next = schedule.Times.After(now);
+            return new(service.Id, service.Spec.Annotations.Name, schedule.Times.Text)
             {
-                Next = schedule.Times.After(now),
+                Next = next,
+                NextText = next is { } time ? schedule.Times.Show(time) : "",
                 HasTimeout = schedule.Timeout is not null,
                 Started = TimeOf(notes?.RunStartedAt),
                 Skipped = (int)(notes?.SkippedRuns ?? 0),
@@ -48,6 +52,7 @@ internal static class AutomationWords
                 Failed = TimeOf(notes?.FailedAt),
                 Failure = notes?.RunFailure ?? "",
                 WasPaused = notes?.RunFailure == ScheduleRule.SkippedInPause,
+                HasTimedOut = notes?.RunFailure.StartsWith(ScheduleRule.TimedOut, StringComparison.Ordinal) == true,
             };
         }
         catch (FormatException e)
@@ -56,7 +61,7 @@ internal static class AutomationWords
         }
     }
 
-    public static IReadOnlyList<Trouble> OfRepositories(ClusterState state)
+    public static IReadOnlyList<Problem> OfRepositories(ClusterState state)
     {
         var repositories = state.Secrets.Values.Select(secret => FollowedRepository.Of(secret.Spec?.Annotations))
             .OfType<FollowedRepository>().OrderBy(followed => followed.Name, StringComparer.Ordinal);
@@ -71,23 +76,31 @@ internal static class AutomationWords
                let remedy = RemedyOf(followed)
                let isHeld = followed is { IsPaused: true, State: FollowedRepository.Deployed }
                let text = isHeld ? $"{followed.Standing}. Newer commits are not deployed." : $"{followed.Standing}.\n  {followed.Why}".TrimEnd()
-               let severity = remedy.Length > 0 ? "warning" : followed.State == FollowedRepository.Deployed ? "good" : Condition.Unknown
-               select new Trouble(severity, "repository", followed.Name, followed.Project, text, remedy),
+               let severity = !remedy.IsEmpty ? Severity.Warning : followed.State == FollowedRepository.Deployed
+                   ? Severity.Good
+                   : Severity.Unknown
+               select new Problem(Cause.GitOps, severity, new(SubjectKind.Repository, followed.Name, followed.Project), text, remedy),
         ];
     }
 
-    private static string RemedyOf(FollowedRepository followed) => followed.State switch
+    private static Remedy RemedyOf(FollowedRepository followed)
     {
-        FollowedRepository.Removed => $"if it should stay removed, `skep deploy --unfollow {followed.Name}`. Otherwise "
-            + $"{(followed.IsPaused ? $"`skep deploy --resume {followed.Name}`, and " : "")}the next commit deploys {followed.Project} again",
-        _ when followed.IsPaused => $"`skep deploy --resume {followed.Name}` deploys new commits again",
-        _ when followed[FollowedRepository.FaultLabel].Length > 0 =>
-            "fix the cause; the leader keeps retrying. To change the URL, the branch or its --token-file, correct this, and add its other options: "
-            + $"`skep deploy --follow '{followed[FollowedRepository.AddressLabel]}'`",
-        FollowedRepository.Failed => "push a commit that fixes it. `skep history --kind repository` lists earlier commits. If the cause is "
-            + $"elsewhere, repair it, and retry with the same options: `skep deploy --follow '{followed[FollowedRepository.AddressLabel]}'`",
-        FollowedRepository.RolledBack or FollowedRepository.Replaced =>
-            $"the next commit deploys {followed.Project} again. To prevent that: `skep deploy --pause {followed.Name}`",
-        _ => "",
-    };
+        RemedyCommand Deploy(string flag) => Run.AsAdmin($"skep deploy {flag} {followed.Name}");
+        var follow = Run.AsAdmin($"skep deploy --follow '{followed[FollowedRepository.AddressLabel]}'");
+        var next = $"the next commit deploys {followed.Project} again";
+        return followed.State switch
+        {
+            FollowedRepository.Removed => Remedy.Of($"if it should stay removed, {Deploy("--unfollow")}")
+                .Then($"Otherwise {Remedy.If(followed.IsPaused, $"{Deploy("--resume")}, and ")}{next}"),
+            _ when followed.IsPaused => Remedy.Of($"{Deploy("--resume")} deploys new commits again"),
+            _ when followed[FollowedRepository.FaultLabel].Length > 0 => Remedy.Of($"fix the cause; the leader keeps retrying")
+                .Then($"To change the URL, the branch or its --token-file, correct this, and add its other options: {follow}"),
+            FollowedRepository.Failed => Remedy.Of($"push a commit that fixes it")
+                .Then($"{Run.AsViewer("skep history --kind repository")} lists earlier commits")
+                .Then($"If the cause is elsewhere, repair it, and retry with the same options: {follow}"),
+            FollowedRepository.RolledBack or FollowedRepository.Replaced =>
+                Remedy.Of($"{next}").Then($"To prevent that: {Deploy("--pause")}"),
+            _ => Remedy.None,
+        };
+    }
 }

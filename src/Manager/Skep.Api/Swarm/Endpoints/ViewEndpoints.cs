@@ -47,7 +47,8 @@ internal sealed class ViewEndpoints : IDisposable
         routes.Map("GET", "/skep/view", async context =>
         {
             var overview = (await ChangedAsync(context)).Overview;
-            await context.WriteJsonAsync(overview with { Troubles = Advice.For(context.Asker.Permit, overview.Troubles) }, ViewJson.Default.Overview);
+            await context.WriteJsonAsync(overview with { Problems = Advice.For(context.Asker.Permit, overview.Problems) },
+                ViewJson.Default.Overview);
         });
         routes.Map("GET", "/skep/view/applications", async context =>
             await context.WriteJsonAsync((await PictureAsync(context)).ApplicationsOf(QueryOf(context)), ViewJson.Default.RowPageApplicationRow));
@@ -64,8 +65,11 @@ internal sealed class ViewEndpoints : IDisposable
             // Who asks why has often just changed something, so this does not wait until the next picture is due.
             var id = _swarm.Read(context, state => Lookup.Service(state, context["id"]).Id);
             var decided = _swarm.Read(context, state => Automation.AutomationWords.Of(state, id, context.Query("task") ?? "", _time.GetUtcNow()));
-            var troubles = Advice.For(context.Asker.Permit, [.. Take(context.Namespace).Why(id, context.Query("task") ?? ""), .. decided]);
-            await context.WriteJsonAsync(ReadsLogs(context) ? await _words.AddToAsync(troubles, Listening, context.Aborted) : troubles, ViewJson.Default.IReadOnlyListTrouble);
+            var problems = Advice.For(context.Asker.Permit,
+                [.. Take(context.Namespace).Why(id, context.Query("task") ?? ""), .. decided]);
+            await context.WriteJsonAsync(ReadsLogs(context)
+                ? await _words.AddToAsync(problems, Listening, context.Aborted)
+                : problems, ViewJson.Default.IReadOnlyListProblem);
         });
     }
 
@@ -85,9 +89,10 @@ internal sealed class ViewEndpoints : IDisposable
             throw Rights.Refusal(context.Asker, "that role sees only that project");
         var found = (await PictureAsync(context)).Application(name) ?? throw new ApiException(404, $"no such application: {name}");
         // A deployer may read only the logs of its own services.
-        var troubles = Advice.For(permit,
-            [.. found.Troubles.Select(trouble => found.Services.Any(service => service.Id == trouble.Id) ? trouble : trouble with { LogOf = null })]);
-        return found with { Troubles = ReadsLogs(context) ? await _words.AddToAsync(troubles, Glance, context.Aborted) : troubles };
+        var problems = Advice.For(permit,
+            [.. found.Problems.Select(problem =>
+                found.Services.Any(service => service.Id == problem.Subject.Id) ? problem : problem with { LogOf = null })]);
+        return found with { Problems = ReadsLogs(context) ? await _words.AddToAsync(problems, Glance, context.Aborted) : problems };
     }
 
     /// <summary>A command that has just changed something asks for a fresh one. All others who may see the same share their pictures.</summary>
@@ -113,7 +118,9 @@ internal sealed class ViewEndpoints : IDisposable
         return last.InUse;
     }
 
-    /// <summary>Waits for another version than the caller has, but not for ever: some troubles come with time and not with a change.</summary>
+    /// <summary>
+    /// Waits for another version than the caller has, but not for ever: some problems come with time and not with a change.
+    /// </summary>
     private async Task<ClusterPicture> ChangedAsync(ApiContext context)
     {
         if (!ulong.TryParse(context.Query("after"), NumberStyles.None, CultureInfo.InvariantCulture, out var after))

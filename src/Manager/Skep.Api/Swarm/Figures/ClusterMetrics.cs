@@ -29,15 +29,15 @@ public sealed class ClusterMetrics : IDisposable
     private long _looked;
 
     /// <param name="certificateLife">Of this manager's certificate; null while there is none.</param>
-    public ClusterMetrics(ISwarmLifecycle lifecycle, Func<CertificateLife?> certificateLife, TimeProvider time)
+    public ClusterMetrics(ISwarmLifecycle lifecycle, CurrentHealth verdict, Func<CertificateLife?> certificateLife, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(lifecycle);
         (_lifecycle, _time) = (lifecycle, time);
 
-        var verdict = new CurrentVerdict(() => lifecycle, time);
-        IEnumerable<Condition> Conditions() => verdict.Get()?.Verdict.Conditions ?? [];
+        IEnumerable<Condition> Conditions() => verdict.Get()?.HealthReport.Conditions ?? [];
         Gauge("skep_cluster_health", "1 for the verdict on the cluster: good, unknown, warning or critical.", ["health"], _ =>
-            ((string[])["good", "unknown", "warning", "critical"]).Select(health => new Figure(verdict.Get()?.Verdict.Health == health ? 1 : 0, health)));
+            ((string[])["good", "unknown", "warning", "critical"])
+                .Select(health => new Figure(verdict.Get()?.HealthReport.Health == health ? 1 : 0, health)));
         Gauge("skep_application_health", "1 for each application, with the verdict on it.", ["application", "health"], _ =>
             (verdict.Get()?.Applications ?? []).Take(MaxNamed).Select(application => new Figure(1, application.Name, application.Health)));
         Gauge("skep_condition", "1 for each condition that is bad or unknown.", ["application", "kind", "subject", "state"], _ =>

@@ -1,4 +1,5 @@
 using Skep.View;
+using Skep.View.Health;
 
 namespace Skep.Api.Swarm.View;
 
@@ -21,7 +22,10 @@ public static class FaultReasons
         var picture = new StatePicture(store.Read(state => state.Clone()), status ?? SwarmStatus.Inactive, now);
         var ids = names.Select(name => name.Split('.')[0]).Distinct().Take(MaxServices).Select(name => picture.Services.FirstOrDefault(service => service.Name == name)?.Id).OfType<string>();
         // The first sentence only counts tasks, which the report does too.
-        var troubles = await words.AddToAsync([.. ids.SelectMany(id => picture.Why(id).Skip(1)).Select(trouble => trouble.WhileItLasted()).Where(trouble => trouble is { IsAboutData: false, Severity: not "good" })], Listening, cancellation).ConfigureAwait(false);
-        return [.. troubles.SelectMany(trouble => (string[])[trouble.TextAt(now), .. trouble.LastWords ?? [], .. trouble.Remedy.Length > 0 ? [$"→ {trouble.Remedy}"] : Array.Empty<string>()])];
+        var problems = await words.AddToAsync(
+            [.. ids.SelectMany(id => picture.Why(id).Skip(1)).Select(problem => problem.WhileItLasted()).Where(problem =>
+            problem is { IsAboutData: false, Severity: not Severity.Good })], Listening, cancellation).ConfigureAwait(false);
+        return [.. problems.SelectMany(problem => (string[])[problem.TextAt(now), .. problem.LastWords
+            ?? [], .. !problem.Remedy.IsEmpty ? [$"→ {problem.Remedy}"] : Array.Empty<string>()])];
     }
 }

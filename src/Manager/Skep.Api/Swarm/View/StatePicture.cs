@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Skep.Api.Swarm.Conversion;
-using Skep.Leader.Affinity;
 using Skep.Leader.Allocation;
 using Skep.Leader.Schedules;
 using Skep.Leader.Scheduling;
@@ -86,10 +85,8 @@ internal sealed class StatePicture : ClusterPicture
             ? [.. _room.Value.ObstaclesOf(waiting).Select(node => new NodeObstacles(node.Node.Description?.Hostname ?? node.Node.Id, node.Obstacles))]
             : [];
 
-    protected override IEnumerable<Trouble> PlacementOf(string serviceId) => _state.Services.TryGetValue(serviceId, out var service)
-        ? AffinityReport.Of(_state, service).Select(report => new Trouble(
-            report.Remedy.Length == 0 ? "good" : "warning", "service", serviceId, service.Spec.Annotations.Name, report.Text, report.Remedy))
-        : [];
+    protected override IEnumerable<Problem> PlacementOf(string serviceId) =>
+        _state.Services.TryGetValue(serviceId, out var service) ? AffinityProblems.Of(_state, service) : [];
 
     /// <summary>How many addresses of each network are taken: <see cref="AddressUse.Count"/>, or an earlier count.</summary>
     public Func<ClusterState, IReadOnlyDictionary<string, long>> AddressesInUse { get; init; } = AddressUse.Count;
@@ -123,7 +120,7 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override bool HasBackupScheduler => _state.BackupsOfPart?.HasScheduler ?? base.HasBackupScheduler;
 
-    protected override IReadOnlyList<Trouble> Repositories => field ??= Automation.AutomationWords.OfRepositories(_state);
+    protected override IReadOnlyList<Problem> Repositories => field ??= Automation.AutomationWords.OfRepositories(_state);
 
     protected override IReadOnlyList<ScheduleRow> Schedules =>
         [.. _state.Services.Values.Select(service => Automation.AutomationWords.ScheduleOf(service, Time)).OfType<ScheduleRow>().OrderBy(row => row.Service, StringComparer.Ordinal)];
@@ -224,7 +221,9 @@ internal sealed class StatePicture : ClusterPicture
             service.Spec.Annotations?.Labels.GetValueOrDefault(DockerLabels.Stack) ?? "",
             counts.Serving,
             wanted,
-            [.. (service.Endpoint?.Ports ?? []).Select(port => $"{(port.PublishMode == Wire.PortConfig.Types.PublishMode.Host ? "host" : "*")}:{port.PublishedPort}->{port.TargetPort}/{Words.Protocol.Of(port.Protocol)}")],
+            [.. (service.Endpoint?.Ports ?? []).Select(port => new PublishedPort(
+                port.PublishMode == Wire.PortConfig.Types.PublishMode.Host, port.PublishedPort, port.TargetPort,
+                    Words.Protocol.Of(port.Protocol)))],
             update,
             service.UpdateStatus?.Message ?? "",
             isChanging ? _state.Tasks.OfService(service.Id).Count(task => task is { State: Wire.TaskState.Running, IsWanted: true } && ReferenceEquals(task.Spec, spec)) : counts.Serving,

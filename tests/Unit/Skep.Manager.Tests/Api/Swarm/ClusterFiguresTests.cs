@@ -164,7 +164,8 @@ public sealed class ClusterFiguresTests : IDisposable
     {
         await using var host = await SwarmHost.StartAsync();
         using var exporter = new MetricsExporter();
-        using var metrics = new ClusterMetrics(host, () => new CertificateLife(Now.AddDays(-1), Now), TimeProvider.System);
+        using var metrics = new ClusterMetrics(host, new(() => host, TimeProvider.System), () =>
+            new CertificateLife(Now.AddDays(-1), Now), TimeProvider.System);
         await host.PostAsync("/services/create", Given.Service("web"), System.Net.HttpStatusCode.Created);
         var lines = exporter.Export().Split('\n');
         Assert.Contains("skep_cluster_nodes{role=\"worker\",state=\"ready\",availability=\"active\"} 2", lines);
@@ -173,7 +174,7 @@ public sealed class ClusterFiguresTests : IDisposable
         Assert.Contains($"skep_certificate_end_timestamp_seconds{{certificate=\"manager\"}} {Now.ToUnixTimeSeconds()}", lines);
 
         await using var outside = await SwarmHost.StartOutsideAsync();
-        using var none = new ClusterMetrics(outside, () => null, TimeProvider.System);
+        using var none = new ClusterMetrics(outside, new(() => outside, TimeProvider.System), () => null, TimeProvider.System);
         metrics.Dispose();
         Assert.DoesNotContain(exporter.Export().Split('\n'), line => line.StartsWith("skep_cluster_", StringComparison.Ordinal));
     }

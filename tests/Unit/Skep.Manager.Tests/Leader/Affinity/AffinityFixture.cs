@@ -63,6 +63,6 @@ public abstract class AffinityFixture
         return plan;
     }
 
-    protected IReadOnlyList<Skep.View.Trouble> Why(string service) =>
+    protected IReadOnlyList<Skep.View.Health.Problem> Why(string service) =>
         new StatePicture(Cluster.State.Clone(), SwarmStatus.Inactive, Cluster.Now).Why(service);
 }

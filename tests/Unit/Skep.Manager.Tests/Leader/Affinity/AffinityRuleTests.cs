@@ -44,7 +44,7 @@ public sealed class AffinityRuleTests : AffinityFixture
         var plan = RebalancePlan.Of(Cluster.State, Cluster.State.Services.Values, new Dictionary<string, Amount>());
         Cluster.Engines.Dead.Add(Assert.Single(plan).NodeId);
         Cluster.Call(new MoveTasks(Cluster.State.Services[web], [.. plan]));
-        Assert.Contains(Why(web), trouble => trouble.Remedy.Contains("being moved", StringComparison.Ordinal));
+        Assert.Contains(Why(web), problem => problem.Remedy.Text.Contains("being moved", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class AffinityRuleTests : AffinityFixture
         var web = Start("web", 1, "prefer=db", On("a1"));
         Cluster.Engines.Dead.Add("b1");
         Cluster.Call(new NodeLost("b1", Cluster.State.Sessions["b1"].SessionId, "heartbeat failure") { IsOneOfMany = true });
-        Assert.Contains(Why(web), trouble => trouble.Remedy.Contains("are down or not responding", StringComparison.Ordinal));
+        Assert.Contains(Why(web), problem => problem.Remedy.Text.Contains("are down or not responding", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -74,7 +74,7 @@ public sealed class AffinityRuleTests : AffinityFixture
     {
         var web = Start("web", 1, labels, isConstrained ? [On("a1")] : []);
         Start("db", 1, "", On("b1"));
-        Assert.Contains(Why(web), trouble => trouble.Remedy.StartsWith(remedy, StringComparison.Ordinal));
+        Assert.Contains(Why(web), problem => problem.Remedy.Text.StartsWith(remedy, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class AffinityRuleTests : AffinityFixture
     {
         var web = Start("web", 1, "require=db:site");
         Assert.Contains("affinity rules not satisfied on 4 nodes", Cluster.TasksOf(web)[0].Status.Err, StringComparison.Ordinal);
-        Assert.Contains(Why(web), trouble => trouble.Text.Contains("there is no such service", StringComparison.Ordinal));
+        Assert.Contains(Why(web), problem => problem.Text.Contains("there is no such service", StringComparison.Ordinal));
 
         Start("db", 1, "", On("b2"));
         Assert.Equal("b1", Cluster.NodesOf(web));
@@ -159,7 +159,8 @@ public sealed class AffinityRuleTests : AffinityFixture
         var web = Start("web", 2, labels);
         Cluster.UpdateService(db, On("a1"));
         Cluster.Advance(TimeSpan.FromMinutes(1));
-        Assert.Contains(Why(web), trouble => trouble.Text.EndsWith("share its site with db: met by 0 of 2 tasks.", StringComparison.Ordinal));
+        Assert.Contains(Why(web), problem =>
+            problem.Text.EndsWith("share its site with db: met by 0 of 2 tasks.", StringComparison.Ordinal));
 
         Rebalance(isAsked: false);
         Assert.Equal(unasked, Cluster.NodesOf(web));

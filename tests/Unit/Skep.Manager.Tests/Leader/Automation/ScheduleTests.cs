@@ -67,7 +67,7 @@ public sealed class ScheduleTests
         _cluster.CreateService(Specs.Replicated("old", 0).Labelled($"swarm.cronjob.enable=true;swarm.cronjob.schedule={cron}"));
         _cluster.Settle();
         var overview = _cluster.Picture.Overview;
-        var problems = overview.Troubles.Where(trouble => trouble.Name == "old");
+        var problems = overview.Problems.Where(problem => problem.Subject.Name == "old");
         if (problem is null)
             Assert.Empty(problems);
         else

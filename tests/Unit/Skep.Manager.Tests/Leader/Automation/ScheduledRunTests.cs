@@ -1,7 +1,7 @@
 using Skep.Leader;
 using Skep.Manager;
 using Skep.State;
-using Skep.View;
+using Skep.View.Health;
 using Xunit;
 using static Skep.Wire.RestartPolicy.Types;
 
@@ -26,7 +26,7 @@ public sealed class ScheduledRunTests
 
     private int Created => _cluster.Changes.OfType<TaskChange>().Count(change => change.Old is null);
 
-    private IReadOnlyList<Trouble> Problems => _cluster.Picture.Verdict.Troubles;
+    private IReadOnlyList<Problem> Problems => _cluster.Picture.HealthReport.Problems;
 
     [Theory]
     [MemberData(nameof(Modes))]
@@ -60,7 +60,7 @@ public sealed class ScheduledRunTests
         _cluster.Pause(true);
         Assert.Empty(Problems);
         _cluster.Advance(s_hour * 1.1);
-        Assert.Equal("`skep cluster resume`", Assert.Single(Problems).Remedy);
+        Assert.Equal("`skep cluster resume`", Assert.Single(Problems).Remedy.Text);
         _cluster.Pause(false);
         Assert.Contains("cron jobs were paused", Assert.Single(Problems).Text, StringComparison.Ordinal);
         _cluster.Advance(s_hour);
@@ -107,7 +107,7 @@ public sealed class ScheduledRunTests
         _cluster.Advance(TimeSpan.FromMinutes(2));
         Assert.Empty(_cluster.RunningTasksOf(job));
         Assert.EndsWith("it exceeded its time limit of 10m.", Assert.Single(Problems).Text, StringComparison.Ordinal);
-        Assert.Contains("raise its `timeout`", Problems[0].Remedy, StringComparison.Ordinal);
+        Assert.Contains("raise its `timeout`", Problems[0].Remedy.Text, StringComparison.Ordinal);
         _cluster.Advance(TimeSpan.FromMinutes(50));
         Assert.NotEmpty(_cluster.RunningTasksOf(job));
     }
@@ -147,7 +147,8 @@ public sealed class ScheduledRunTests
             }
         }
         _cluster.Advance(TimeSpan.FromMinutes(1));
-        Assert.Contains(Problems, problem => problem.Name == "job" && problem.Text.EndsWith($" {reason}.", StringComparison.Ordinal));
+        Assert.Contains(Problems, problem =>
+            problem.Subject.Name == "job" && problem.Text.EndsWith($" {reason}.", StringComparison.Ordinal));
     }
 
     [Fact]

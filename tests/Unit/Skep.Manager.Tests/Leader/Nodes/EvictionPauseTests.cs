@@ -1,4 +1,5 @@
 using Skep.Leader;
+using Skep.View.Health;
 using Xunit;
 using NodeState = Skep.Wire.NodeStatus.Types.State;
 
@@ -97,9 +98,9 @@ public sealed class EvictionPauseTests
     public void The_status_says_that_evictions_are_paused(int silent, string? severity)
     {
         Silence(silent);
-        var problem = _cluster.Picture.Overview.Troubles
+        var problem = _cluster.Picture.Overview.Problems
             .SingleOrDefault(one => one.Text.Contains("Evictions are paused", StringComparison.Ordinal));
-        Assert.Equal(severity, problem?.Severity);
+        Assert.Equal(severity, problem?.Severity.Name());
         Assert.True(problem is null || problem.Text.StartsWith($"{silent} of 100 nodes lost contact", StringComparison.Ordinal));
     }
 

@@ -63,10 +63,10 @@ public sealed class VolumeRecordTests
 
         var picture = new StatePicture(_cluster.State.Clone(), SwarmStatus.Inactive with { ManagerId = "manager", LeaderId = "manager" },
             _cluster.Now.AddMinutes(1));
-        var trouble = Assert.Single(picture.Overview.Troubles, trouble => trouble.Id == db);
-        Assert.Equal($"db cannot start: volume data has its data on {reason}.", trouble.Text);
-        Assert.Contains(remedy, trouble.Remedy);
-        Assert.Contains("`skep volume forget data`", trouble.Remedy);
+        var problem = Assert.Single(picture.Overview.Problems, problem => problem.Subject.Id == db);
+        Assert.Equal($"db cannot start: volume data has its data on {reason}.", problem.Text);
+        Assert.Contains(remedy, problem.Remedy.Text);
+        Assert.Contains("`skep volume forget data`", problem.Remedy.Text);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class VolumeRecordTests
         Assert.Equal(["", ""], _cluster.TasksOf(db).Concat(_cluster.TasksOf(job)).Select(task => task.NodeId));
         Assert.Equal(new("data", "h2", VolumeWait.Held), VolumeWait.Parse(Assert.Single(_cluster.TasksOf(db)).Status.Err));
         Assert.Equal("db is held back while skep volume moves, backs up or restores data.", Why(db)[1].Text);
-        Assert.Contains("repeat it if it was interrupted", Why(db)[1].Remedy);
+        Assert.Contains("repeat it if it was interrupted", Why(db)[1].Remedy.Text);
 
         Record("data", "h2");
         _cluster.Settle();
@@ -131,8 +131,8 @@ public sealed class VolumeRecordTests
     public void Why_names_the_pause_and_does_not_advise_scaling_up()
     {
         var why = Why(Start(Specs.Replicated("db", 0, Mounts("data")).Labelled($"{VolumeLabels.Pause}=data")));
-        Assert.Contains(why, trouble => trouble.Text.StartsWith("db was stopped by skep volume", StringComparison.Ordinal));
-        Assert.DoesNotContain(why, trouble => trouble.Remedy.Contains("scale", StringComparison.Ordinal));
+        Assert.Contains(why, problem => problem.Text.StartsWith("db was stopped by skep volume", StringComparison.Ordinal));
+        Assert.DoesNotContain(why, problem => problem.Remedy.Text.Contains("scale", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -151,7 +151,7 @@ public sealed class VolumeRecordTests
         spec.Task.Container.Mounts[0].Readonly = kind == "read-only";
         if (kind == "nfs")
             spec.Task.Container.Mounts[0].VolumeOptions = new() { DriverConfig = new() { Options = { ["type"] = "nfs" } } };
-        Assert.Equal(warning, Why(Start(spec)).SingleOrDefault(trouble => trouble.Text.Contains(" write to "))?.Text);
+        Assert.Equal(warning, Why(Start(spec)).SingleOrDefault(problem => problem.Text.Contains(" write to "))?.Text);
     }
 
     [Fact]
@@ -258,7 +258,7 @@ public sealed class VolumeRecordTests
     private static Action<Wire.ServiceSpec> Mounts(params string[] volumes) => spec => spec.Task.Container.Mounts.Add(
         volumes.Select((name, index) => new Wire.Mount { Type = Wire.Mount.Types.Type.Volume, Source = name, Target = $"/{index}" }));
 
-    private IReadOnlyList<Skep.View.Trouble> Why(string service) =>
+    private IReadOnlyList<Skep.View.Health.Problem> Why(string service) =>
         _cluster.Picture.Why(service);
 
     private string Start(Wire.ServiceSpec spec)

@@ -9,6 +9,7 @@ using Skep.Api.Routing;
 using Skep.Client;
 using Skep.Docker.Access;
 using Skep.Hosts.Access;
+using Skep.Hosts.Release020;
 using Skep.Leader;
 using Skep.State;
 using Skep.UnitTests.Api.Swarm;

@@ -1,25 +1,25 @@
 namespace Skep.View.Health;
 
 /// <summary>The health of a cluster or an application. Every command, page, metric and alert takes it from here.</summary>
-public sealed class Verdict
+public sealed class HealthReport
 {
-    public Verdict(IReadOnlyList<Condition> conditions)
+    public HealthReport(IReadOnlyList<Condition> conditions)
     {
         Conditions = conditions;
         var causes = conditions.SelectMany(condition => condition.Causes, (condition, cause) => (Condition: condition, Cause: cause))
-            .GroupBy(pair => pair.Cause, pair => pair.Condition, (IEqualityComparer<Trouble>)ReferenceEqualityComparer.Instance)
+            .GroupBy(pair => pair.Cause, pair => pair.Condition, (IEqualityComparer<Problem>)ReferenceEqualityComparer.Instance)
             .Select(cause => cause.Key with
             {
                 Applications = [.. cause.Select(condition => condition.Application).Where(name => name.Length > 0).Distinct()],
                 Conditions = [.. cause.Select(condition => condition.Kind).Distinct()],
             });
-        Troubles = [.. SharedCause.Merge(causes).OrderByDescending(trouble => trouble.Severity == "critical")];
+        Problems = [.. SharedCause.Merge(causes).OrderByDescending(problem => problem.Severity == Severity.Critical)];
     }
 
     public IReadOnlyList<Condition> Conditions { get; }
 
     /// <summary>One for each root cause, the worst first.</summary>
-    public IReadOnlyList<Trouble> Troubles { get; }
+    public IReadOnlyList<Problem> Problems { get; }
 
     /// <summary>good, unknown, warning or critical.</summary>
     public string Health => HealthOf(Conditions);
@@ -29,7 +29,7 @@ public sealed class Verdict
         var health = Condition.Good;
         foreach (var condition in conditions)
         {
-            if (condition.State == Condition.Bad && condition.Causes.Any(cause => cause.Severity == "critical"))
+            if (condition.State == Condition.Bad && condition.Causes.Any(cause => cause.Severity == Severity.Critical))
                 return "critical";
             health = condition.State == Condition.Bad ? "warning" : condition.State == Condition.Unknown && health == Condition.Good ? Condition.Unknown : health;
         }

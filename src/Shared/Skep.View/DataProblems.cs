@@ -18,11 +18,12 @@ public sealed record DataService(string Id, string Name, IReadOnlyDictionary<str
 /// <summary>Says in words whether the data of services is safe, and within their reach.</summary>
 /// <param name="backups">By volume.</param>
 /// <param name="hasScheduler">Whether the cluster makes backups itself.</param>
-public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDictionary<string, BackupState> backups, IReadOnlyList<NodeRow> nodes, bool hasScheduler, DateTimeOffset now)
+public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDictionary<string, BackupState> backups,
+    IReadOnlyList<NodeRow> nodes, bool hasScheduler, DateTimeOffset now)
 {
     internal const double FullDisk = 0.9;
 
-    internal const string RepeatCommand = "wait for that command, or repeat it if it was interrupted";
+    internal static readonly Remedy RepeatCommand = $"wait for that command, or repeat it if it was interrupted";
 
     /// <summary>A service stands still for seconds while its data is moved.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(2);
@@ -40,47 +41,49 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
     ];
 
     /// <summary>All about the backups of one service.</summary>
-    public IEnumerable<Trouble> Of(string serviceId) => _services.GetValueOrDefault(serviceId) is { } service ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume))) : [];
+    public IEnumerable<Problem> Of(string serviceId) => _services.GetValueOrDefault(serviceId) is { } service
+        ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume)))
+        : [];
 
     internal bool HasVolumes(string serviceId) => _services.ContainsKey(serviceId);
 
     /// <returns>Null unless skep volume has paused the service.</returns>
-    internal Trouble? Paused(string serviceId) =>
+    internal Problem? Paused(string serviceId) =>
         _services.GetValueOrDefault(serviceId) is { } service && service.Labels?.ContainsKey(VolumeLabels.Pause) == true
-            ? About(service, "warning",
+            ? About(service, Cause.PausedForData, Severity.Warning,
                 $"{service.Name} was stopped by skep volume, which moves, backs up or restores its data.", RepeatCommand)
             : null;
 
     /// <returns>Null unless a skep volume command has left the service stopped, or may have.</returns>
-    internal Trouble? Stopped(ServiceRow service) => _services.GetValueOrDefault(service.Id) is not { } own ? null
+    internal Problem? Stopped(ServiceRow service) => _services.GetValueOrDefault(service.Id) is not { } own ? null
         : Restoring(own) ?? (now - service.UpdatedAt > LongestPause && Paused(service.Id) is { } paused ? paused with { Since = service.UpdatedAt } : null);
 
     /// <summary>Not for the first screen, because replicas may share a folder of uploads on purpose.</summary>
     /// <param name="tasks">Those of the service.</param>
-    internal IEnumerable<Trouble> TwoWriters(string serviceId, IEnumerable<TaskRow> tasks)
+    internal IEnumerable<Problem> TwoWriters(string serviceId, IEnumerable<TaskRow> tasks)
     {
         const string Risk = "That corrupts a database.";
         if (_services.GetValueOrDefault(serviceId) is not { } service || !service.Written.Any())
             yield break;
-        var (name, volumes) = (service.Name, ServiceTroubles.Names([.. service.Written.Distinct()]));
+        var (name, volumes) = (service.Name, ServiceProblems.Names([.. service.Written.Distinct()]));
         var crowded = tasks.Where(task => task is { State: "running", DesiredState: "running" })
             .GroupBy(task => task.NodeId).Where(onNode => onNode.Count() > 1).Select(onNode => onNode.First().Node).ToList();
         if (crowded.Count > 0)
         {
-            yield return About(service, "warning",
-                $"Several tasks of {name} write to {volumes} on {ServiceTroubles.Names(crowded)}. {Risk}",
-                $"unless they can share files, `docker service scale {name}=1`");
+            yield return About(service, Cause.TwoWriters, Severity.Warning,
+                $"Several tasks of {name} write to {volumes} on {ServiceProblems.Names(crowded)}. {Risk}",
+                $"unless they can share files, {Run.Scale(name, 1)}");
         }
         if (service.StartsFirst)
         {
-            yield return About(service, "warning",
+            yield return About(service, Cause.TwoWriters, Severity.Warning,
                 $"{name} is updated start-first, so its old and new task write to {volumes} at the same time. {Risk}",
-                $"unless they can share files, `docker service update --update-order stop-first {name}`");
+                $"unless they can share files, {Run.Update(name, "--update-order stop-first")}");
         }
     }
 
     /// <returns>Null unless the service is tied to a node that is down or was removed.</returns>
-    public Trouble? LostNode(string serviceId)
+    public Problem? LostNode(string serviceId)
     {
         if (_services.GetValueOrDefault(serviceId) is not { } service || VolumeLabels.NodeIn(service.Constraints) is not { } tie)
             return null;
@@ -90,77 +93,88 @@ public sealed class DataTroubles(IEnumerable<DataService> services, IReadOnlyDic
             return null;
         if (node is not null && _nodes.Value[node.Name].Any(other => other.State == "ready"))
         {
-            return new("critical", "service", service.Id, service.Name,
+            return new(Cause.DataNodeRejoined, Severity.Critical, Subject.Service(service.Id, service.Name),
                 $"{service.Name} cannot start: its data is on {node.Name}, which has rejoined the cluster under a new node ID.",
-                $"`skep node recover {node.Name}`, which uses the data if the host still has it")
-            { Cause = "its data's node is lost" };
+                $"{Run.AsAdmin($"skep node recover {node.Name}")}, which uses the data if the host still has it");
         }
         var (name, isSaved) = (node?.Name ?? tie, !saved.Contains(null));
-        return new("critical", "service", service.Id, service.Name,
+        var recover = Run.AsAdmin($"skep node recover {name}");
+        return new(Cause.DataNodeLost, Severity.Critical, Subject.Service(service.Id, service.Name),
             $"{service.Name} cannot start: its data is on {name}, which is "
             + $"{(node is null ? "no longer in the cluster" : "down")}. "
             + $"{(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "Not all of its data has a backup.")}",
-            node is null ? $"`skep node recover {name}`" : $"start {name} again{(isSaved ? $"; if it is permanently lost, `skep node recover {name}`" : "")}")
-        { Cause = "its data's node is lost", LostNode = node?.Name };
+            node is null ? recover : Remedy.Of($"start {name} again{Remedy.If(isSaved, $"; if it is permanently lost, {recover}")}"))
+        { LostNode = node?.Name, DataNode = name };
     }
 
-    internal static Trouble FullDiskOf(NodeRow node, Usage used) => new("warning", "node", node.Id, node.Name,
+    internal static Problem FullDiskOf(NodeRow node, Usage used) => new(Cause.DiskFull, Severity.Warning, Subject.Of(node),
         string.Create(CultureInfo.InvariantCulture,
             $"The disk of {node.Name} is {used.Disk / used.DiskLimit:P0} full: "
             + $"{Quantities.Size(used.DiskLimit - used.Disk)} free."),
-        $"`docker system prune` on {node.Name}; `skep volume ls` lists volumes that you could move")
-    { Cause = "full disk" };
+        $"{Run.AsAdmin("docker system prune")} on {node.Name}; {Run.AsAdmin("skep volume ls")} lists volumes that you could move");
 
-    private static Trouble? Restoring(DataService service) => service.Labels?.GetValueOrDefault(VolumeLabels.Restoring) is not { } restored ? null
-        : About(service, "critical", $"{service.Name} is stopped until the restore of {restored} is complete.",
-            $"if the restore was interrupted, repeat it with the same options; `skep volume restore {restored}` takes the newest backup");
+    private static Problem? Restoring(DataService service) =>
+        service.Labels?.GetValueOrDefault(VolumeLabels.Restoring) is not { } restored ? null
+        : About(service, Cause.RestoreIncomplete, Severity.Critical,
+            $"{service.Name} is stopped until the restore of {restored} is complete.",
+            $"if the restore was interrupted, repeat it with the same options; {Run.AsAdmin($"skep volume restore {restored}")} takes the newest backup");
 
-    private IEnumerable<Trouble> Faults(DataService service) =>
-        ((Trouble?[])[Restoring(service)]).OfType<Trouble>().Concat(RowsOf(service).SelectMany(volume => volume.Faults).Distinct());
+    private IEnumerable<Problem> Faults(DataService service) =>
+        ((Problem?[])[Restoring(service)]).OfType<Problem>().Concat(RowsOf(service).SelectMany(volume => volume.Faults).Distinct());
 
     private IEnumerable<VolumeRow> RowsOf(DataService service)
     {
         var (isScheduled, node) = (VolumeLabels.HasSchedule(service.Labels), NodeOf(service)?.Name);
-        Trouble[] disabled = isScheduled && !hasScheduler
-            ? [About(service, "warning", $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", $"`{VolumeLabels.UpCommand}`")]
+        Problem[] disabled = isScheduled && !hasScheduler
+            ? [About(service, Cause.BackupsDisabled, Severity.Warning,
+                $"{service.Name} has a backup schedule, but scheduled backups are not enabled.", Run.AsAdmin(VolumeLabels.UpCommand))]
             : [];
         foreach (var volume in service.Volumes)
         {
             var (backup, faults) = (backups.GetValueOrDefault(volume), disabled.ToList());
             if (isScheduled && volume.Contains("{{", StringComparison.Ordinal))
             {
-                faults.Add(About(service, "warning",
+                faults.Add(About(service, Cause.NoBackup, Severity.Warning,
                     $"{service.Name} has a backup schedule, but its volume for each task ({volume}) cannot be backed up.",
-                    "make each replica a service with a volume of its own"));
+                    $"make each replica a service with a volume of its own"));
             }
-            foreach (var (text, command) in backup?.Faults(node, now) ?? [])
+            foreach (var fault in backup?.Faults(node, now) ?? [])
             {
-                var (remedy, shared) = BackupAdvice.For(text, command, volume, node);
-                faults.Add(About(service, "warning", $"{char.ToUpperInvariant(text[0])}{text[1..].TrimEnd('.')}.", remedy) with { Shared = shared });
+                var (remedy, shared) = BackupAdvice.For(fault, volume, node);
+                var text = $"{char.ToUpperInvariant(fault.Text[0])}{fault.Text[1..].TrimEnd('.')}.";
+                faults.Add(About(service, fault.Cause, Severity.Warning, text, remedy) with { Shared = shared });
             }
             if (backup is { Due: null, Failure: null } && now - backup.Saved > BackupState.Old)
             {
-                faults.Add(About(service, "warning", $"The last backup of {volume} was {Age(backup.Saved)} ago.",
-                    $"`skep volume backup {volume}`, and `x-backup: daily` in its Compose file"));
+                faults.Add(About(service, Cause.BackupOld, Severity.Warning,
+                    $"The last backup of {volume} was {Age(backup.Saved)} ago.",
+                    $"{Run.AsAdmin($"skep volume backup {volume}")}, and {Run.AsDeveloper("x-backup: daily")} in its Compose file"));
             }
             yield return new(volume, service.Id, service.Name, node ?? "", backup, isScheduled) { Faults = faults };
         }
     }
 
-    private Trouble Standing(DataService service, string volume) => backups.GetValueOrDefault(volume) switch
+    private Problem Standing(DataService service, string volume) => backups.GetValueOrDefault(volume) switch
     {
-        { Saved: { } saved } backup => About(service, backup.Due is null && now - saved > BackupState.Old ? "warning" : "good", string.Create(CultureInfo.InvariantCulture,
+        { Saved: { } saved } backup => About(service, Cause.Status,
+            backup.Due is null && now - saved > BackupState.Old
+                ? Severity.Warning
+                : Severity.Good, string.Create(CultureInfo.InvariantCulture,
             $"{volume} was backed up {Age(saved)} "
             + $"ago{(backup.Away > 0 ? $", with {Quantities.Time((long)(backup.Away * 1e9))} of downtime" : "")}. "
-            + $"{(backup.Verified is null ? "No restore test has passed yet" : $"A restore test last passed {Age(backup.Verified)} ago")}."), ""),
-        { Due: { } due } => About(service, "warning", string.Create(CultureInfo.InvariantCulture, $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."), $"`skep volume backup {volume}` makes one now"),
-        _ => About(service, "warning", $"{volume} has no backup: if its node is lost, so is the data.", VolumeLabels.HasSchedule(service.Labels) ? "" : $"`x-backup: daily` in the Compose file, or `docker service update --label-add skep.backup=daily {service.Name}`"),
+            + $"{(backup.Verified is null ? "No restore test has passed yet" : $"A restore test last passed {Age(backup.Verified)} ago")}."), Remedy.None),
+        { Due: { } due } => About(service, Cause.NoBackup, Severity.Warning,
+            string.Create(CultureInfo.InvariantCulture, $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."), $"{Run.AsAdmin($"skep volume backup {volume}")} makes one now"),
+        _ => About(service, Cause.NoBackup, Severity.Warning,
+            $"{volume} has no backup: if its node is lost, so is the data.",
+            Remedy.If(!VolumeLabels.HasSchedule(service.Labels),
+                $"{Run.AsDeveloper("x-backup: daily")} in the Compose file, or {Run.Update(service.Name, "--label-add skep.backup=daily")}")),
     };
 
     private NodeRow? NodeOf(DataService service) => VolumeLabels.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;
 
-    private string Age(DateTimeOffset? time) => ServiceTroubles.Ago(now - time!.Value);
+    private string Age(DateTimeOffset? time) => ServiceProblems.Ago(now - time!.Value);
 
-    private static Trouble About(DataService service, string severity, string text, string remedy) =>
-        new(severity, "service", service.Id, service.Name, text, remedy) { Cause = "backups", IsAboutData = true };
+    private static Problem About(DataService service, Cause cause, Severity severity, string text, Remedy remedy) =>
+        new(cause, severity, Subject.Service(service.Id, service.Name), text, remedy) { IsAboutData = true };
 }

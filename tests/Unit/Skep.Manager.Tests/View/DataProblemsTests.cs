@@ -1,9 +1,10 @@
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.View;
 
-public sealed class DataTroublesTests
+public sealed class DataProblemsTests
 {
     private static readonly DateTimeOffset Now = new(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly BackupState Good = new("data", "node:w2/data") { Saved = Now.AddHours(-5), Away = 2.5, Verified = Now.AddHours(-30), Due = Now.AddHours(1) };
@@ -41,8 +42,8 @@ public sealed class DataTroublesTests
     public void Only_saved_data_of_a_lost_node_can_be_recovered()
     {
         Assert.Null(Of(Good).LostNode("s"));
-        Assert.Contains("`skep node recover w1`", Of(Good, "down").LostNode("s")!.Remedy, StringComparison.Ordinal);
-        Assert.Equal("start w1 again", Of(null, "down").LostNode("s")!.Remedy);
+        Assert.Contains("`skep node recover w1`", Of(Good, "down").LostNode("s")!.Remedy.Text, StringComparison.Ordinal);
+        Assert.Equal("start w1 again", Of(null, "down").LostNode("s")!.Remedy.Text);
     }
 
     [Fact]
@@ -50,13 +51,15 @@ public sealed class DataTroublesTests
     {
         static NodeRow Node(string id, string state) => new(id, "w1", state, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "");
         DataService service = new("s", "db", new Dictionary<string, string>(), ["data"], ["node.hostname==w1", "node.id==n1"]);
-        var troubles = new DataTroubles([service], new Dictionary<string, BackupState> { ["data"] = Good }, [Node("n1", "down"), Node("n2", "ready")], hasScheduler: true, Now);
-        Assert.StartsWith("`skep node recover w1`, which uses the data", troubles.LostNode("s")!.Remedy, StringComparison.Ordinal);
+        var problems = new DataProblems([service], new Dictionary<string, BackupState> { ["data"] = Good },
+            [Node("n1", "down"), Node("n2", "ready")], hasScheduler: true, Now);
+        Assert.StartsWith("`skep node recover w1`, which uses the data", problems.LostNode("s")!.Remedy.Text,
+            StringComparison.Ordinal);
     }
 
-    private static IEnumerable<Trouble> Faults(DataTroubles data) => data.Volumes.SelectMany(volume => volume.Faults);
+    private static IEnumerable<Problem> Faults(DataProblems data) => data.Volumes.SelectMany(volume => volume.Faults);
 
-    private static DataTroubles Of(BackupState? backup, string node = "ready", bool hasScheduler = true) => new(
+    private static DataProblems Of(BackupState? backup, string node = "ready", bool hasScheduler = true) => new(
         [new("s", "db", new Dictionary<string, string> { ["skep.backup"] = "daily" }, ["data"], ["node.id == n1"])], new[] { backup }.OfType<BackupState>().ToDictionary(one => one.Volume),
         [new("n1", "w1", node, "active", "", "", "", new Dictionary<string, string>(), 1, 1, 0, 0, 0, "")], hasScheduler, Now);
 }

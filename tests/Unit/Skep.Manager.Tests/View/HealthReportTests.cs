@@ -9,7 +9,7 @@ using Xunit;
 namespace Skep.UnitTests.View;
 
 /// <summary>Each fault is staged on a healthy cluster, and is the one problem of the verdict.</summary>
-public sealed class VerdictTests
+public sealed class HealthReportTests
 {
     private static readonly DateTimeOffset s_now = SampleCluster.Morning;
     private static readonly DateTimeOffset s_since = s_now.AddMinutes(-1);
@@ -26,7 +26,7 @@ public sealed class VerdictTests
         ["a listener that has died"] = (cluster => Report(cluster, new(1, [Refused("shop_web", 8000)])),
             "shop", "connection refused on port 8000", "stopped listening: `docker service update --force shop_web`"),
         ["a closed published port"] = (
-            cluster => Report(cluster.Change("shop_db", db => db with { Ports = ["host:15432->5432/tcp"] }),
+            cluster => Report(cluster.Change("shop_db", db => db with { Ports = [PublishedPort.Parse("host:15432->5432/tcp")] }),
                 new(1, []) { Ports = [Refused("shop_db", 15432) with { Nodes = [TaskOf(cluster, "shop_db").NodeId] }] }),
             "shop", "Port 15432 of shop_db on h", "`docker service update --force shop_db`"),
         ["one failing replica"] = (
@@ -102,7 +102,8 @@ public sealed class VerdictTests
             "billing", "billing_api has no volume any more", "`skep rollback billing --to 2`"),
         ["a removed backup schedule"] = (cluster => cluster.Release("billing", 1, more: ("backups", "billing_api")),
             "billing", "billing_api is not backed up any more", "`skep rollback billing --to 2`"),
-        ["a proxy without its port"] = (cluster => cluster.Change(EdgeNames.Edge, edge => edge with { Ports = ["host:80->8080/tcp"] }),
+        ["a proxy without its port"] = (cluster =>
+            cluster.Change(EdgeNames.Edge, edge => edge with { Ports = [PublishedPort.Parse("host:80->8080/tcp")] }),
             "billing blog git shop", "no longer publishes port 443", "`skep edge up`"),
         ["a proxy without its network"] = (
             cluster => Report(cluster, new(1, [.. cluster.Services.Select(service => new ProbeFailure(service.Name, 8000, ProbeFailure.NoTasks, s_since))])),
@@ -170,7 +171,7 @@ public sealed class VerdictTests
     [Fact]
     public void A_healthy_cluster_has_fresh_evidence_for_all_that_was_asked()
     {
-        var verdict = Scenes.Applications().Verdict;
+        var verdict = Scenes.Applications().HealthReport;
         Assert.Equal(Condition.Good, verdict.Health);
         Assert.Equal(["backup", "certificate", "release", "route"], verdict.Conditions.Where(one => one.Application == "shop").Select(one => one.Kind).Order());
         Assert.All(verdict.Conditions, condition => Assert.NotNull(condition.At));
@@ -180,12 +181,11 @@ public sealed class VerdictTests
     [MemberData(nameof(Faults))]
     public void A_fault_is_one_problem_with_its_applications_and_its_advice(string name)
     {
-        var (stage, applications, text, command) = s_faults[name];
-        var cluster = Scenes.Applications();
-        stage(cluster);
-        var problem = Assert.Single(cluster.Overview.Troubles);
+        var (_, applications, text, command) = s_faults[name];
+        var cluster = Staged(name);
+        var problem = Assert.Single(cluster.Overview.Problems);
         Assert.Contains(text, problem.Text, StringComparison.Ordinal);
-        Assert.Contains(command, problem.Remedy, StringComparison.Ordinal);
+        Assert.Contains(command, problem.Remedy.Text, StringComparison.Ordinal);
         Assert.Equal(applications, string.Join(' ', problem.Applications.Order()));
         Assert.All(problem.Applications, application => Assert.NotEqual(Condition.Good, cluster.Application(application)!.Row.Health));
     }
@@ -203,7 +203,7 @@ public sealed class VerdictTests
     {
         var cluster = Updated(Scenes.Applications(), "shop_web").Release("shop", 0, outcome: outcome);
         Report(cluster, new(1, []) { Requests = [s_errors] });
-        Assert.DoesNotContain("rollback", Assert.Single(cluster.Overview.Troubles).Remedy, StringComparison.Ordinal);
+        Assert.DoesNotContain("rollback", Assert.Single(cluster.Overview.Problems).Remedy.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -211,8 +211,9 @@ public sealed class VerdictTests
     {
         static SampleCluster Failing(string second) => Scenes.Applications()
             .Volume("billing_api", "billing_data", 1, failure: "connection refused").Volume("shop_web", "shop_files", 1, failure: second);
-        Assert.Equal(2, Failing("the hook failed").Overview.Troubles.Count);
-        Assert.DoesNotContain("billing", Assert.Single(Failing("connection refused").Application("shop")!.Troubles).Text, StringComparison.Ordinal);
+        Assert.Equal(2, Failing("the hook failed").Overview.Problems.Count);
+        Assert.DoesNotContain("billing", Assert.Single(Failing("connection refused").Application("shop")!.Problems).Text,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -220,8 +221,8 @@ public sealed class VerdictTests
     {
         static SampleCluster Waiting(string name) => Scenes.Applications().Service(name, "skep:3", 1, stack: VolumeLabels.Stack)
             .Change(name, service => service with { Impossible = ["node.typo==1"] });
-        Assert.Empty(Waiting("skep-volumes_helper-1").Overview.Troubles);
-        Assert.Single(Waiting("skep-volumes_storage-1").Overview.Troubles);
+        Assert.Empty(Waiting("skep-volumes_helper-1").Overview.Problems);
+        Assert.Single(Waiting("skep-volumes_storage-1").Overview.Problems);
     }
 
     [Fact]
@@ -242,7 +243,7 @@ public sealed class VerdictTests
             var cluster = Scenes.Applications();
             stage(cluster);
             Assert.Equal((Condition.Unknown, Condition.Unknown), (cluster.Overview.Health, cluster.Application("shop")!.Row.Health));
-            Assert.Empty(cluster.Overview.Troubles);
+            Assert.Empty(cluster.Overview.Problems);
             Assert.NotEmpty(cluster.Overview.Unknown);
         }
     }
@@ -255,14 +256,15 @@ public sealed class VerdictTests
     {
         var node = Scenes.Applications().Nodes[1] with { Address = address };
         ManagerRow[] managers = [new("a", "h1", "leader", ""), new(node.Id, node.Name, "unreachable", "10.0.0.2:2377"), new("c", "h3", "reachable", "")];
-        Assert.Equal(isNamed, Assert.Single(ClusterTroubles.Of(managers, [node])).Remedy.Contains("has lost 10.0.0.2, give it back", StringComparison.Ordinal));
+        Assert.Equal(isNamed, Assert.Single(ClusterProblems.Of(managers, [node])).Remedy.Text.Contains(
+            "has lost 10.0.0.2, give it back", StringComparison.Ordinal));
     }
 
     [Fact]
     public void Without_a_leader_nothing_is_known_but_that()
     {
         var overview = Scenes.Applications(leader: "unknown", failure: "exit 2").Overview;
-        Assert.StartsWith("The cluster has no leader", Assert.Single(overview.Troubles).Text, StringComparison.Ordinal);
+        Assert.StartsWith("The cluster has no leader", Assert.Single(overview.Problems).Text, StringComparison.Ordinal);
         Assert.All(overview.Applications!.Rows, application => Assert.Equal(Condition.Unknown, application.Health));
         Assert.All(Scenes.Make("no-leader").NodesOf(new()).Rows, node => Assert.Equal("unknown", node.State));
         Assert.Equal((true, s_now.AddMinutes(-7)), (overview.IsOutdated, overview.LastKnown));
@@ -274,20 +276,41 @@ public sealed class VerdictTests
         var silent = new SampleCluster().Node("h1", "leader").Node("h2", state: "unknown", message: SilentNodes.MessagePrefix);
         Assert.Equal(Condition.Unknown, silent.Overview.Health);
         var drained = new SampleCluster().Node("h1", "leader", availability: "drain").Service("agent", "agent:1", 0);
-        Assert.Equal("`docker node update --availability active h1`", Assert.Single(drained.Overview.Troubles).Remedy);
+        Assert.Equal("`docker node update --availability active h1`", Assert.Single(drained.Overview.Problems).Remedy.Text);
     }
 
     [Theory]
-    [InlineData("admin", "`skep edge up`", "")]
-    [InlineData("developer@a", "`skep edge up`", "ask an admin: ")]
-    [InlineData("developer@a", "`docker node update --availability active h1`", "ask an operator: ")]
-    [InlineData("developer@a", "`docker service update --force skep-edge_control`", "ask an admin: ")]
-    [InlineData("developer@a", "`skep rollback shop`; or `skep doctor`", "")]
-    [InlineData("viewer@a", "`skep rollback shop`", "ask a developer of a: ")]
-    [InlineData("viewer", "check the logs: `docker service logs web`", "ask an operator: ")]
-    [InlineData("log-viewer", "check the logs: `docker service logs web`", "")]
-    public void Advice_says_whom_to_ask_for_what_the_reader_may_not_do(string reader, string remedy, string prefix) =>
-        Assert.Equal(prefix + remedy, Advice.For(Permit.Parse(reader), [new("warning", "service", "", "", "", remedy)])[0].Remedy);
+    [InlineData("admin", "a removed registry", "")]
+    [InlineData("developer@a", "no proxy", "ask an admin: ")]
+    [InlineData("developer@a", "a silent controller", "ask an admin: ")]
+    [InlineData("developer@a", "a removed service", "")]
+    [InlineData("developer@a", "a server that hangs", "")]
+    [InlineData("viewer@a", "a removed service", "ask a developer of a: ")]
+    [InlineData("viewer", "errors", "ask an operator: ")]
+    [InlineData("log-viewer", "errors", "")]
+    public void Advice_says_whom_to_ask_for_what_the_reader_may_not_do(string reader, string fault, string prefix)
+    {
+        var problems = Staged(fault).Overview.Problems;
+        Assert.Equal(prefix + problems[0].Remedy.Text, Advice.For(Permit.Parse(reader), problems)[0].Remedy.Text);
+    }
+
+    [Fact]
+    public void A_developer_asks_an_operator_to_change_a_node()
+    {
+        var problems = new SampleCluster().Node("h1", "leader", availability: "drain")
+            .Service("agent", "agent:1", 0).Overview.Problems;
+        Assert.StartsWith("ask an operator: ", Advice.For(Permit.Parse("developer@a"), problems)[0].Remedy.Text,
+            StringComparison.Ordinal);
+    }
+
+    internal static IEnumerable<string> FaultNames => s_faults.Keys;
+
+    internal static SampleCluster Staged(string fault)
+    {
+        var cluster = Scenes.Applications();
+        s_faults[fault].Stage(cluster);
+        return cluster;
+    }
 
     private static void Report(SampleCluster cluster, RouteProbes probes) => cluster.Probes = probes with { At = s_now };
 

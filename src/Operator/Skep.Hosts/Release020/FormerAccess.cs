@@ -1,6 +1,7 @@
 using Skep.Docker.Access;
+using Skep.Hosts.Access;
 
-namespace Skep.Hosts.Access;
+namespace Skep.Hosts.Release020;
 
 /// <summary>The users and the CA as release 0.2.0 kept them: in a folder on one machine, and in each host's CA file.</summary>
 /// <param name="Authority">The certificate of the CA, in PEM.</param>

@@ -1,10 +1,11 @@
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.View;
 
 /// <summary>Tasks that cannot pull from the built-in registry.</summary>
-public sealed class RegistryTroublesTests
+public sealed class RegistryProblemsTests
 {
     private const string SystemImage = "127.0.0.1:9326/skep:0.3.0-1f3a9c286cac";
     private const string BuiltImage = "127.0.0.1:9326/shop/db:86cac51db832@sha256:0123";
@@ -16,22 +17,22 @@ public sealed class RegistryTroublesTests
     [InlineData(BuiltImage, "w1 cannot pull 127.0.0.1:9326/shop/db:86cac51db832 from the built-in registry")]
     public void The_advice_is_to_repair_the_registry_and_neither_a_login_nor_a_rollback(string image, string cause)
     {
-        var trouble = Rejected("shop_db", image);
-        Assert.Contains(cause, trouble.Text);
-        Assert.Contains("`skep image up`", trouble.Remedy);
-        Assert.DoesNotContain("login", trouble.Remedy);
-        Assert.DoesNotContain("rollback", trouble.Remedy);
+        var problem = Rejected("shop_db", image);
+        Assert.Contains(cause, problem.Text);
+        Assert.Contains("`skep image up`", problem.Remedy.Text);
+        Assert.DoesNotContain("login", problem.Remedy.Text);
+        Assert.DoesNotContain("rollback", problem.Remedy.Text);
     }
 
     [Fact]
     public void A_registry_without_its_own_image_is_the_one_cause()
     {
         var foreign = Rejected("blog", "r.example.com/blog:1");
-        Trouble[] waiting = [Rejected("shop_db", BuiltImage), foreign, Rejected("skep-edge_edge", SystemImage)];
-        Assert.Equal(waiting, RegistryTroubles.Merge(waiting));
+        Problem[] waiting = [Rejected("shop_db", BuiltImage), foreign, Rejected("skep-edge_edge", SystemImage)];
+        Assert.Equal(waiting, RegistryProblems.Merge(waiting));
 
-        var merged = RegistryTroubles.Merge([.. waiting, Rejected("skep-images_store", SystemImage)]).ToList();
-        Assert.Equal(["skep-images_store", "blog"], merged.Select(trouble => trouble.Name));
+        var merged = RegistryProblems.Merge([.. waiting, Rejected("skep-images_store", SystemImage)]).ToList();
+        Assert.Equal(["skep-images_store", "blog"], merged.Select(problem => problem.Subject.Name));
         Assert.EndsWith("Waiting for the registry: shop_db, skep-edge_edge", merged[0].Text);
     }
 
@@ -43,22 +44,24 @@ public sealed class RegistryTroublesTests
         const string Name = "skep-images_store";
         var service = new ServiceRow(Name, Name, SystemImage, "replicated", "", running, 2, [], "", "", 1, s_now.AddHours(-5));
         var task = new TaskRow("t", $"{Name}.1", Name, Name, "n", "w1", SystemImage, "starting", "running", s_now, "", null, "c");
-        var about = new ServiceCase(service, [new("starting", "", 1, task, task.Since, Places: 1, Repeats: 1)], s_now) { TellsAll = true };
-        var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.StartsWith($"The built-in registry on w1 {text}", trouble.Text);
-        Assert.Contains(remedy, trouble.Remedy);
+        var about = new ServiceCase(service, [new("starting", "", 1, task, task.Since, Places: 1, Repeats: 1)],
+            s_now)
+        { IsVerbose = true };
+        var problem = Assert.Single(ServiceProblems.Of(about));
+        Assert.StartsWith($"The built-in registry on w1 {text}", problem.Text);
+        Assert.Contains(remedy, problem.Remedy.Text);
     }
 
-    private static Trouble Rejected(string name, string image)
+    private static Problem Rejected(string name, string image)
     {
         var service = new ServiceRow(name, name, image, "replicated", "", 0, 1, [], "", "", 1, s_now.AddHours(-5));
         var error = $"No such image: {image}";
         var task = new TaskRow("t", $"{name}.1", name, name, "n", "w1", image, "rejected", "running", s_now, error, null, "c") { Created = s_now };
         var about = new ServiceCase(service, [new("rejected", error, 4, task, task.Since, Places: 1, Repeats: 4)], s_now)
         {
-            TellsAll = true,
+            IsVerbose = true,
             Needs = () => new() { HasPrevious = true, PreviousImage = "127.0.0.1:9326/shop/db:older" },
         };
-        return Assert.Single(ServiceTroubles.Of(about));
+        return Assert.Single(ServiceProblems.Of(about));
     }
 }

@@ -3,7 +3,7 @@ using Skep.View;
 namespace Skep.Api.Swarm.View;
 
 /// <summary>The verdict on this manager's committed state, for the metrics and the webhook. It is made when they ask.</summary>
-public sealed class CurrentVerdict(Func<ISwarmLifecycle?> lifecycle, TimeProvider time)
+public sealed class CurrentHealth(Func<ISwarmLifecycle?> lifecycle, TimeProvider time)
 {
     /// <summary>A verdict is kept so many times as long as it took to make.</summary>
     private const int Rest = 30;
@@ -22,12 +22,12 @@ public sealed class CurrentVerdict(Func<ISwarmLifecycle?> lifecycle, TimeProvide
                 return last.Health;
             var began = time.GetTimestamp();
             var picture = new StatePicture(store.Read(state => state.Clone()), swarm.Status, time.GetUtcNow());
-            var health = new Health(picture.Verdict, picture.ApplicationRows);
+            var health = new Health(picture.HealthReport, picture.ApplicationRows);
             _last = (health, time.GetTimestamp(), time.GetElapsedTime(began));
             return health;
         }
     }
 
     /// <param name="Applications">The worst first.</param>
-    public sealed record Health(Skep.View.Health.Verdict Verdict, IReadOnlyList<ApplicationRow> Applications);
+    public sealed record Health(Skep.View.Health.HealthReport HealthReport, IReadOnlyList<ApplicationRow> Applications);
 }

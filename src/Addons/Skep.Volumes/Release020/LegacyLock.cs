@@ -2,7 +2,7 @@ using Skep.Stacks;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 
-namespace Skep.Volumes.Helpers;
+namespace Skep.Volumes.Release020;
 
 /// <summary>
 /// Release 0.2.0 knows no leases. It waits while a secret of this name has an active helper, and otherwise restarts
@@ -90,5 +90,5 @@ internal sealed class LegacyLock(DeployContext context)
     }
 
     private async Task<Types.Secret?> FindAsync(CancellationToken cancellation) =>
-        await _api.Secrets.FindByNameAsync(SecretName, cancellation);
+        await _api.SecretRecords.FindAsync(SecretName, cancellation);
 }

@@ -8,13 +8,13 @@ namespace Skep.View;
 /// <summary>What is wrong in the picture, and what changes.</summary>
 public abstract partial class ClusterPicture
 {
-    /// <summary>The first screen names no more troubles than this.</summary>
-    private const int MaxTroubles = 50;
+    /// <summary>The first screen names no more problems than this.</summary>
+    private const int MaxProblems = 50;
 
     private Lazy<Overview> _overview;
 
     private readonly Lazy<Addresses> _addresses;
-    private DataTroubles? _data;
+    private DataProblems? _data;
 
     protected ClusterPicture()
     {
@@ -24,7 +24,7 @@ public abstract partial class ClusterPicture
 
     public Overview Overview => _overview.Value;
 
-    private DataTroubles Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time);
+    private DataProblems Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time);
 
     /// <summary>Nearly all services simply run, and nobody looks at them again.</summary>
     private IReadOnlyList<ServiceCase> Cases => field ??=
@@ -39,12 +39,12 @@ public abstract partial class ClusterPicture
     /// <summary>Completes the overview, before anybody sees the picture.</summary>
     internal async Task AddLastWordsAsync(LastWords words, TimeSpan patience, CancellationToken cancellation)
     {
-        var troubles = await words.AddToAsync(Overview.Troubles, patience, cancellation);
-        _overview = new(Overview with { Troubles = troubles });
+        var problems = await words.AddToAsync(Overview.Problems, patience, cancellation);
+        _overview = new(Overview with { Problems = problems });
     }
 
     /// <param name="task">The task that is meant, like web.2; empty for the whole service.</param>
-    public IReadOnlyList<Trouble> Why(string serviceId, string task = "")
+    public IReadOnlyList<Problem> Why(string serviceId, string task = "")
     {
         if (Services.FirstOrDefault(service => service.Id == serviceId) is not { } service)
             return [];
@@ -52,43 +52,51 @@ public abstract partial class ClusterPicture
         foreach (var row in TasksOfService(serviceId, faults: true).Rows.Where(row => task.Length == 0 || row.Name == task))
             groups.Add(row.State, row.Error, row.Since, (0, row.Name), row);
         var all = TasksOfService(serviceId, faults: false).Rows.Where(row => task.Length == 0 || row.Name == task);
-        var about = CaseOf(service, groups.ToList()) with { TellsAll = true, Tasks = () => all };
-        Trouble[] paused = service.Wanted == 0 && Data.Paused(serviceId) is { } pause ? [pause] : [];
+        var about = CaseOf(service, groups.ToList()) with { IsVerbose = true, Tasks = () => all };
+        Problem[] paused = service.Wanted == 0 && Data.Paused(serviceId) is { } pause ? [pause] : [];
         // Scaling it up would not help.
-        var standing = paused.Length > 0 ? ServiceTroubles.Standing(service) with { Remedy = "" } : ServiceTroubles.Standing(service);
+        var standing = paused.Length > 0
+            ? ServiceProblems.Standing(service) with { Remedy = Remedy.None }
+            : ServiceProblems.Standing(service);
         return
         [
-            task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceTroubles.Standing(service, newest) : standing,
+            task.Length > 0 && all.FirstOrDefault() is { } newest ? ServiceProblems.Standing(service, newest) : standing,
             .. paused,
-            .. ServiceTroubles.Of(about).Where(trouble => !service.IsScheduled || trouble.Severity == "good" || task.Length > 0),
-            .. ServiceTroubles.OnSilentNodes(about),
+            .. ServiceProblems.Of(about)
+            .Where(problem => !service.IsScheduled || problem.Severity == Severity.Good || task.Length > 0),
+            .. ServiceProblems.OnSilentNodes(about),
             .. task.Length > 0 ? [] : PlacementOf(serviceId),
             .. task.Length > 0 ? [] : OutcomesOf(service),
-            .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf).Where(trouble => about.Groups.Any(group => group.Error.StartsWith(FullNetworks.ReasonOf(trouble.Name), StringComparison.Ordinal))),
+            .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf)
+            .Where(problem => about.Groups.Any(group => group.FullNetwork == problem.Subject.Name)),
             .. task.Length > 0 ? [] : Data.TwoWriters(serviceId, all).Concat(Data.Of(serviceId)),
         ];
     }
 
-    /// <summary>What the verdict has against its routes and runs, beside the failures of its own tasks.</summary>
-    private IEnumerable<Trouble> OutcomesOf(ServiceRow service)
+    /// <summary>What the report has against its routes and runs, beside the failures of its own tasks.</summary>
+    private IEnumerable<Problem> OutcomesOf(ServiceRow service)
     {
         var subjects = _addresses.Value.Rows.Where(row => row.ServiceId == service.Id).Select(row => row.Address).Append(service.Name).ToHashSet();
-        var conditions = Verdict.Conditions.Where(condition => condition.Kind is "route" or "certificate" or "schedule"
+        var conditions = HealthReport.Conditions.Where(condition => condition.Kind is "route" or "certificate" or "schedule"
             && condition.Application == service.Application && subjects.Contains(condition.Subject)).ToList();
-        var ofTasks = Verdict.Troubles.Where(trouble => trouble.Id == service.Id && trouble.Conditions.Any(kind => kind is "release" or "add-on")).Select(trouble => trouble.Text);
+        var ofTasks = HealthReport.Conditions.Where(condition => condition.Kind is "release" or "add-on")
+            .SelectMany(condition => condition.Causes).Where(cause => cause.Subject.Id == service.Id)
+            .ToHashSet(ReferenceEqualityComparer.Instance);
         var doubts = conditions.Where(condition => condition.State == Condition.Unknown).Select(condition => condition.Evidence).Distinct();
-        return new Verdict(conditions).Troubles.ExceptBy(ofTasks, trouble => trouble.Text)
-            .Concat(doubts.Select(doubt => new Trouble(Condition.Unknown, "service", service.Id, service.Name, doubt)));
+        var others = conditions.Select(condition =>
+            condition with { Causes = [.. condition.Causes.Where(cause => !ofTasks.Contains(cause))] });
+        return new HealthReport([.. others]).Problems
+            .Concat(doubts.Select(doubt => new Problem(Cause.Status, Severity.Unknown, Subject.Of(service), doubt, Remedy.None)));
     }
 
     /// <summary>What keeps a service's oldest waiting task from each node; empty where it is not known.</summary>
     protected abstract IReadOnlyList<NodeObstacles> ObstaclesOf(string serviceId);
 
     /// <summary>How well the affinity of a service is met.</summary>
-    protected virtual IEnumerable<Trouble> PlacementOf(string serviceId) => [];
+    protected virtual IEnumerable<Problem> PlacementOf(string serviceId) => [];
 
     /// <summary>How the last commit of each followed repository stands.</summary>
-    protected virtual IReadOnlyList<Trouble> Repositories => [];
+    protected virtual IReadOnlyList<Problem> Repositories => [];
 
     protected virtual ServiceNeeds NeedsOf(string serviceId) => ServiceNeeds.None;
 
@@ -132,25 +140,25 @@ public abstract partial class ClusterPicture
     {
         var odd = OddTasks;
         long Tasks(Func<string, bool> state) => odd.Values.Sum(groups => groups.Where(group => state(group.State)).Sum(group => (long)group.Count));
-        var unknown = Verdict.Conditions.Where(condition => condition is { State: Condition.Unknown, Causes: [] });
+        var unknown = HealthReport.Conditions.Where(condition => condition is { State: Condition.Unknown, Causes: [] });
         return new(
             Version,
             Cluster,
             IsSkep,
             Time,
-            Verdict.Health,
-            [.. Verdict.Troubles.Take(MaxTroubles)],
-            Verdict.Troubles.Count,
-            [.. Cases.Select(RolloutOf).OfType<Rollout>().Take(MaxTroubles)],
+            HealthReport.Health,
+            [.. HealthReport.Problems.Take(MaxProblems)],
+            HealthReport.Problems.Count,
+            [.. Cases.Select(RolloutOf).OfType<Rollout>().Take(MaxProblems)],
             new(Nodes.Count, Nodes.Count(node => node.State == "ready"), Nodes.Count(node => node.State is "down" or "disconnected"), Nodes.Count(node => node.Availability == "drain"), Nodes.Count(node => node.Availability == "pause")),
             new(Services.Count, Services.Count(service => service.IsWhole)),
             new(Services.Sum(service => service.Wanted), Services.Sum(service => service.Running), Tasks(TaskStates.IsWaiting), Tasks(TaskStates.IsStarting)),
             Managers)
         {
             Name = ClusterName.Of(Labels),
-            Resting = $"{ClusterTroubles.Resting(Nodes)} {PauseText}".Trim(),
-            Unknown = [.. unknown.DistinctBy(condition => condition.Evidence).Take(MaxTroubles)],
-            Applications = ApplicationsOf(new(Take: MaxTroubles)),
+            Resting = $"{ClusterProblems.Resting(Nodes)} {PauseText}".Trim(),
+            Unknown = [.. unknown.DistinctBy(condition => condition.Evidence).Take(MaxProblems)],
+            Applications = ApplicationsOf(new(Take: MaxProblems)),
             IsOutdated = !HasLeader,
             LastKnown = HasLeader ? null : LastChange,
         };

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Skep.Cli;
+namespace Skep.Cli.Release020;
 
 /// <summary>A command under the name that it had in 0.2.0, or in belt. It shares the current command's options and action.</summary>
 internal sealed class OldSpelling : Command

@@ -1,9 +1,10 @@
 using System.Globalization;
+using Skep.View.Health;
 
 namespace Skep.View;
 
 /// <summary>Says in words why a service does not run as it should, and what helps.</summary>
-public static class ServiceTroubles
+public static class ServiceProblems
 {
     private const int MaxNames = 5;
 
@@ -13,28 +14,30 @@ public static class ServiceTroubles
     /// <summary>A task that starts for longer than this is worth a word.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    public static IReadOnlyList<Trouble> Of(ServiceCase about)
+    public static IReadOnlyList<Problem> Of(ServiceCase about)
     {
         ArgumentNullException.ThrowIfNull(about);
         var (service, groups) = (about.Service, about.Groups);
         // While others start or wait, nothing has ended for good.
         var ended = groups.All(group => TaskStates.IsFailure(group.State)) ? EndedTasks.Of(about, about.Tasks()) : null;
-        IReadOnlyList<Trouble> failures = ended is null ? FailedTasks.Of(about) : [ended];
-        var troubles = new List<Trouble>(service.IsStandingStill ? [StandingStill(about, failures), .. failures.Skip(1)] : failures);
-        troubles.AddRange(service.Impossible.Select(constraint => about.Trouble(
-            $"No node can satisfy the constraint {constraint} of {service.Name}: the key is unknown.", $"`docker service update --constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}' {service.Name}`")));
+        IReadOnlyList<Problem> failures = ended is null ? FailedTasks.Of(about) : [ended];
+        var problems = new List<Problem>(service.IsStandingStill ? [StandingStill(about, failures), .. failures.Skip(1)] : failures);
+        problems.AddRange(service.Impossible.Select(constraint => about.Problem(
+            Cause.UnknownConstraint, $"No node can satisfy the constraint {constraint} of {service.Name}: the key is unknown.",
+            Run.Update(service.Name, $"--constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}'"))));
         if (service.Impossible.Count == 0 && WaitingTasks.Of(about) is { } waiting)
-            troubles.Add(waiting);
-        var slow = groups.Where(group => TaskStates.IsStarting(group.State) && (about.TellsAll || about.Now - group.Began >= Patience)).ToList();
-        if (RegistryTroubles.Copying(about, slow) is { } copying)
-            troubles.Insert(0, copying);
-        if (troubles.TrueForAll(trouble => trouble.Severity == "good"))
-            troubles.AddRange(slow.Select(group => Starting(about, group)));
-        return troubles;
+            problems.Add(waiting);
+        var slow = groups.Where(group =>
+            TaskStates.IsStarting(group.State) && (about.IsVerbose || about.Now - group.Began >= Patience)).ToList();
+        if (RegistryProblems.Copying(about, slow) is { } copying)
+            problems.Insert(0, copying);
+        if (problems.TrueForAll(problem => problem.Severity == Severity.Good))
+            problems.AddRange(slow.Select(group => Starting(about, group)));
+        return problems;
     }
 
     /// <summary>Tasks count as running until their node is down.</summary>
-    public static IEnumerable<Trouble> OnSilentNodes(ServiceCase about)
+    public static IEnumerable<Problem> OnSilentNodes(ServiceCase about)
     {
         ArgumentNullException.ThrowIfNull(about);
         var silent = about.Nodes.Where(node => Docker.SilentNodes.Includes(node.State, node.Message)).Select(node => node.Id).ToHashSet();
@@ -44,20 +47,20 @@ public static class ServiceTroubles
             .Select(task => task.Node).ToHashSet();
         if (nodes.Count > 0)
         {
-            yield return about.Trouble(
+            yield return about.Problem(Cause.SilentNode,
                 $"Its tasks on {Names(nodes)} may have stopped: the managers have lost contact, and wait before they reschedule them.",
-                "`skep status` shows the nodes");
+                $"{Run.AsViewer("skep status")} shows the nodes");
         }
     }
 
     /// <summary>How the service stands, in one sentence: the beginning of every answer.</summary>
-    public static Trouble Standing(ServiceRow service)
+    public static Problem Standing(ServiceRow service)
     {
         ArgumentNullException.ThrowIfNull(service);
         if (service is { IsScheduled: true, Wanted: 0 })
-            return new("good", "service", service.Id, service.Name, $"{service.Name} is waiting for its next run.");
+            return Status(service, isGood: true, $"{service.Name} is waiting for its next run.");
         if (service is { Wanted: 0, Mode: "replicated" })
-            return new("good", "service", service.Id, service.Name, $"{service.Name} is scaled to 0.", $"`docker service scale {service.Name}=1`");
+            return Status(service, isGood: true, $"{service.Name} is scaled to 0.") with { Remedy = Run.Scale(service.Name, 1) };
         var text = service switch
         {
             { IsJob: false, HasEnded: true } => $"{service.Name} has finished: {service.Completed} of its tasks completed.",
@@ -67,36 +70,46 @@ public static class ServiceTroubles
                 $"The job {service.Name} is in progress. Tasks: {service.Completed} completed, {service.Running} running.",
             _ => $"{service.Running} of {service.Wanted} tasks of {service.Name} are running.",
         };
-        return new(service.IsWhole ? "good" : "warning", "service", service.Id, service.Name, text);
+        return Status(service, service.IsWhole, text);
     }
 
     /// <summary>How one task stands.</summary>
     /// <param name="task">The newest one in its slot.</param>
-    public static Trouble Standing(ServiceRow service, TaskRow task)
+    public static Problem Standing(ServiceRow service, TaskRow task)
     {
         ArgumentNullException.ThrowIfNull(service);
         ArgumentNullException.ThrowIfNull(task);
         var runs = task.State == "running";
-        return new(runs ? "good" : "warning", "service", service.Id, service.Name, $"{Called(task)} {(runs ? $"is running on {task.Node}" : $"is {task.State}")}.");
+        return Status(service, runs, $"{Called(task)} {(runs ? $"is running on {task.Node}" : $"is {task.State}")}.");
     }
 
-    /// <summary>An update stands still because its new tasks fail, so both are one trouble.</summary>
-    private static Trouble StandingStill(ServiceCase about, IReadOnlyList<Trouble> failures)
+    private static Problem Status(ServiceRow service, bool isGood, string text) =>
+        new(Cause.Status, isGood ? Severity.Good : Severity.Warning, Subject.Of(service), text, Remedy.None);
+
+    /// <summary>An update stands still because its new tasks fail, so both are one problem.</summary>
+    private static Problem StandingStill(ServiceCase about, IReadOnlyList<Problem> failures)
     {
         var (service, needs) = (about.Service, about.Needs());
         var what = $"The {(service.Update == "paused" ? "update" : "rollback")} of {service.Name} is paused";
         // A rollback is refused where the present settings name something that is gone.
-        var rollback = needs.HasPrevious && needs.Files.All(file => file.State == FileState.Present) ? $"`docker service rollback {service.Name}`" : "";
-        var resume = $"`docker service update --force {service.Name}`";
-        if (failures.Count == 0)
-            return about.Trouble($"{what}: {ErrorText.WithoutIds(service.UpdateMessage)}.", rollback.Length > 0 ? rollback : $"{resume} tries again");
+        var canRollBack = needs.HasPrevious && needs.Files.All(file => file.State == FileState.Present);
+        var (rollback, resume) = (Run.RollBack(service.Name), Run.Restart(service.Name));
+        if (failures is not [var failure, ..])
+        {
+            return about.Problem(Cause.UpdatePaused, $"{what}: {ErrorText.WithoutIds(service.UpdateMessage)}.",
+                canRollBack ? rollback : Remedy.Of($"{resume} tries again"));
+        }
+
         // A repair of the node does not change the service, so nothing would resume it.
-        var other = failures[0].Remedy is [_, ..] fix && !fix.Contains("`docker service update ", StringComparison.Ordinal) && !fix.Contains(" rollback ", StringComparison.Ordinal)
-            ? $"{fix}. After the repair, {resume} resumes it" : failures[0].Remedy;
-        return failures[0] with { Text = $"{what}. {failures[0].Text}", Remedy = rollback.Length == 0 ? other : other.Length == 0 || other.Contains(rollback, StringComparison.Ordinal) ? rollback : $"{rollback}; or {other}" };
+        var (remedy, isRollback) = (failure.Remedy, failure.Remedy.Has(CommandKind.Rollback));
+        if (!remedy.IsEmpty && !isRollback && !remedy.Has(CommandKind.Update))
+            remedy = remedy.Then($"After the repair, {resume} resumes it");
+        if (canRollBack)
+            remedy = remedy.IsEmpty || isRollback ? rollback : Remedy.Of($"{rollback}; or {remedy}");
+        return failure with { Text = $"{what}. {failure.Text}", Remedy = remedy };
     }
 
-    private static Trouble Starting(ServiceCase about, TaskGroup group)
+    private static Problem Starting(ServiceCase about, TaskGroup group)
     {
         var who = group.Count == 1 ? $"{Called(group.Newest)} is" : string.Create(CultureInfo.InvariantCulture, $"{group.Count} tasks of {about.Service.Name} are");
         var why = group.State switch
@@ -107,15 +120,19 @@ public static class ServiceTroubles
             "starting" when about.Needs().HealthCheck.Length > 0 => " Its health check has not passed yet.",
             _ => "",
         };
-        var rollback = about.Service.Update == "updating" && about.Needs().HasPrevious ? $". `docker service rollback {about.Service.Name}` ends the update" : "";
-        var remedy = about.Now - group.Began < UsualStart ? ""
-            : group.State == "starting" ? $"check the logs: `docker service logs --tail 20 {group.Newest.Id}`{rollback}"
-            : $"{ForStuckTask(group.Newest.Node)}{rollback}";
-        return about.Trouble($"{who} {group.State}.{why}", remedy, group.Began);
+        var rollback = Remedy.If(about.Service.Update == "updating" && about.Needs().HasPrevious,
+            $"{Run.RollBack(about.Service.Name)} ends the update");
+        var first = group.State == "starting"
+            ? Remedy.Of($"check the logs: {Run.LastLogs(group.Newest.Id)}")
+            : ForStuckTask(group.Newest.Node);
+        return about.Problem(Cause.SlowStart, $"{who} {group.State}.{why}",
+            Remedy.If(about.Now - group.Began >= UsualStart, first.Then(rollback)), group.Began);
     }
 
-    internal static string ForStuckTask(string node) => $"on {node}, `journalctl -u docker -u containerd -n 20` shows what it waits for, such as "
-        + "the image's registry. If the engine hangs, `systemctl restart containerd docker` restarts it with its containers";
+    internal static Remedy ForStuckTask(string node) => Remedy
+        .Of($"on {node}, {Run.AsAdmin("journalctl -u docker -u containerd -n 20")} shows what it waits for, such as the "
+        + $"image's registry")
+        .Then($"If the engine hangs, {Run.AsAdmin("systemctl restart containerd docker")} restarts it with its containers");
 
     /// <summary>Like web.2. A global service has one task on each node, which is named for it.</summary>
     internal static string Called(TaskRow task) => task.NodeId.Length > 0 && task.Name.EndsWith(task.NodeId, StringComparison.Ordinal) ? $"{task.Service} on {task.Node}" : task.Name;

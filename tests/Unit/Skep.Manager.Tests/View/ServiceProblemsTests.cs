@@ -1,10 +1,12 @@
+using Skep.Docker;
 using Skep.View;
+using Skep.View.Health;
 using Xunit;
 
 namespace Skep.UnitTests.View;
 
 /// <summary>Each sentence about services, and the command that helps.</summary>
-public sealed class ServiceTroublesTests
+public sealed class ServiceProblemsTests
 {
     private const string SecretId = "o9y3kuwy8slqo9urx64zyxr59";
 
@@ -17,9 +19,10 @@ public sealed class ServiceTroublesTests
     [Fact]
     public void A_service_says_how_it_stands()
     {
-        Assert.Equal("1 of 3 tasks of web are running.", ServiceTroubles.Standing(Web).Text);
-        Assert.Equal("`docker service scale web=1`", ServiceTroubles.Standing(Web with { Running = 0, Wanted = 0 }).Remedy);
-        Assert.Equal("The job web has finished: 4 of its tasks completed.", ServiceTroubles.Standing(Web with { Mode = "replicated-job", Running = 0, Wanted = 0, Completed = 4 }).Text);
+        Assert.Equal("1 of 3 tasks of web are running.", ServiceProblems.Standing(Web).Text);
+        Assert.Equal("`docker service scale web=1`", ServiceProblems.Standing(Web with { Running = 0, Wanted = 0 }).Remedy.Text);
+        Assert.Equal("The job web has finished: 4 of its tasks completed.",
+            ServiceProblems.Standing(Web with { Mode = "replicated-job", Running = 0, Wanted = 0, Completed = 4 }).Text);
     }
 
     [Theory]
@@ -39,27 +42,32 @@ public sealed class ServiceTroublesTests
     [Fact]
     public void A_waiting_task_names_what_each_node_lacks()
     {
-        string[] both = ["lacks the label disk=ssd", "lacks 200 MiB of memory"];
-        var trouble = Assert.Single(Of([Group("pending", "no suitable node")], new("w1", both), new("w2", ["lacks 3 CPUs"]), new("w3", both)));
-        Assert.Equal("web.1 is waiting for a node. No node can run it:\n    w1, w3: each lacks the label disk=ssd, and lacks 200 MiB of memory\n    w2 lacks 3 CPUs", trouble.Text);
-        Assert.Equal("add a node, or lower the services' reservations", trouble.Remedy);
-        Assert.Equal(Now.AddMinutes(-5), trouble.Since);
+        NodeObstacle[] both = [Failing("node.labels.disk==ssd"), new(ObstacleKind.Resources, "lacks 200 MiB of memory")];
+        var problem = Assert.Single(Of([Group("pending", "no suitable node")], new("w1", both),
+            new("w2", [new(ObstacleKind.Resources, "lacks 3 CPUs")]), new("w3", both)));
+        Assert.Equal("web.1 is waiting for a node. No node can run it:\n    w1, w3: "
+            + "each lacks the label disk=ssd, and lacks 200 MiB of memory\n    w2 lacks 3 CPUs", problem.Text);
+        Assert.Equal("add a node, or lower the services' reservations", problem.Remedy.Text);
+        Assert.Equal(Now.AddMinutes(-5), problem.Since);
     }
 
     [Fact]
     public void A_label_that_nobody_has_is_one_command_away() =>
-        Assert.Equal("if w1 is suitable: `docker node update --label-add disk=ssd w1`", Assert.Single(Of([Group("pending", "")], new("w0", ["is down"]), new("w2", ["lacks the label disk=ssd"]), new("w1", ["lacks the label disk=ssd"]))).Remedy);
+        Assert.Equal("if w1 is suitable: `docker node update --label-add disk=ssd w1`",
+            Assert.Single(Of([Group("pending", "")], new("w0", [NodeObstacle.Down]), new("w2", [Failing("node.labels.disk==ssd")]),
+            new("w1", [Failing("node.labels.disk==ssd")]))).Remedy.Text);
 
     [Fact]
     public void The_one_host_that_is_meant_is_the_one_to_change()
     {
-        NodeObstacles[] nodes = [new("h1", ["does not fit node.hostname==h4"]), new("h4", ["is drained", "lacks 3 CPUs"]), new("h5", ["does not fit node.hostname==h4", "is down"])];
+        NodeObstacles[] nodes = [new("h1", [Failing("node.hostname==h4")]), new("h4", [NodeObstacle.Drained,
+            new(ObstacleKind.Resources, "lacks 3 CPUs")]), new("h5", [Failing("node.hostname==h4"), NodeObstacle.Down])];
         Assert.Equal("", RemedyOf(nodes));
-        nodes[1] = new("h4", ["is drained"]);
+        nodes[1] = new("h4", [NodeObstacle.Drained]);
         Assert.Equal("`docker node update --availability active h4`", RemedyOf(nodes));
-        nodes[1] = new("h4", ["is drained", "lacks the label a=1 and has the label b=2"]);
+        nodes[1] = new("h4", [NodeObstacle.Drained, Failing("node.labels.a==1", "node.labels.b!=2")]);
         Assert.Equal("if h4 is suitable: `docker node update --availability active --label-add a=1 --label-rm b h4`", RemedyOf(nodes));
-        nodes[1] = new("h4", ["is down"]);
+        nodes[1] = new("h4", [NodeObstacle.Down]);
         Assert.Equal("start h4 again", RemedyOf(nodes));
         Assert.Equal("", RemedyOf(nodes[0], nodes[2]));
     }
@@ -71,12 +79,14 @@ public sealed class ServiceTroublesTests
         var about = Case(Group("pending", "")) with
         {
             Service = Web with { Running = 0, Wanted = 3 },
-            Obstacles = () => [new("w1", ["lacks 90 GiB of memory"]), new("w2", ["lacks 90 GiB of memory"])],
+            Obstacles = () => [new("w1", [new(ObstacleKind.Resources, "lacks 90 GiB of memory")]),
+                new("w2", [new(ObstacleKind.Resources, "lacks 90 GiB of memory")])],
             Needs = () => new ServiceNeeds { Memory = 90L << 30 },
             Nodes = [Node("w1", 9), Node("w2", 5)],
         };
         // Two of 4 GB on the larger one, and one on the smaller.
-        Assert.Equal("lower the reservation: `docker service update --reserve-memory 2730M web`, or add a node", Assert.Single(ServiceTroubles.Of(about)).Remedy);
+        Assert.Equal("lower the reservation: `docker service update --reserve-memory 2730M web`, or add a node",
+            Assert.Single(ServiceProblems.Of(about)).Remedy.Text);
     }
 
     [Theory]
@@ -86,7 +96,8 @@ public sealed class ServiceTroublesTests
     public void A_task_may_wait_for_the_host_port_of_the_one_that_it_replaces(string update, int seconds, int problems)
     {
         var group = Group("pending", "no suitable node (host-mode port already in use on 1 node)") with { Began = Now.AddSeconds(-seconds) };
-        Assert.Equal(problems, ServiceTroubles.Of(Case(group) with { Service = Web with { Update = update }, TellsAll = false }).Count);
+        Assert.Equal(problems,
+            ServiceProblems.Of(Case(group) with { Service = Web with { Update = update }, IsVerbose = false }).Count);
     }
 
     [Fact]
@@ -94,28 +105,33 @@ public sealed class ServiceTroublesTests
     {
         var about = Case(Group("pending", "")) with
         {
-            Service = Web with { Running = 0, Ports = ["host:80->8080/tcp"] },
-            Services = [Web with { Id = "o", Name = "shop", Ports = ["host:80->80/tcp", "*:81->81/tcp"] }],
-            Obstacles = () => [new("w1", ["has port 80 in use"])],
+            Service = Web with { Running = 0, Ports = [PublishedPort.Parse("host:80->8080/tcp")] },
+            Services = [Web with { Id = "o", Name = "shop", Ports = [PublishedPort.Parse("host:80->80/tcp"), PublishedPort.Parse("*:81->81/tcp")] }],
+            Obstacles = () => [new("w1", [new(ObstacleKind.HostPort, "has port 80 in use") { Port = 80 }])],
         };
-        var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.EndsWith("w1 has port 80 in use by shop", trouble.Text, StringComparison.Ordinal);
-        Assert.Equal("publish another port: `docker service update --publish-rm mode=host,target=8080 --publish-add mode=host,target=8080,published=82 web`", trouble.Remedy);
+        var problem = Assert.Single(ServiceProblems.Of(about));
+        Assert.EndsWith("w1 has port 80 in use by shop", problem.Text, StringComparison.Ordinal);
+        Assert.Equal("publish another port: `docker service update --publish-rm mode=host,target=8080 --publish-add "
+            + "mode=host,target=8080,published=82 web`", problem.Remedy.Text);
     }
 
     [Fact]
     public void A_limit_for_each_node_is_named() =>
-        Assert.Equal("`docker service update --replicas-max-per-node 2 web`", RemedyOf(new("w1", ["has 1 of its tasks already, which is the limit"]), new("w2", ["has 1 of its tasks already, which is the limit"])));
+        Assert.Equal("`docker service update --replicas-max-per-node 2 web`",
+            RemedyOf(new("w1", [new(ObstacleKind.MaxReplicas, "is full")]), new("w2", [new(ObstacleKind.MaxReplicas, "is full")])));
 
     /// <summary>A global service with such a constraint has no tasks that could wait.</summary>
     [Fact]
-    public void A_constraint_that_nobody_can_meet_is_the_trouble()
+    public void A_constraint_that_nobody_can_meet_is_the_problem()
     {
         foreach (var groups in new TaskGroup[][] { [Group("pending", "no suitable node")], [] })
         {
-            var trouble = Assert.Single(ServiceTroubles.Of(Case(groups) with { Service = Web with { Impossible = ["rack==large"] }, Obstacles = () => [new("w1", ["does not fit rack==large"])] }));
-            Assert.Equal("No node can satisfy the constraint rack==large of web: the key is unknown.", trouble.Text);
-            Assert.Equal("`docker service update --constraint-rm 'rack==large' --constraint-add 'node.labels.rack==large' web`", trouble.Remedy);
+            var problem = Assert.Single(
+                ServiceProblems.Of(
+                Case(groups) with { Service = Web with { Impossible = ["rack==large"] }, Obstacles = () => [new("w1", [Failing("rack==large")])] }));
+            Assert.Equal("No node can satisfy the constraint rack==large of web: the key is unknown.", problem.Text);
+            Assert.Equal("`docker service update --constraint-rm 'rack==large' --constraint-add 'node.labels.rack==large' web`",
+                problem.Remedy.Text);
         }
     }
 
@@ -123,13 +139,13 @@ public sealed class ServiceTroublesTests
     public void A_node_that_has_lost_the_label_for_a_global_service_gets_it_back()
     {
         TaskRow task = new("t", "web.n", "s", "web", "n", "w1", Web.Image, "rejected", "shutdown", Now, "assigned node no longer meets constraints", null, null);
-        var trouble = Assert.Single(ServiceTroubles.Of(Case() with
+        var problem = Assert.Single(ServiceProblems.Of(Case() with
         {
             Service = Web with { Mode = "global" },
             Tasks = () => [task],
             Needs = () => new() { Constraints = ["node.role==worker", "node.labels.edge == true"] },
         }));
-        Assert.Equal("unless this is meant, `docker node update --label-add edge=true w1`", trouble.Remedy);
+        Assert.Equal("unless this is meant, `docker node update --label-add edge=true w1`", problem.Remedy.Text);
     }
 
     [Fact]
@@ -137,13 +153,15 @@ public sealed class ServiceTroublesTests
     {
         TaskRow Task(string id, string state, string desired, double hours) => new(id, "web.1", "s", "web", "n", "w1", Web.Image, state, desired, Now.AddHours(-hours), state == "failed" ? "task: non-zero exit (3)" : "", null, "c");
         TaskRow[] tasks = [Task("b", "failed", "shutdown", 3), Task("a", "failed", "shutdown", 4)];
-        var trouble = Assert.Single(ServiceTroubles.Of(Case() with { Tasks = () => tasks }));
-        Assert.Equal("web.1 exited 3 h ago and will not be restarted under the restart policy of web: task: non-zero exit (3).", trouble.Text);
-        Assert.Equal("b", trouble.LogOf);
-        Assert.Single(ServiceTroubles.Of(Case() with { Service = Web with { Mode = "global", Running = 0, Wanted = 0 }, Tasks = () => tasks }));
-        Assert.Empty(ServiceTroubles.Of(Case() with { Tasks = () => [Task("c", "ready", "ready", 0), .. tasks] }));
-        Assert.Empty(ServiceTroubles.Of(Case() with { Service = Web with { Running = 3 }, Tasks = () => tasks }));
-        Assert.Empty(ServiceTroubles.Of(Case() with { Service = Web with { Running = 0, Wanted = 0 }, Tasks = () => tasks }));
+        var problem = Assert.Single(ServiceProblems.Of(Case() with { Tasks = () => tasks }));
+        Assert.Equal("web.1 exited 3 h ago and will not be restarted under the restart policy of web: task: non-zero exit (3).",
+            problem.Text);
+        Assert.Equal("b", problem.LogOf);
+        Assert.Single(
+            ServiceProblems.Of(Case() with { Service = Web with { Mode = "global", Running = 0, Wanted = 0 }, Tasks = () => tasks }));
+        Assert.Empty(ServiceProblems.Of(Case() with { Tasks = () => [Task("c", "ready", "ready", 0), .. tasks] }));
+        Assert.Empty(ServiceProblems.Of(Case() with { Service = Web with { Running = 3 }, Tasks = () => tasks }));
+        Assert.Empty(ServiceProblems.Of(Case() with { Service = Web with { Running = 0, Wanted = 0 }, Tasks = () => tasks }));
     }
 
     [Theory]
@@ -166,22 +184,23 @@ public sealed class ServiceTroublesTests
         var about = Case(Group("failed", error, 4)) with
         {
             Needs = () => Updated with { MemoryLimit = 20 << 20, HealthCheck = "curl http://u:password@localhost", Files = [new("secret", SecretId, "pw", ",target=key", FileState.Replaced)] },
-            Services = [Web, Web with { Id = "o", Name = "shop", Ports = ["*:80->8080/tcp"] }],
+            Services = [Web, Web with { Id = "o", Name = "shop", Ports = [PublishedPort.Parse("*:80->8080/tcp")] }],
         };
-        var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.EndsWith($" most recently web.1 on w1 5 min ago: {why}.", trouble.Text, StringComparison.Ordinal);
-        Assert.Equal(remedy, trouble.Remedy);
+        var problem = Assert.Single(ServiceProblems.Of(about));
+        Assert.EndsWith($" most recently web.1 on w1 5 min ago: {why}.", problem.Text, StringComparison.Ordinal);
+        Assert.Equal(remedy, problem.Remedy.Text);
     }
 
     [Fact]
     public void What_was_removed_for_good_is_made_again_first()
     {
         var about = Case(Group("failed", $"config {SecretId} not found", 2)) with { Needs = () => new ServiceNeeds { Files = [new("config", SecretId, "site", "", FileState.Removed)] } };
-        Assert.Equal("recreate it with `docker config create site FILE`, and then `docker service update --config-rm site --config-add site web`", Assert.Single(ServiceTroubles.Of(about)).Remedy);
+        Assert.Equal("recreate it with `docker config create site FILE`, and then `docker service update --config-rm site "
+            + "--config-add site web`", Assert.Single(ServiceProblems.Of(about)).Remedy.Text);
     }
 
     [Fact]
-    public void Errors_that_differ_only_in_ids_are_one_trouble()
+    public void Errors_that_differ_only_in_ids_are_one_problem()
     {
         var groups = new TaskGroups<TaskRow>(row => row);
         for (var task = 0; task < 20; task++)
@@ -194,47 +213,54 @@ public sealed class ServiceTroublesTests
     }
 
     [Fact]
-    public void A_paused_update_and_what_stopped_it_are_one_trouble()
+    public void A_paused_update_and_what_stopped_it_are_one_problem()
     {
         var paused = Web with { Update = "paused", UpdateMessage = $"update paused due to failure or early termination of task {SecretId}" };
-        Assert.Equal("The update of web is paused: update paused due to failure or early termination of task ….", Assert.Single(ServiceTroubles.Of(Case() with { Service = paused })).Text);
+        Assert.Equal("The update of web is paused: update paused due to failure or early termination of task ….",
+            Assert.Single(ServiceProblems.Of(Case() with { Service = paused })).Text);
         var about = Case(Group("failed", "task: non-zero exit (3)", 2)) with { Service = paused, Needs = () => Updated };
-        var trouble = Assert.Single(ServiceTroubles.Of(about));
-        Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, most recently web.1 on w1 5 min ago: task: non-zero exit (3).", trouble.Text);
+        var problem = Assert.Single(ServiceProblems.Of(about));
+        Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, most recently web.1 on w1 5 min ago: task: "
+            + "non-zero exit (3).", problem.Text);
         Assert.Equal(("`docker service rollback web`; or check the logs: `docker service logs web`. "
-            + "After the repair, `docker service update --force web` resumes it", "t"), (trouble.Remedy, trouble.LogOf));
+            + "After the repair, `docker service update --force web` resumes it", "t"), (problem.Remedy.Text, problem.LogOf));
         // Managers refuse it while the service names something that is gone.
         var gone = about with { Needs = () => Updated with { Files = [new("secret", SecretId, "pw", "", FileState.Removed)] } };
-        Assert.DoesNotContain("rollback", Assert.Single(ServiceTroubles.Of(gone)).Remedy, StringComparison.Ordinal);
+        Assert.DoesNotContain("rollback", Assert.Single(ServiceProblems.Of(gone)).Remedy.Text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_trouble_keeps_its_colour_while_its_tasks_come_and_go()
+    public void A_problem_keeps_its_colour_while_its_tasks_come_and_go()
     {
         var failing = Group("failed", "x", 8) with { Places = 2 };
         failing = failing with { Newest = failing.Newest with { Since = Now.AddSeconds(-3) } };
         foreach (var running in (long[])[0, 1, 2])
-            Assert.Equal("critical", Assert.Single(ServiceTroubles.Of(Case(failing) with { Service = Web with { Running = running, Wanted = 2 } })).Severity);
-        Assert.Equal("warning", Assert.Single(ServiceTroubles.Of(Case(Group("failed", "x", 4)))).Severity);
+            Assert.Equal("critical", Assert.Single(
+                ServiceProblems.Of(Case(failing) with { Service = Web with { Running = running, Wanted = 2 } })).Severity.Name());
+        Assert.Equal("warning", Assert.Single(ServiceProblems.Of(Case(Group("failed", "x", 4)))).Severity.Name());
     }
 
     [Fact]
-    public void What_mends_itself_is_no_trouble()
+    public void What_mends_itself_is_no_problem()
     {
         var whole = Web with { Running = 3 };
-        ServiceCase Failed(double minutes, int times, double began) => Case(Group("failed", "task: non-zero exit (137)", times) is var group ? group with { Newest = group.Newest with { Since = Now.AddMinutes(-minutes) }, Began = Now.AddMinutes(-began) } : null!) with { TellsAll = false, Service = whole };
+        ServiceCase Failed(double minutes, int times, double began) => Case(Group("failed", "task: "
+            + "non-zero exit (137)", times) is var group
+            ? group with { Newest = group.Newest with { Since = Now.AddMinutes(-minutes) }, Began = Now.AddMinutes(-began) }
+            : null!) with
+        { IsVerbose = false, Service = whole };
         // Once, as when an engine restarts; twice within an hour; often, but not any more.
-        Assert.Empty(ServiceTroubles.Of(Failed(0.1, 1, 0.1)));
-        Assert.Empty(ServiceTroubles.Of(Failed(1, 2, 50)));
-        Assert.Empty(ServiceTroubles.Of(Failed(5, 4, 6)));
-        Assert.Single(ServiceTroubles.Of(Failed(0.1, 4, 1)));
-        Assert.Single(ServiceTroubles.Of(Failed(5, 4, 50)));
+        Assert.Empty(ServiceProblems.Of(Failed(0.1, 1, 0.1)));
+        Assert.Empty(ServiceProblems.Of(Failed(1, 2, 50)));
+        Assert.Empty(ServiceProblems.Of(Failed(5, 4, 6)));
+        Assert.Single(ServiceProblems.Of(Failed(0.1, 4, 1)));
+        Assert.Single(ServiceProblems.Of(Failed(5, 4, 50)));
         // A task that has just begun to wait or start.
         foreach (var state in (string[])["new", "pending", "preparing", "ready"])
         {
             var group = Group(state, "") with { Began = Now.AddSeconds(-3) };
-            Assert.Empty(ServiceTroubles.Of(Case(group) with { TellsAll = false }));
-            Assert.Single(ServiceTroubles.Of(Case(group)));
+            Assert.Empty(ServiceProblems.Of(Case(group) with { IsVerbose = false }));
+            Assert.Single(ServiceProblems.Of(Case(group)));
         }
     }
 
@@ -243,28 +269,32 @@ public sealed class ServiceTroublesTests
     {
         var slow = Assert.Single(Of([Group("preparing", "")]));
         Assert.Equal("web.1 is preparing. w1 is pulling the image or setting up networks.", slow.Text);
-        Assert.StartsWith("on w1, `journalctl -u docker", slow.Remedy, StringComparison.Ordinal);
-        Assert.Equal("web.1 is starting. Its health check has not passed yet.", Assert.Single(ServiceTroubles.Of(Case(Group("starting", "")) with { Needs = () => new ServiceNeeds { HealthCheck = "true" } })).Text);
+        Assert.StartsWith("on w1, `journalctl -u docker", slow.Remedy.Text, StringComparison.Ordinal);
+        Assert.Equal("web.1 is starting. Its health check has not passed yet.", Assert.Single(
+            ServiceProblems.Of(Case(Group("starting", "")) with { Needs = () => new ServiceNeeds { HealthCheck = "true" } })).Text);
     }
 
     [Fact]
-    public void A_full_network_is_one_trouble_for_all_who_wait_for_it()
+    public void A_full_network_is_one_problem_for_all_who_wait_for_it()
     {
         NetworkRow[] networks = [new("n", "db", "overlay", "10.0.1.0/29", 5, 5, IsIngress: false) { Options = " --attachable" }, new("m", "db2", "overlay", "10.0.2.0/24", 253, 3, IsIngress: false)];
         var group = Group("new", "network db: no free address in 10.0.1.0/29") with { Count = 7 };
         Assert.Empty(Of([group]));
-        var trouble = Assert.Single(FullNetworks.Of(networks, [(Web, group)], _ => ["shop", "web"]));
-        Assert.Equal("The network db (10.0.1.0/29) is full: 7 tasks of web cannot get an address.", trouble.Text);
-        Assert.Equal("move its services to a larger network: `docker network create --driver overlay --attachable db3`, then `docker service update --network-rm db --network-add db3 shop`, then `docker service update --network-rm db --network-add db3 web`", trouble.Remedy);
+        var problem = Assert.Single(FullNetworks.Of(networks, [(Web, group)], _ => ["shop", "web"]));
+        Assert.Equal("The network db (10.0.1.0/29) is full: 7 tasks of web cannot get an address.", problem.Text);
+        Assert.Equal("move its services to a larger network: `docker network create --driver overlay --attachable db3`, then "
+            + "`docker service update --network-rm db --network-add db3 shop`, then `docker service update --network-rm db "
+            + "--network-add db3 web`", problem.Remedy.Text);
     }
 
     [Fact]
     public void A_task_that_was_under_way_when_its_service_was_mended_is_no_reason_to_roll_back()
     {
         var group = Group("failed", $"starting container failed: secret {SecretId} not found", times: 4);
-        var about = Case(group) with { TellsAll = false, Needs = () => Updated };
-        Assert.Equal("`docker service rollback web`", Assert.Single(ServiceTroubles.Of(about with { Service = Web with { UpdatedAt = group.Newest.Created } })).Remedy);
-        Assert.Empty(ServiceTroubles.Of(about with { Service = Web with { UpdatedAt = group.Newest.Since.AddSeconds(-1) } }));
+        var about = Case(group) with { IsVerbose = false, Needs = () => Updated };
+        Assert.Equal("`docker service rollback web`",
+            Assert.Single(ServiceProblems.Of(about with { Service = Web with { UpdatedAt = group.Newest.Created } })).Remedy.Text);
+        Assert.Empty(ServiceProblems.Of(about with { Service = Web with { UpdatedAt = group.Newest.Since.AddSeconds(-1) } }));
     }
 
     [Fact]
@@ -273,8 +303,8 @@ public sealed class ServiceTroublesTests
         var about = Case(Group("rejected", "No such image: r.example.com/web:0", times: 4)) with { Needs = () => Updated };
         foreach (var service in (ServiceRow[])[Web with { UpdatedAt = Now.AddMinutes(-1) }, Web with { Running = 3 }])
         {
-            var past = Assert.Single(ServiceTroubles.Of(about with { Service = service }));
-            Assert.Equal(("good", ""), (past.Severity, past.Remedy));
+            var past = Assert.Single(ServiceProblems.Of(about with { Service = service }));
+            Assert.Equal(("good", ""), (past.Severity.Name(), past.Remedy.Text));
         }
     }
 
@@ -283,7 +313,8 @@ public sealed class ServiceTroublesTests
     {
         var task = Group("failed", "task: non-zero exit (143)").Newest with { DesiredState = "shutdown" };
         NodeRow drained = new("n", "w1", "ready", "drain", "", "", "", new Dictionary<string, string>(), 4, 0, 0, 0, 0, "");
-        Assert.Empty(ServiceTroubles.Of(Case() with { Service = Web with { Mode = "global", Wanted = 1 }, Tasks = () => [task], Nodes = [drained] }));
+        Assert.Empty(ServiceProblems.Of(
+            Case() with { Service = Web with { Mode = "global", Wanted = 1 }, Tasks = () => [task], Nodes = [drained] }));
     }
 
     [Fact]
@@ -303,15 +334,18 @@ public sealed class ServiceTroublesTests
         Assert.Equal(",target=/etc/key,uid=33,mode=0400", StoredFile.OptionsOf("secret", "pw", "/etc/key", "33", "0", 0x100));
     }
 
-    private static string RemedyOf(params NodeObstacles[] nodes) => Assert.Single(Of([Group("pending", "")], nodes)).Remedy;
+    private static string RemedyOf(params NodeObstacles[] nodes) => Assert.Single(Of([Group("pending", "")], nodes)).Remedy.Text;
 
-    private static IReadOnlyList<Trouble> Of(TaskGroup[] groups, params NodeObstacles[] obstacles) => ServiceTroubles.Of(Case(groups) with { Obstacles = () => obstacles });
+    private static IReadOnlyList<Problem> Of(TaskGroup[] groups, params NodeObstacles[] obstacles) =>
+        ServiceProblems.Of(Case(groups) with { Obstacles = () => obstacles });
 
-    private static ServiceCase Case(params TaskGroup[] groups) => new(Web, groups, Now) { TellsAll = true };
+    private static ServiceCase Case(params TaskGroup[] groups) => new(Web, groups, Now) { IsVerbose = true };
 
     private static TaskGroup Group(string state, string error, int times = 1)
     {
         var task = new TaskRow("t", "web.1", "s", "web", "n", "w1", Web.Image, state, "running", Now.AddMinutes(-5), error, null, "c") { Created = Now.AddMinutes(-6) };
         return new(state, error, times, task, task.Since, Places: 1, Repeats: times);
     }
+
+    private static NodeObstacle Failing(params string[] constraints) => NodeObstacle.Of(Constraint.Parse(constraints));
 }

@@ -6,7 +6,7 @@ using Skep.View.Health;
 namespace Skep.Cli;
 
 /// <summary>Prints the verdict on health, as text and as JSON.</summary>
-internal static class VerdictOutput
+internal static class HealthOutput
 {
     private const int MaxApplications = 5;
 
@@ -18,18 +18,18 @@ internal static class VerdictOutput
     };
 
     /// <param name="namesApplications">Whether a problem of the cluster says which applications it affects.</param>
-    public static void Write(IEnumerable<Trouble> troubles, DateTimeOffset now, bool namesApplications = false)
+    public static void Write(IEnumerable<Problem> problems, DateTimeOffset now, bool namesApplications = false)
     {
-        foreach (var trouble in troubles)
+        foreach (var problem in problems)
         {
-            Console.WriteLine(trouble.TextAt(now));
-            foreach (var line in trouble.LastWords ?? [])
+            Console.WriteLine(problem.TextAt(now));
+            foreach (var line in problem.LastWords ?? [])
                 Console.WriteLine($"    {line}");
-            var (names, more) = (trouble.Applications, trouble.Applications.Count - MaxApplications);
-            if (namesApplications && names.Any(name => !trouble.Text.Contains(name, StringComparison.Ordinal)))
+            var (names, more) = (problem.Applications, problem.Applications.Count - MaxApplications);
+            if (namesApplications && names.Any(name => !problem.Text.Contains(name, StringComparison.Ordinal)))
                 Console.WriteLine($"  affects {string.Join(", ", names.Take(MaxApplications))}{(more > 0 ? $" and {more} more" : "")}");
-            if (trouble.Remedy.Length > 0)
-                Console.WriteLine($"  -> {trouble.Remedy}");
+            if (!problem.Remedy.IsEmpty)
+                Console.WriteLine($"  -> {problem.Remedy}");
         }
     }
 
@@ -37,28 +37,28 @@ internal static class VerdictOutput
         ["CONDITION", "OF", "STATE", "AGE", "EVIDENCE"],
         conditions.Select(condition => (string[])[condition.Kind, condition.Subject, condition.State, Age(now - condition.At), condition.Evidence]));
 
-    public static string Age(TimeSpan? age) => age is { } known ? ServiceTroubles.Ago(known) : "";
+    public static string Age(TimeSpan? age) => age is { } known ? ServiceProblems.Ago(known) : "";
 
     /// <summary>Adds the fields that the verdicts of the cluster and of a project have in common.</summary>
-    public static JsonObject AddTo(JsonObject json, string health, IEnumerable<Trouble> troubles)
+    public static JsonObject AddTo(JsonObject json, string health, IEnumerable<Problem> problems)
     {
         json["health"] = health;
-        json["problems"] = new JsonArray([.. troubles.Select(trouble => new JsonObject
+        json["problems"] = new JsonArray([.. problems.Select(problem => new JsonObject
         {
-            ["severity"] = trouble.Severity,
-            ["kind"] = trouble.Kind,
-            ["name"] = trouble.Name,
-            ["text"] = trouble.Text,
-            ["remedy"] = trouble.Remedy,
-            ["since"] = trouble.Since,
-            ["applications"] = new JsonArray([.. trouble.Applications.Select(name => (JsonNode)name)]),
+            ["severity"] = problem.Severity.Name(),
+            ["kind"] = problem.Subject.Kind.Name(),
+            ["name"] = problem.Subject.Name,
+            ["text"] = problem.Text,
+            ["remedy"] = problem.Remedy.Text,
+            ["since"] = problem.Since,
+            ["applications"] = new JsonArray([.. problem.Applications.Select(name => (JsonNode)name)]),
         })]);
         return json;
     }
 
     public static JsonObject AddTo(JsonObject json, Overview overview)
     {
-        AddTo(json, overview.Health, overview.Troubles);
+        AddTo(json, overview.Health, overview.Problems);
         json["unknown"] = ToJson(overview.Unknown);
         json["applications"] = new JsonArray([.. (overview.Applications?.Rows ?? []).Select(application => new JsonObject
         {
