@@ -10,8 +10,7 @@ public abstract record RestoreSource
     /// <summary>The bytes that it will take on the disk.</summary>
     internal abstract long Allocated { get; }
 
-    /// <param name="IsNewest">Whether no complete snapshot is later.</param>
-    public sealed record Backup(BackupLocation Location, Snapshot Snapshot, bool IsNewest) : RestoreSource
+    public sealed record Backup(BackupLocation Location, Snapshot Snapshot) : RestoreSource
     {
         private const int BlockSize = 4096;
 

@@ -140,7 +140,7 @@ public sealed class RestorePlanner(VolumeContext context)
                 {
                     var volume = sourceOf(target);
                     var (location, repository, snapshot) = (locations[volume], repositories[volume], chosen[volume]);
-                    sources[target] = new RestoreSource.Backup(location, snapshot, repository.Newest?.Id == snapshot.Id);
+                    sources[target] = new RestoreSource.Backup(location, snapshot);
                     notes.AddRange(RestoreNotes.Of(location, repository, request.Choice, snapshot));
                 }
                 if (chosen.Values.DistinctBy(snapshot => snapshot.Time).Count() > 1)

@@ -10,6 +10,10 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
 {
     private readonly MovePlan _place = plan.Place;
     private readonly List<string> _replaced = [.. plan.Sources.Keys];
+
+    /// <summary>The volumes that get their own newest snapshot, and so continue its series.</summary>
+    private readonly HashSet<string> _continued = [];
+
     private DiskReport _disk = new(0, 0, []);
 
     public RestorePlan Plan => plan;
@@ -73,6 +77,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
                 _ => new LoadKept(((RestoreSource.Kept)source).Copy.Volume, ((RestoreSource.Kept)source).Copy.Name, volume),
             };
             await helper.AskAsync(request, cancellation, $"fetching {volume}");
+            if (source is RestoreSource.Backup own && own.Location.Volume == volume && await IsNewestAsync(own, cancellation))
+                _continued.Add(volume);
         }
         await helper.AskAsync(new Keep(_replaced, Name: null), cancellation, HasPresentData ? "keeping the present data" : null);
     }
@@ -103,10 +109,8 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
                 : records.GetValueOrDefault(volume);
             var directory = _disk.Of(volume).DirectoryId;
             var isUnchanged = !_replaced.Contains(volume) && record?.Sources is [.., var last] && last == directory;
-            // A backup may have been made since the plan.
-            var isNewest = own is { IsNewest: true } && record?.State.Saved == own.Location.Record?.State.Saved;
             if (record is not null && !isUnchanged)
-                await record.AddSourceAsync(context.Api, directory, hasDiverged: !isNewest, CancellationToken.None);
+                await record.AddSourceAsync(context.Api, directory, hasDiverged: !_continued.Contains(volume), CancellationToken.None);
         }
     }
 
@@ -119,6 +123,13 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
     /// <param name="isInterrupted">Whether the helper is left to clean up when it is disconnected.</param>
     public Task FinishAsync(bool isInterrupted) =>
         isInterrupted ? Task.CompletedTask : helper.TryAsync(new Finish(), $"a partial restore may stay on {Node}");
+
+    /// <summary>Only the repository knows: since the plan, a backup may have uploaded, and been killed before its note.</summary>
+    private async Task<bool> IsNewestAsync(RestoreSource.Backup backup, CancellationToken cancellation)
+    {
+        var repository = await helper.AskAsync(new OpenRepository(backup.Location.Volume, Writes: false), cancellation);
+        return repository.Newest?.Id == backup.Snapshot.Id;
+    }
 
     private string SourceNameOf(string volume) => plan.Sources[volume] is RestoreSource.Backup backup ? backup.Location.Volume : volume;
 }

@@ -51,10 +51,10 @@ public sealed class RestoreTest(VolumeContext context)
             var sources = new List<RestoreSource.Backup>();
             foreach (var (volume, snapshot) in new SnapshotChoice().Choose(snapshots))
                 sources.Add(new(job.Locations.First(location => location.Volume == volume),
-                    await browser.MeasureAsync(volume, snapshot, cancellation), IsNewest: true));
+                    await browser.MeasureAsync(volume, snapshot, cancellation)));
             (await helper.AskAsync(new Inspect(), cancellation)).Require(sources.Sum(source => source.Allocated), job.Plan.To, "a restore test");
 
-            foreach (var (location, snapshot, _) in sources)
+            foreach (var (location, snapshot) in sources)
             {
                 await helper.AskAsync(new Download(location.Volume, snapshot.Id, location.Volume, IsStaged: false),
                     cancellation, $"fetching {location.Volume}");

@@ -8,6 +8,7 @@ using Skep.Stacks.Engine;
 using Skep.Volumes;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
@@ -47,6 +48,32 @@ public sealed class RememberedRetentionTests : IDisposable
         Deploy("db", after, "data");
         await BackUpAsync(times: 6);
         Assert.Equal(kept, _helper.Snapshots.Count);
+    }
+
+    /// <summary>Otherwise retention would remove that upload, whose data no later snapshot has.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restore_starts_a_new_series_if_a_killed_backup_has_uploaded_since_its_plan(bool hasUploaded)
+    {
+        Deploy("db", "keep=1", "data");
+        await BackUpAsync(times: 1);
+        var node = new Types.Node { ID = "n1", Description = new() { Hostname = "h1" } };
+        var record = (await BackupRecord.ListAsync(_context.Api, TestContext.Current.CancellationToken))["data"];
+        var source = new RestoreSource.Backup(BackupLocation.Of(record), _helper.Snapshots[0]);
+        var sources = new Dictionary<string, RestoreSource> { ["data"] = source };
+        if (hasUploaded)
+            _helper.Snapshots.Add(_helper.Snapshots[0] with { Id = "unrecorded" });
+
+        await using var helper = new Helper(_context, node, _helper);
+        var place = new MovePlan(node, node, [VolumeUse.Plain("data")], [], []) { Users = [.. _manager.Services.Values] };
+        var run = new RestoreRun(_context, new(place, sources), helper);
+        await run.CheckAsync(replaces: true, taken: 0, TestContext.Current.CancellationToken);
+        await run.PrepareAsync(TestContext.Current.CancellationToken);
+        await run.SwapAsync();
+        await BackUpAsync(times: 1);
+
+        Assert.Equal(hasUploaded ? ["unrecorded", "2"] : ["2"], _helper.Snapshots.Select(snapshot => snapshot.Id));
     }
 
     [Fact]
@@ -180,6 +207,8 @@ public sealed class RememberedRetentionTests : IDisposable
             {
                 case HelperRequest.Inspect:
                     return new DiskReport(1 << 30, 0.1, [new("data", "directory", "fingerprint") { Bytes = 100 }]);
+                case HelperRequest.Keep:
+                    return "";
                 case HelperRequest.OpenRepository:
                     return new RepositoryReport(RepositoryState.Open, "repository", [.. Snapshots]);
                 case HelperRequest.Upload upload:
