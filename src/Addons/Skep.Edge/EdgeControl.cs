@@ -79,7 +79,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                 if (news.Version != _news.Version)
                 {
                     var routes = _routes = new RouteTable(services);
-                    foreach (var fault in routes.Faults.Where(faults.Add))
+                    foreach (var fault in routes.Faults.Select(fault => $"{fault}").Where(faults.Add))
                         say(fault);
                     _secureHosts = routes.SecureHosts;
                     (_news, _prober.RoutesVersion) = (news, news.Version);

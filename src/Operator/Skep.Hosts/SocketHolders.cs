@@ -43,7 +43,7 @@ public static class SocketHolders
         DockerApi api, long? takenAt, bool isAdoption, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return [.. Among(await api.ListAsync<Types.ContainerSummary>("/containers/json", cancellation), takenAt, isAdoption)];
+        return [.. Among(await api.Containers.ListRunningAsync(cancellation), takenAt, isAdoption)];
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ public static class SocketHolders
         {
             try
             {
-                await api.PostAsync($"/containers/{holder.Container}/stop?t=10", cancellation);
+                await api.Containers.StopAsync(holder.Container, TimeSpan.FromSeconds(10), cancellation);
             }
             catch (CommandException e)
             {

@@ -60,6 +60,8 @@ public sealed class DockerApi : IDisposable
 
     public ObjectClient<Types.Secret, Types.SecretSpec> Secrets => new(this, "/secrets", secret => secret.Spec);
 
+    public ContainerClient Containers => new(this);
+
     public RecordStore<Types.Config, Types.ConfigSpec> ConfigRecords => new(Configs, config => config.Spec, "config");
 
     public RecordStore<Types.Secret, Types.SecretSpec> SecretRecords => new(Secrets, secret => secret.Spec, "secret");

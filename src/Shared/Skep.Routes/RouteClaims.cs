@@ -9,6 +9,10 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
     /// <returns>Null if the others are not affected, or only on hostnames that the project shares with them already.</returns>
     public string? Conflict(IReadOnlyList<RoutedService> present, IReadOnlyList<RoutedService> wanted)
     {
+        // Most writes change no route, and then the labels of all other projects need not be parsed.
+        if (LabelsOf(present).SetEquals(LabelsOf(wanted)))
+            return null;
+
         var (held, rules) = (RulesOf(present), RulesOf(wanted));
         if (rules.Find(rule => !rule.IsForHosts && !held.Exists(other => other.Text == rule.Text)) is { } open)
             return $"the route {open.Text} can match the hostnames of other projects";
@@ -39,12 +43,14 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(after);
-        static string OwnerOf(string fault) => fault.Split(": ")[0];
-        var closed = after.Faults.Except(before.Faults).Where(fault => isForeign(OwnerOf(fault))).ToList();
-        var opened = before.Faults.Except(after.Faults).Select(OwnerOf).Where(isForeign).Except(closed.Select(OwnerOf));
+        var closed = after.Faults.Except(before.Faults).Where(fault => isForeign(fault.Service)).ToList();
+        var opened = before.Faults.Except(after.Faults).Select(fault => fault.Service).Where(isForeign).Except(closed.Select(fault => fault.Service));
         return closed.Select(fault => $"these labels close a route of another project's {fault}")
             .Concat(opened.Select(service => $"these labels open a closed route of another project's {service}"));
     }
+
+    private static HashSet<(string, string, string)> LabelsOf(IEnumerable<RoutedService> services) =>
+        [.. services.SelectMany(service => service.Labels, (service, label) => (service.Name, label.Key, label.Value))];
 
     /// <summary>Closed routes count, because they take requests too.</summary>
     private static List<RequestRule> RulesOf(IReadOnlyList<RoutedService> services) =>

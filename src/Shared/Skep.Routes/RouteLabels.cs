@@ -18,22 +18,22 @@ public static class RouteLabels
     public static bool Matter(string label) => OwnLabels.Matter(label) || TraefikLabels.Matter(label) || CaddyBlock.Matter(label);
 
     /// <summary>All routes, and what of the labels is not understood. What is not understood becomes a closed route.</summary>
-    internal static (IReadOnlyList<Route> Routes, IReadOnlyList<string> Faults) Of(
+    internal static (IReadOnlyList<Route> Routes, IReadOnlyList<RouteFault> Faults) Of(
         IReadOnlyList<RoutedService> services, Action<string, string>? note = null)
     {
         note ??= (_, _) => { };
-        var (routes, faults, names) = (new List<Route>(), new List<string>(), new ServiceNames(services));
+        var (routes, faults, names) = (new List<Route>(), new List<RouteFault>(), new ServiceNames(services));
         var traefik = new TraefikLabels(services, names, note);
         foreach (var service in services)
         {
-            routes.AddRange(OwnLabels.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
+            routes.AddRange(OwnLabels.Read(service, fault => faults.Add(new(service.Name, fault))));
             foreach (var text in OwnLabels.NotesOf(service))
                 note(service.Name, text);
-            routes.AddRange(traefik.Read(service, fault => faults.Add($"{service.Name}: {fault}")));
+            routes.AddRange(traefik.Read(service, fault => faults.Add(new(service.Name, fault))));
         }
         // Among equal priorities, a copy without the login must not win. Caddy's routes have an order of their own.
         routes = [.. routes.OrderByDescending(route => route.Steps.Any(step => step.IsGuard))];
-        routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add($"{service}: {fault}"), note));
+        routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add(new(service, fault)), note));
         return (ClosedRoutes.Confine(routes), faults);
     }
 }

@@ -37,8 +37,8 @@ public sealed class RouteTable
     /// <summary>Those that count first come first. Closed routes are not listed: only <see cref="Find"/> returns them.</summary>
     public IReadOnlyList<Route> Routes { get; }
 
-    /// <summary>What is not understood, in sentences that begin with the service.</summary>
-    public IReadOnlyList<string> Faults { get; }
+    /// <summary>The labels that are not understood.</summary>
+    public IReadOnlyList<RouteFault> Faults { get; }
 
     /// <summary>Labels that are accepted, but do less than in Traefik or Caddy, or something else.</summary>
     public IReadOnlyList<(string Service, string Text)> Notes { get; }
@@ -112,6 +112,12 @@ public sealed class RouteTable
         }
         return secure;
     }
+}
+
+/// <summary>Why some labels of a service are not understood.</summary>
+public sealed record RouteFault(string Service, string Text)
+{
+    public override string ToString() => $"{Service}: {Text}";
 }
 
 /// <summary>A service with those of its labels that are about routes.</summary>

@@ -56,7 +56,7 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
     {
         for (var began = context.Clock.GetTimestamp(); !stream.HasExited;)
         {
-            if (await context.Api.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, Filter.Name(_name)) is [_, ..])
+            if (await context.Api.Containers.ListRunningAsync(cancellation, Filter.Name(_name)) is [_, ..])
                 return true;
             if (context.Clock.GetElapsedTime(began) > StartTimeout)
                 throw new CommandException($"the container {_name} does not start on the manager's node");

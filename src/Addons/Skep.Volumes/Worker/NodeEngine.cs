@@ -21,10 +21,10 @@ internal static class NodeEngine
         {
             using var engine = Connect();
             var label = Filter.Label("com.docker.swarm.service.id", hook.ServiceId);
-            if (await engine.ListAsync<Types.IdResponse>("/containers/json", limit.Token, label) is not [var container, ..])
+            if (await engine.Containers.ListRunningAsync(limit.Token, label) is not [var container, ..])
                 throw new CommandException("no container of the service runs");
             var exec = new Types.ExecConfig { AttachStderr = true, Cmd = [.. hook.Command] };
-            var id = await engine.CreateAsync($"/containers/{container.ID}/exec", exec, limit.Token);
+            var id = await engine.Containers.CreateExecAsync(container.Id, exec, limit.Token);
             byte[] errors = [];
             await using (var output = await engine.FollowAsync($"/exec/{id}/start", new JsonObject(), limit.Token))
             {
@@ -54,13 +54,13 @@ internal static class NodeEngine
         if (await engine.FindAsync<JsonNode>(path, CancellationToken.None) is null)
             return false;
         // Swarm leaves the containers of its last tasks, and they hold the volume.
-        var users = await engine.ListAsync<Types.ContainerSummary>("/containers/json?all=1", CancellationToken.None, Filter.Volume(volume));
+        var users = await engine.Containers.ListAsync(CancellationToken.None, Filter.Volume(volume));
         bool IsEndedTask(Types.ContainerSummary container) =>
             container.State is "exited" or "dead" && container.Labels?.ContainsKey("com.docker.swarm.task.id") == true;
         if (users.FirstOrDefault(container => !IsEndedTask(container)) is { } user)
             throw new CommandException($"the container {user.Names?[0].TrimStart('/')} uses {volume}. Remove it first");
         foreach (var container in users)
-            await engine.EnsureDeletedAsync($"/containers/{container.Id}", CancellationToken.None);
+            await engine.Containers.EnsureDeletedAsync(container.Id, CancellationToken.None);
         await engine.EnsureDeletedAsync(path, CancellationToken.None);
         return true;
     }

@@ -68,8 +68,8 @@ internal static partial class RouteChecks
             .ToLookup(use => use.Key, use => others.Find(spec => spec.Name == use.Service));
         foreach (var spec in own)
         {
-            foreach (var fault in table.Faults.Where(fault => fault.StartsWith($"{spec.Name}: ", StringComparison.Ordinal)))
-                yield return (spec.Name, fault[(spec.Name.Length + 2)..]);
+            foreach (var fault in table.Faults.Where(fault => fault.Service == spec.Name))
+                yield return (spec.Name, fault.Text);
             foreach (var key in table.Routes.Where(route => route.Service == spec.Name).SelectMany(KeysOf).Distinct())
             {
                 if (foreign[key].FirstOrDefault(other => other is not null

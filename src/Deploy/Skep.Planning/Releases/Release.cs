@@ -62,27 +62,21 @@ public sealed record Release(string Project, int Number)
     public static Release? Parse(ConfigSpec config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        var labels = config.Labels ?? [];
-        string Text(string name) => labels.GetValueOrDefault($"{Label}{name}", "");
-        int Count(string name) =>
-            int.TryParse(Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
-        if (labels.GetValueOrDefault(RecordLabels.Kind) != RecordLabels.Release || Count("") == 0)
-            return null;
-        var project = labels.GetValueOrDefault(RecordLabels.Project, "");
-        return new(project, Count(""))
+        var labels = new ReleaseLabels(config.Labels ?? []);
+        return labels.Number == 0 ? null : new(labels.Project, labels.Number)
         {
-            Outcome = Text(".outcome"),
-            IsMixed = Text(".mixed") == "true",
-            Action = Text(".action"),
-            Restored = Count(".restored"),
-            Previous = Count(".previous"),
-            User = Text(".user"),
-            Time = DateTimeOffset.TryParse(Text(".time"), CultureInfo.InvariantCulture, out var time) ? time : default,
-            Commit = Text(".commit"),
-            Keep = Count(".keep") is > 0 and var keep ? keep : ReleaseHistory.DefaultKeep,
-            RunningJobs = Text(".running-jobs").Split(' ', StringSplitOptions.RemoveEmptyEntries),
-            Containers = Text(".containers"),
-            Content = config.Data is { Length: > 0 } data ? ReleaseContent.Read(project, data) : null,
+            Outcome = labels.Outcome,
+            IsMixed = labels.IsMixed,
+            Action = labels.Action,
+            Restored = labels.Restored,
+            Previous = labels.Previous,
+            User = labels.User,
+            Time = labels.Time,
+            Commit = labels.Commit,
+            Keep = labels.Keep > 0 ? labels.Keep : ReleaseHistory.DefaultKeep,
+            RunningJobs = labels.RunningJobs,
+            Containers = labels.Containers,
+            Content = config.Data is { Length: > 0 } data ? ReleaseContent.Read(labels.Project, data) : null,
         };
     }
 

@@ -66,13 +66,12 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
     /// <returns>Whether none of them is left.</returns>
     private async Task<bool> RemoveContainersAsync(DockerApi engine, string volume, CancellationToken cancellation)
     {
-        var users = await engine.ListAsync<Types.ContainerSummary>(
-            "/containers/json?all=1", cancellation, Filter.Volume(volume));
+        var users = await engine.Containers.ListAsync(cancellation, Filter.Volume(volume));
         bool IsOwn(Types.ContainerSummary container) =>
             (container.Labels?.GetValueOrDefault(DockerLabels.Stack)
                 ?? container.Labels?.GetValueOrDefault(ComposeEngine.ProjectLabel)) == project;
         foreach (var container in users.Where(IsOwn))
-            await engine.EnsureDeletedAsync($"/containers/{container.Id}", cancellation);
+            await engine.Containers.EnsureDeletedAsync(container.Id, cancellation);
         // The container of skep run has no label of the project.
         return users.All(container => IsOwn(container) || container.Labels?.ContainsKey("com.docker.swarm.task.id") != true);
     }

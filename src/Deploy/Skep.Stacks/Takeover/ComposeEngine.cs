@@ -50,7 +50,7 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
     /// <summary>Stops a container for good. With restart: always, it would come back with its engine.</summary>
     public async Task StopAsync(ComposeContainer container, CancellationToken cancellation)
     {
-        _containers.Add(await engine.GetAsync($"/containers/{container.Id}/json", cancellation));
+        _containers.Add(await engine.Containers.GetJsonAsync(container.Id, cancellation));
         await SetRestartPolicyAsync(container.Id, new JsonObject { ["Name"] = "no" }, cancellation);
         await ChangeStateAsync(container.Id, "stop", cancellation);
     }

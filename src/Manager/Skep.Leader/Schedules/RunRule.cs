@@ -136,7 +136,7 @@ public sealed class RunRule(RestartSupervisor restarts) : IRule
             var attempt = tasks.Where(task => task.State is TaskState.Failed or TaskState.Rejected && task.UpdatedAt > middle)
                 .MaxBy(task => task.UpdatedAt);
             var silent = active.Select(task => state.Nodes.GetValueOrDefault(task.NodeId)).FirstOrDefault(node => node?.Status?.State is not (null or NodeStatus.Types.State.Ready));
-            End(edit, turn.Now, silent is not null ? $"its node {silent.Description?.Hostname} stopped responding"
+            End(edit, turn.Now, silent is not null ? RunTasks.LossOf(silent)
                 : attempt is null ? reason : attempt.Status.Err is [_, ..] error ? error : "its tasks kept failing");
             batch.SetDesired(active, TaskState.Shutdown);
         }

@@ -31,6 +31,13 @@ internal static class RunTasks
             && state.IsNodeFor(service.Spec.Annotations, node) && Eligibility.Match(constraints, node, NodeRoles.Of(state, node));
     }
 
+    /// <summary>The failure of a run whose node no longer runs it.</summary>
+    public static string LossOf(Node node)
+    {
+        var loss = NodeStates.IsDown(node) ? "went down" : NodeStates.IsDrained(node) ? "was drained" : "stopped responding";
+        return $"its node {node.Description?.Hostname} {loss}";
+    }
+
     /// <summary>Judges a run that has no active task left.</summary>
     /// <returns>Null if it succeeded.</returns>
     public static string? FailureOf(ClusterState state, Service service)
@@ -46,7 +53,7 @@ internal static class RunTasks
         if (last.Find(task => task.State != TaskState.Complete) is { } failed)
         {
             return state.Nodes.GetValueOrDefault(failed.NodeId) is { } node && !failed.IsWanted && failed.State != TaskState.Failed && NodeStates.CannotRunTasks(node)
-                ? $"its node {node.Description?.Hostname} {(NodeStates.IsDown(node) ? "went down" : "was drained")}"
+                ? LossOf(node)
                 : failed.Status.Err.Length > 0 ? failed.Status.Err : "its task was stopped before it completed";
         }
         return last.Count == 0 && service.Spec is not { Global: null, GlobalJob: null } ? "no node could run it" : null;

@@ -17,7 +17,7 @@ internal static class RoutesCommand
 
             Examples:
               skep edge routes
-              skep edge routes --json | jq '.[] | select(.problem != "")'
+              skep edge routes --json | jq '.[] | select(.trouble != "")'
             """) { json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));

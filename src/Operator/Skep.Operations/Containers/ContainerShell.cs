@@ -48,7 +48,7 @@ public sealed class ContainerShell : IShell
     public static async Task<ContainerShell> OpenAsync(TaskContainer container, DockerApi engine, int columns, int rows, CancellationToken cancellation)
     {
         var request = new Types.ExecConfig { AttachStdin = true, AttachStdout = true, AttachStderr = true, Tty = true, Env = ["TERM=xterm"], Cmd = ["sh", "-c", Command] };
-        var id = await engine.CreateAsync($"/containers/{container.Id}/exec", request, cancellation);
+        var id = await engine.Containers.CreateExecAsync(container.Id, request, cancellation);
         var shell = new ContainerShell(container, engine, id, await StartAsync(await container.OpenEngineAsync(cancellation), id, cancellation));
         await shell.ResizeAsync(columns, rows, cancellation);
         return shell;

@@ -50,7 +50,7 @@ public sealed class TaskContainer : IDisposable
         if (onlyExecs && permit is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0 })
         {
             var node = await api.Nodes.GetAsync(task.NodeId, cancellation);
-            var own = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
+            var own = await api.Containers.GetAsync(task.ContainerId!, cancellation);
             return new(ssh, host: null, own, $"{task.Name} on {node.Description.Hostname}") { Manager = endpoint, ManagerHost = host, IsThroughManager = true };
         }
         try
@@ -58,7 +58,7 @@ public sealed class TaskContainer : IDisposable
             var manager = await api.InfoAsync(cancellation);
             if (manager.Swarm.NodeID != task.NodeId || !await api.MayUseEngineAsync(cancellation))
                 return null;
-            var facts = await api.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation);
+            var facts = await api.Containers.GetAsync(task.ContainerId!, cancellation);
             return new(ssh, host: null, facts, $"{task.Name} on {manager.Name}") { Manager = endpoint, ManagerHost = host };
         }
         catch (DockerException)
@@ -91,7 +91,7 @@ public sealed class TaskContainer : IDisposable
         try
         {
             using var engine = Engine(ssh, host);
-            return new TaskContainer(ssh, host, await engine.ReadAsync<Types.Container>($"/containers/{task.ContainerId}/json", cancellation), title);
+            return new TaskContainer(ssh, host, await engine.Containers.GetAsync(task.ContainerId!, cancellation), title);
         }
         catch (SshException e) when (e.IsUnreachable)
         {
@@ -128,7 +128,7 @@ public sealed class TaskContainer : IDisposable
     public async Task<Types.Stats> StatsAsync(CancellationToken cancellation)
     {
         using var engine = Connect();
-        return await engine.ReadAsync<Types.Stats>($"/containers/{Id}/stats?stream=false", cancellation);
+        return await engine.Containers.StatsAsync(Id, cancellation);
     }
 
     /// <summary>Opens a shell in the container. It disposes this object.</summary>

@@ -69,7 +69,7 @@ public static class ImportOperation
         try
         {
             var engine = await engines.OpenAsync(plan.Node, cancellation);
-            users = await engine.ListAsync<Types.ContainerSummary>("/containers/json", cancellation, Filter.Volume(plan.Volume));
+            users = await engine.Containers.ListRunningAsync(cancellation, Filter.Volume(plan.Volume));
         }
         catch (CommandException e)
         {

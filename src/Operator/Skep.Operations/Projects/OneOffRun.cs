@@ -105,7 +105,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         TaskContainer container, Types.ContainerSpec wanted, bool hasTty, CancellationToken cancellation)
     {
         using var engine = container.Connect();
-        var imageId = (string?)(await engine.GetAsync($"/containers/{container.Id}/json", cancellation))["Image"];
+        var imageId = (string?)(await engine.Containers.GetJsonAsync(container.Id, cancellation))["Image"];
         var image = (await engine.GetAsync(container.IsThroughManager ? $"/containers/{container.Id}/image" : $"/images/{imageId}/json", cancellation))["Config"];
         IEnumerable<string> Words(string name) => (image?[name] as JsonArray ?? []).Select(word => (string)word!);
         var command = OneOff.CommandOf(wanted, Words("Entrypoint"), Words("Cmd"));
@@ -113,7 +113,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
             throw new CommandException("neither the service nor its image has a command. Add one after the service name");
 
         var request = new Types.ExecConfig { AttachStdin = true, Cmd = ["sh", "-c", WatchdogScript] };
-        var watchdog = await engine.CreateAsync($"/containers/{container.Id}/exec", request, cancellation);
+        var watchdog = await engine.Containers.CreateExecAsync(container.Id, request, cancellation);
         await using var lifeline = await engine.AttachAsync(
             $"/exec/{watchdog}/start", cancellation, new JsonObject { ["Detach"] = false });
         return await NodeDocker.RunAsync(container, ["exec", hasTty ? "-it" : "-i", container.Id, .. command], cancellation);

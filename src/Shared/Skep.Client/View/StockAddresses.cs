@@ -33,26 +33,19 @@ public static class StockAddresses
 
     internal static Addresses Of(IEnumerable<Types.Service> services, IEnumerable<Types.NetworkResource> networks, IEnumerable<Types.Config> configs, DateTimeOffset now)
     {
-        var reached = networks.Where(network => EdgeNames.IsServiceNetwork(network.Name)).Select(network => network.Id).ToHashSet();
-        return new(
-            services.Where(service => Addresses.AreIn(service.Spec.Labels)).Select(service => new EdgeService(service.ID, service.Spec.Name, service.Spec.Labels!,
-                service.Spec.TaskTemplate.Networks?.Any(other => reached.Contains(other.Target) || EdgeNames.IsServiceNetwork(other.Target)) == true, (long)(service.ServiceStatus?.RunningTasks ?? 0), (long)(service.ServiceStatus?.DesiredTasks ?? 0))
-            {
-                Version = service.Version.Index,
-            }),
-            configs.Select(config => config.Spec.Labels), now,
-            Namesakes.Of(NetworkUses(services, networks),
-                networks.Where(network => network.Name == EdgeNames.Network).Select(network => network.Id).ToHashSet()));
-    }
-
-    private static IEnumerable<NetworkUse> NetworkUses(IEnumerable<Types.Service> services, IEnumerable<Types.NetworkResource> networks)
-    {
-        var names = networks.ToLookup(network => network.Id, network => network.Name);
-        return
+        var attached =
             from service in services
             let task = service.Spec.TaskTemplate
-            from attached in task.Networks ?? []
-            select new NetworkUse(service.ID, service.Spec.Name, service.Spec.Labels?.GetValueOrDefault(Docker.DockerLabels.Stack),
-                attached.Target, attached.Aliases ?? [], task.ContainerSpec?.DNSConfig?.Search?.Intersect(names[attached.Target]).Any() == true);
+            let status = service.ServiceStatus
+            select new AttachedService(
+                new(service.ID, service.Spec.Name, service.Spec.Labels ?? [], IsReachable: false,
+                    (long)(status?.RunningTasks ?? 0), (long)(status?.DesiredTasks ?? 0))
+                {
+                    Version = service.Version.Index,
+                },
+                (task.Networks ?? []).Select(network => (network.Target, (IReadOnlyList<string>)(network.Aliases ?? []))),
+                task.ContainerSpec?.DNSConfig?.Search ?? []);
+        var names = networks.DistinctBy(network => network.Id).ToDictionary(network => network.Id, network => network.Name);
+        return AttachedService.AddressesOf([.. attached], names, configs.Select(config => config.Spec.Labels), now);
     }
 }

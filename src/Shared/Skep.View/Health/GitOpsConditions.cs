@@ -21,7 +21,7 @@ internal static class GitOpsConditions
             || facts.Releases.Current(project) is not { } release)
             return [];
         var changed = (
-            from entry in release.Containers.Split(' ')
+            from entry in release.Labels.Containers.Split(' ')
             let parts = entry.Split(':')
             join service in facts.Applications[project] on parts[0] equals service.Name
             where service.UpdatedAt > release.EndedAt && facts.CaseOf(service).Needs().ContainerHash != parts[^1]

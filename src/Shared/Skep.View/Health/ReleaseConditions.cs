@@ -87,7 +87,7 @@ internal sealed class ReleaseConditions(HealthFacts facts)
         }
         if (current is null)
             yield break;
-        if (_drift.Of(current, services, suffix) is var (severity, change))
+        if (_drift.Of(current.Labels, services, suffix) is var (severity, change))
         {
             yield return new(Cause.ReleaseDrift, severity, subject,
                 $"{application} no longer runs release {current.Number}: {change}.",

@@ -13,17 +13,17 @@ internal sealed class ReleaseDrift(HealthFacts facts)
 
     /// <param name="suffix">That of the application's namespace.</param>
     /// <returns>The worst change, as a clause; null if there is none.</returns>
-    public (Severity Severity, string Change)? Of(ReleaseRow release, List<ServiceRow> services, string suffix)
+    public (Severity Severity, string Change)? Of(ReleaseLabels release, List<ServiceRow> services, string suffix)
     {
         ServiceRow? Named(string name) => services.Find(service => service.Name == name + suffix);
-        IEnumerable<string> Lacking(string names, Func<ServiceRow, bool> has) =>
-            Words(names).Where(name => Named(name) is not { } service || !has(service)).Select(name => name + suffix);
+        IEnumerable<string> Lacking(IEnumerable<string> names, Func<ServiceRow, bool> has) =>
+            names.Where(name => Named(name) is not { } service || !has(service)).Select(name => name + suffix);
         var unpublished =
-            from port in Words(release.Ports)
+            from port in release.Ports
             let parts = port.Split(':')
             where int.TryParse(parts[^1], CultureInfo.InvariantCulture, out var number) && Named(parts[0])?.Publishing(number) is null
             select $"port {parts[^1]} of {parts[0]}{suffix}";
-        var unrouted = _hosts.TryGetValue(suffix, out var routed) ? Words(release.Hosts).Where(host => !routed.Contains(host)) : [];
+        var unrouted = _hosts.TryGetValue(suffix, out var routed) ? release.Hosts.Where(host => !routed.Contains(host)) : [];
         return Say(Severity.Critical, Lacking(release.Services, _ => true), "was removed", "were removed")
             ?? Say(Severity.Critical, unrouted, "has no route any more", "have no route any more")
             ?? Say(Severity.Critical, unpublished, "is not published any more", "are not published any more")
@@ -33,8 +33,6 @@ internal sealed class ReleaseDrift(HealthFacts facts)
             ?? Say(Severity.Warning, Lacking(release.Backups, service => VolumeLabels.HasSchedule(service.Labels)),
                 "is not backed up any more", "are not backed up any more");
     }
-
-    private static string[] Words(string list) => list.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private static bool HasCron(ServiceRow service) => service.Labels.Keys.Any(label => label.StartsWith("skep.schedule", StringComparison.Ordinal));
 

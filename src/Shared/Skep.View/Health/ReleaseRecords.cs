@@ -18,37 +18,9 @@ public sealed record ReleaseRow(int Number, string Outcome, string Action, int R
     [JsonIgnore]
     public bool IsMixed { get; init; }
 
-    /// <summary>Its services that are no jobs.</summary>
+    /// <summary>What it deployed. Empty in a row that the API has sent.</summary>
     [JsonIgnore]
-    public string Services { get; init; } = "";
-
-    /// <summary>Those of them that it deployed without a replica.</summary>
-    [JsonIgnore]
-    public string Idle { get; init; } = "";
-
-    /// <summary>Its services with x-schedule.</summary>
-    [JsonIgnore]
-    public string Schedules { get; init; } = "";
-
-    /// <summary>The hostnames of its routes.</summary>
-    [JsonIgnore]
-    public string Hosts { get; init; } = "";
-
-    /// <summary>Its published ports, each as SERVICE:PORT.</summary>
-    [JsonIgnore]
-    public string Ports { get; init; } = "";
-
-    /// <summary>Its services with named volumes.</summary>
-    [JsonIgnore]
-    public string WithVolumes { get; init; } = "";
-
-    /// <summary>Its services with x-backup.</summary>
-    [JsonIgnore]
-    public string Backups { get; init; } = "";
-
-    /// <summary>Its servers, each as SERVICE:HASH. See <see cref="ContainerHash"/>.</summary>
-    [JsonIgnore]
-    public string Containers { get; init; } = "";
+    public ReleaseLabels Labels { get => field ?? new(new Dictionary<string, string>()); init; }
 }
 
 /// <summary>The releases of all projects.</summary>
@@ -72,7 +44,7 @@ internal sealed class ReleaseRecords
 
     /// <summary>The newest first.</summary>
     public IEnumerable<ReleaseRow> Of(string project) =>
-        _releases[project].OrderByDescending(config => Number(config, "")).Select(RowOf);
+        _releases[project].Select(RowOf).OrderByDescending(release => release.Number);
 
     public ReleaseRow? Current(string project) => Of(project).FirstOrDefault(release => release.Outcome == Succeeded);
 
@@ -80,24 +52,15 @@ internal sealed class ReleaseRecords
     public bool IsLocked(string project) => _leases.Count > 0 && HealthFacts.Split(project) is var (name, suffix)
         && _leases.Contains(RecordLabels.NameOf(name, $"project.{RecordLabels.Lease}") + suffix);
 
-    private static string Text(ConfigRow config, string key) => config.Labels.GetValueOrDefault(RecordLabels.ReleaseNumber + key, "");
-
-    private static int Number(ConfigRow config, string key) => int.TryParse(Text(config, key), CultureInfo.InvariantCulture, out var number) ? number : 0;
-
-    private static ReleaseRow RowOf(ConfigRow config) => new(
-        Number(config, ""), Text(config, ".outcome"), Text(config, ".action"), Number(config, ".restored"), Text(config, ".user"),
-        DateTimeOffset.TryParse(Text(config, ".time"), CultureInfo.InvariantCulture, out var time) && time > DateTimeOffset.UnixEpoch ? time : null,
-        Text(config, ".commit"))
+    private static ReleaseRow RowOf(ConfigRow config)
     {
-        EndedAt = config.UpdatedAt,
-        IsMixed = Text(config, ".mixed") == "true",
-        Services = Text(config, ".services"),
-        Idle = Text(config, ".idle"),
-        Schedules = Text(config, ".schedules"),
-        Hosts = Text(config, ".hosts"),
-        Ports = Text(config, ".ports"),
-        WithVolumes = Text(config, ".volumes"),
-        Backups = Text(config, ".backups"),
-        Containers = Text(config, ".containers"),
-    };
+        var labels = new ReleaseLabels(config.Labels);
+        DateTimeOffset? time = labels.Time > DateTimeOffset.UnixEpoch ? labels.Time : null;
+        return new(labels.Number, labels.Outcome, labels.Action, labels.Restored, labels.User, time, labels.Commit)
+        {
+            EndedAt = config.UpdatedAt,
+            IsMixed = labels.IsMixed,
+            Labels = labels,
+        };
+    }
 }

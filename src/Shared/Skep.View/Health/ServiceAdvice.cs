@@ -115,7 +115,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
 
     private string FormerHosts() =>
         facts.Releases.Of(service.Application).Where(release => release.Outcome == ReleaseRecords.Succeeded).Take(2).ToList() is [var current, var former]
-        && former.Hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries).Except(current.Hosts.Split(' ')).ToList() is [_, ..] lost
+        && former.Labels.Hosts.Except(current.Labels.Hosts).ToList() is [_, ..] lost
             ? $" (release {former.Number} had {ServiceProblems.Names(lost)})" : "";
 
     /// <summary>The only other service that somebody has changed or created just before the failure, such as a shared database.</summary>

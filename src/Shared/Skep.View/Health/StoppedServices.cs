@@ -53,7 +53,7 @@ internal static class StoppedServices
         if (service.Mode != "replicated" && !facts.Nodes.All(node => node is { State: "ready", Availability: "active" }))
             return null;
         return !facts.Releases.IsLocked(service.Application) && facts.Releases.Current(service.Application) is { } release
-            && release.Services.Split(' ').Except(release.Idle.Split(' ')).Contains(HealthFacts.Split(service.Name).Name)
+            && release.Labels.Services.Except(release.Labels.Idle).Contains(HealthFacts.Split(service.Name).Name)
             ? $"release {release.Number}" : null;
     }
 }

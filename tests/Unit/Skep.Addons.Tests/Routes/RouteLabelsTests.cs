@@ -138,7 +138,7 @@ public sealed class RouteLabelsTests
     {
         var table = new RouteTable([new("web", Labels(labels))]);
         Assert.Empty(table.Routes);
-        Assert.StartsWith($"web: {fault}", Assert.Single(table.Faults), StringComparison.Ordinal);
+        Assert.StartsWith($"web: {fault}", Assert.Single(table.Faults).ToString(), StringComparison.Ordinal);
     }
 
     [Theory]

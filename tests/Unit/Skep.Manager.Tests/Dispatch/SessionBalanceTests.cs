@@ -77,7 +77,9 @@ public sealed class SessionBalanceTests : IAsyncDisposable
         var sent = _engines.First(engine => engine.Session!.Ended.IsCancellationRequested);
         sent.Dead = true;
         await PassAsync(TimeSpan.FromMinutes(1));
-        await Eventually.EqualAsync(Wire.NodeStatus.Types.State.Down, () => _leader.Store.Read(s => s.Nodes[sent.NodeId].Status.State));
+        // The report is sent from another thread, which may set its timer only now.
+        await Eventually.EqualAsync(Wire.NodeStatus.Types.State.Down, () => _leader.Store.Read(s => s.Nodes[sent.NodeId].Status.State),
+            meanwhile: () => _time.Advance(TimeSpan.FromMilliseconds(10)));
     }
 
     [Fact]

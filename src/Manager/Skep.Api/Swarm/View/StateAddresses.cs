@@ -12,24 +12,19 @@ internal static class StateAddresses
     {
         var networks = state.Networks.Values.Where(network => network.Spec.Annotations?.Namespace == space)
             .ToDictionary(network => network.Id, network => FullName.Short(network.Spec.Annotations.Name));
-        var own = rows.Where(row => FullName.NamespaceOf(row.Name) == space).Select(row => (Row: row, Service: state.Services[row.Id])).ToList();
-        var routed =
-            from pair in own
-            where Addresses.AreIn(pair.Row.Labels)
-            let isReachable = pair.Service.Spec.Task?.Networks.Any(other => EdgeNames.IsServiceNetwork(networks.GetValueOrDefault(other.Target))) == true
-            select new EdgeService(pair.Row.Id, FullName.Short(pair.Row.Name), pair.Row.Labels, isReachable, pair.Row.Running, pair.Row.Wanted)
-            {
-                Version = pair.Service.Meta?.Version?.Index ?? 0,
-            };
-        var uses =
-            from pair in own
-            from attached in pair.Service.Spec.Task?.Networks ?? []
-            let network = state.Networks.GetValueOrDefault(attached.Target)?.Spec.Annotations.Name
-            select new NetworkUse(pair.Row.Id, FullName.Short(pair.Row.Name), pair.Row.Labels.GetValueOrDefault(DockerLabels.Stack), attached.Target,
-                attached.Aliases, pair.Service.Spec.Task.Container?.DnsConfig?.Search.Contains(network) == true);
+        var services =
+            from row in rows
+            where FullName.NamespaceOf(row.Name) == space
+            let service = state.Services[row.Id]
+            select new AttachedService(
+                new(row.Id, FullName.Short(row.Name), row.Labels, IsReachable: false, row.Running, row.Wanted)
+                {
+                    Version = service.Meta?.Version?.Index ?? 0,
+                },
+                (service.Spec.Task?.Networks ?? []).Select(network => (network.Target, (IReadOnlyList<string>)network.Aliases)),
+                service.Spec.Task?.Container?.DnsConfig?.Search ?? []);
         var configs = state.Configs.Values.Select(config => config.Spec.Annotations)
             .Where(config => config.Namespace == space && config.Name.StartsWith(EdgeNames.Stack, StringComparison.Ordinal));
-        var shared = networks.Where(network => network.Value == EdgeNames.Network).Select(network => network.Key).ToHashSet();
-        return new(routed, configs.Select(config => config.Labels), now, space.Length == 0 ? Namesakes.Of(uses, shared) : null);
+        return AttachedService.AddressesOf([.. services], networks, configs.Select(config => config.Labels), now, space.Length == 0);
     }
 }
