@@ -58,5 +58,6 @@ public sealed class ReleaseLabels(IReadOnlyDictionary<string, string> labels)
 
     private string[] List(string name) => Text(name).Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
-    private int Count(string name) => int.TryParse(Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
+    private int Count(string name) =>
+        int.TryParse(Text(name), NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
 }

@@ -44,7 +44,8 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(after);
         var closed = after.Faults.Except(before.Faults).Where(fault => isForeign(fault.Service)).ToList();
-        var opened = before.Faults.Except(after.Faults).Select(fault => fault.Service).Where(isForeign).Except(closed.Select(fault => fault.Service));
+        var opened = before.Faults.Except(after.Faults).Select(fault => fault.Service).Where(isForeign)
+            .Except(closed.Select(fault => fault.Service));
         return closed.Select(fault => $"these labels close a route of another project's {fault}")
             .Concat(opened.Select(service => $"these labels open a closed route of another project's {service}"));
     }

@@ -86,7 +86,8 @@ public sealed partial class Addresses
         _versions = all.ToDictionary(service => service.Id, service => service.Version);
         _failures = (Probes?.Failures ?? []).ToLookup(failure => (failure.Service, failure.Port));
         var table = new RouteTable(all.Select(service => RoutedService.Of(service.Name, service.Labels)).OfType<RoutedService>());
-        var (routesOf, faultsOf) = (table.Routes.ToLookup(route => route.Service), table.Faults.ToLookup(fault => fault.Service, fault => fault.Text));
+        var (routesOf, faultsOf) = (table.Routes.ToLookup(route => route.Service),
+            table.Faults.ToLookup(fault => fault.Service, fault => fault.Text));
         var hasWildcard = certificates.Exists(certificate => certificate.Host.Contains('*', StringComparison.Ordinal));
         var shadowed = table.FindShadowed();
         foreach (var service in all)

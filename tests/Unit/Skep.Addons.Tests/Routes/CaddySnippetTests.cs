@@ -11,7 +11,8 @@ public sealed class CaddySnippetTests
         var table = new RouteTable([Site("ann", defines: true), Site("bob", defines: true), Site("eve", defines: false)]);
         Assert.All((string[])["ann", "bob"], project =>
             Assert.Equal(project, Assert.IsType<ResponseHeader>(Assert.Single(table.Routes.Single(route => route.Service == $"{project}_web").Steps)).Value));
-        Assert.Contains("eve_web: Caddy site eve.test is disabled: import common is ambiguous", Assert.Single(table.Faults).ToString());
+        Assert.Contains("eve_web: Caddy site eve.test is disabled: import common is ambiguous",
+            Assert.Single(table.Faults).ToString());
         Assert.Empty(new RouteTable([Site("ann", defines: true), Site("eve", defines: false)]).Faults);
     }
 
