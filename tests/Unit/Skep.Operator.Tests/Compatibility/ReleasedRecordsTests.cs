@@ -14,8 +14,6 @@ using Skep.Routes;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 using Skep.UnitTests.Api.Access;
-using Skep.UnitTests.Architecture;
-using Skep.View;
 using Skep.Volumes.Saving;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
