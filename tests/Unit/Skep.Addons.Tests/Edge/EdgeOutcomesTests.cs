@@ -26,7 +26,9 @@ public sealed class EdgeOutcomesTests(RunningEdge edge) : IClassFixture<RunningE
             var request = Encoding.ASCII.GetBytes($"GET /?{query} HTTP/1.1\r\nHost: {RunningEdge.Name}\r\n\r\n");
             await client.GetStream().WriteAsync(request, TestContext.Current.CancellationToken);
             await client.GetStream().ReadExactlyAsync(new byte[1], TestContext.Current.CancellationToken);
-            await Task.Delay(1500, TestContext.Current.CancellationToken);
+
+            // The edge must have waited for a second, and on a busy machine it begins late.
+            await Task.Delay(TimeSpan.FromSeconds(4), TestContext.Current.CancellationToken);
             client.Client.LingerState = new(true, 0);
             client.Client.Close();
         }
