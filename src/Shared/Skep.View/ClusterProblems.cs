@@ -20,8 +20,8 @@ internal static class ClusterProblems
             yield break;
         // While nobody leads, nobody knows which of the others answer.
         var lost = managers.Where(manager => manager.Role is "unreachable" or "unknown").Select(manager => manager.Name).ToList();
-        var promote = Run.AsAdmin(
-            $"docker node promote {nodes.FirstOrDefault(node => node is { Manager: "", State: "ready", Availability: "active" })?.Name ?? "NODE"}");
+        var worker = nodes.FirstOrDefault(node => node is { Manager: "", State: "ready", Availability: "active" });
+        var promote = Run.AsAdmin($"docker node promote {worker?.Name ?? "NODE"}");
         var margin = managers.Count - lost.Count - ((managers.Count / 2) + 1);
         if (!managers.Any(manager => manager.Role == "leader"))
         {
@@ -86,7 +86,8 @@ internal static class ClusterProblems
             string.Create(CultureInfo.InvariantCulture, $"{silent.Count} of {total} nodes lost contact with the managers at once: "
                 + $"{ServiceProblems.Names([.. silent.Select(node => node.Name)])}. Evictions are paused while they reconnect."),
             Remedy.Of($"check the network to the managers")
-                .Then($"If a node is gone for good, drain it, such as: {Run.UpdateNode(CommandName(nodes, silent[0]), "--availability drain")}"),
+                .Then($"If a node is gone for good, drain it, such as: "
+                    + $"{Run.UpdateNode(CommandName(nodes, silent[0]), "--availability drain")}"),
             Since: silent.Min(node => node.Since));
     }
 

@@ -117,7 +117,8 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
         service.Labels?.GetValueOrDefault(VolumeLabels.Restoring) is not { } restored ? null
         : About(service, Cause.RestoreIncomplete, Severity.Critical,
             $"{service.Name} is stopped until the restore of {restored} is complete.",
-            $"if the restore was interrupted, repeat it with the same options; {Run.AsAdmin($"skep volume restore {restored}")} takes the newest backup");
+            $"if the restore was interrupted, repeat it with the same options; "
+            + $"{Run.AsAdmin($"skep volume restore {restored}")} takes the newest backup");
 
     private IEnumerable<Problem> Faults(DataService service) =>
         ((Problem?[])[Restoring(service)]).OfType<Problem>().Concat(RowsOf(service).SelectMany(volume => volume.Faults).Distinct());
@@ -162,13 +163,17 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                 : Severity.Good, string.Create(CultureInfo.InvariantCulture,
             $"{volume} was backed up {Age(saved)} "
             + $"ago{(backup.Away > 0 ? $", with {Quantities.Time((long)(backup.Away * 1e9))} of downtime" : "")}. "
-            + $"{(backup.Verified is null ? "No restore test has passed yet" : $"A restore test last passed {Age(backup.Verified)} ago")}."), Remedy.None),
+            + $"{(backup.Verified is null ? "No restore test has passed yet" : $"A restore test last passed {Age(backup.Verified)} ago")}."),
+            Remedy.None),
         { Due: { } due } => About(service, Cause.NoBackup, Severity.Warning,
-            string.Create(CultureInfo.InvariantCulture, $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."), $"{Run.AsAdmin($"skep volume backup {volume}")} makes one now"),
+            string.Create(CultureInfo.InvariantCulture,
+                $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."),
+            $"{Run.AsAdmin($"skep volume backup {volume}")} makes one now"),
         _ => About(service, Cause.NoBackup, Severity.Warning,
             $"{volume} has no backup: if its node is lost, so is the data.",
             Remedy.If(!VolumeLabels.HasSchedule(service.Labels),
-                $"{Run.AsDeveloper("x-backup: daily")} in the Compose file, or {Run.Update(service.Name, "--label-add skep.backup=daily")}")),
+                $"{Run.AsDeveloper("x-backup: daily")} in the Compose file, "
+                + $"or {Run.Update(service.Name, "--label-add skep.backup=daily")}")),
     };
 
     private NodeRow? NodeOf(DataService service) => VolumeLabels.NodeIn(service.Constraints) is { } tie ? _nodes.Value[tie].MinBy(node => node.State == "down") : null;
