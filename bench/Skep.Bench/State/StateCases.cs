@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Skep.Api.Swarm;
+using Skep.Api.Swarm.Conversion;
 using Skep.Api.Swarm.View;
 using Skep.Leader;
 using Skep.Leader.Allocation;
@@ -28,6 +29,7 @@ internal static class StateCases
         ("clone", 1_000_000, Clone),
         ("rebuild", 1_000_000, Rebuild),
         ("picture", 100_000, Picture),
+        ("api-tasks", 100_000, ApiTasks),
         ("memory", 1_000_000, Memory),
         ("leader", 1_000_000, LeaderCase.Run),
     ];
@@ -139,6 +141,15 @@ internal static class StateCases
         var state = Running(size);
         var addresses = AddressUse.Count(state);
         var (median, _) = Timing.Rounds(rounds, timing => GC.KeepAlive(timing.Of(() => new StatePicture(state.Clone(), SwarmStatus.Inactive, SyntheticCluster.Start) { AddressesInUse = _ => addresses }.Overview)));
+        return Measured(name, size, median);
+    }
+
+    // What each picture would cost in addition if skepd made it from the Docker API's types, as skep does for stock managers.
+    private static Measurement ApiTasks(string name, StateSize size, int rounds)
+    {
+        var state = Running(size);
+        var tasks = state.Services.Keys.SelectMany(state.Tasks.OfService);
+        var (median, _) = Timing.Rounds(rounds, timing => GC.KeepAlive(timing.Of(() => tasks.Select(TaskConversion.Of(state).ToApi).ToList())));
         return Measured(name, size, median);
     }
 

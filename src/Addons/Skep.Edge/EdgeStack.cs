@@ -91,9 +91,10 @@ public sealed class EdgeStack(DockerApi api, DockerApi? cluster = null)
         // The controller needs the edges' network and key, and the edges are not healthy before it runs.
         async Task<DeployPlan> DeployControlAsync()
         {
+            var poller = new Poller(TimeProvider.System);
             while (!deploying.IsCompleted
                 && (isDryRun || await api.Services.FindAsync(EdgeNames.Edge, cancellation) is null))
-                await Task.Delay(TimeSpan.FromMilliseconds(200), cancellation);
+                await poller.NextAsync(cancellation);
             if (deploying.IsCompleted)
                 await deploying;
             return await control.DeployAsync(image.Credentials, isDryRun, cancellation);

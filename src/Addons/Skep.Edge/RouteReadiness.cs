@@ -36,17 +36,17 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
         bool IsProbing() => addresses.Probes is { } probes
             ? probes.Version < version || probed.Exists(row => addresses.FailureOf(row) is not null)
             : isNewProxy;
-        var began = TimeProvider.System.GetTimestamp();
+        var poller = new Poller(TimeProvider.System) { Interval = s_poll };
         for (var isReported = false; ; addresses = await read())
         {
             rows = [.. addresses.Rows.Where(row => deployed.Contains(row.Service))];
-            var elapsed = TimeProvider.System.GetElapsedTime(began);
+            var elapsed = poller.Elapsed;
             if (!(elapsed < s_portTimeout && probed.Count > 0 && IsProbing()) && !(elapsed < s_certificateTimeout && rows.Exists(IsOrdered)))
                 break;
             if (elapsed > s_silence && !isReported)
                 report("Waiting for the routes and their certificates");
             isReported |= elapsed > s_silence;
-            await Task.Delay(s_poll, cancellation);
+            await poller.NextAsync(cancellation);
         }
 
         foreach (var address in rows.Select(row => row.Address).Distinct())

@@ -149,17 +149,16 @@ public sealed class ServiceNetworks(DockerApi api)
 
     private async Task AwaitRestartAsync(string id, Types.UpdateStatus? former, Action<string> report, CancellationToken cancellation)
     {
-        var began = TimeProvider.System.GetTimestamp();
-        for (var nextReport = TimeSpan.Zero; ; await Task.Delay(s_poll, cancellation))
+        var poller = new Poller(TimeProvider.System, s_restartTimeout) { Interval = s_poll };
+        for (var nextReport = TimeSpan.Zero; ; await poller.NextAsync(cancellation))
         {
             var status = (await api.Services.GetAsync(id, cancellation)).UpdateStatus;
             var state = Equals(status?.StartedAt, former?.StartedAt) ? null : status?.State;
-            var elapsed = TimeProvider.System.GetElapsedTime(began);
             if (state == "completed")
                 return;
-            if (state is not (null or "updating") || elapsed > s_restartTimeout)
+            if (state is not (null or "updating") || poller.HasTimedOut)
                 throw new CommandException($"the reverse proxy has not restarted on all nodes. Run 'skep why {EdgeNames.Edge}', then deploy again");
-            if (elapsed < nextReport)
+            if (poller.Elapsed < nextReport)
                 continue;
             report($"{EdgeNames.Edge}: restarting, one node at a time");
             nextReport += s_progressInterval;

@@ -40,9 +40,9 @@ internal sealed class StoreScale(DockerApi api, StoreService registry)
             return;
         var replicas = await RunnableAsync(service.Spec, cancellation);
         await SetAsync(service, replicas, cancellation);
-        var began = TimeProvider.System.GetTimestamp();
-        while ((ulong)await registry.RunningAsync(cancellation) < replicas && TimeProvider.System.GetElapsedTime(began) < CopyTimeout)
-            await Task.Delay(PollInterval, cancellation);
+        var poller = new Poller(TimeProvider.System, CopyTimeout) { Interval = PollInterval };
+        while ((ulong)await registry.RunningAsync(cancellation) < replicas && !poller.HasTimedOut)
+            await poller.NextAsync(cancellation);
     }
 
     public Task SetAsync(Types.Service service, ulong replicas, CancellationToken cancellation) =>

@@ -81,7 +81,7 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     }
 
     /// <summary>Starts a helper, and waits until its task runs.</summary>
-    /// <exception cref="CommandException">It does not start.</exception>
+    /// <exception cref="TaskStartException">It does not start.</exception>
     internal async Task StartAsync(DockerApi api, string name, Types.ServiceSpec spec, CancellationToken cancellation)
     {
         var objects = Objects(api);
@@ -108,8 +108,8 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
             var place = first is { NodeID.Length: > 0 }
                 ? $" on {(await api.Nodes.GetAsync(first.NodeID, cancellation)).Description.Hostname}"
                 : "";
-            throw new CommandException($"{spec.Name} does not start{place}: "
-                + (first?.Status.Err is { Length: > 0 } error ? error : $"its task is {first?.Status.State.Name() ?? "missing"}"));
+            throw new TaskStartException($"{spec.Name} does not start{place}: "
+                + (first?.Status.Err is { Length: > 0 } error ? error : $"its task is {first?.Status.State.Name() ?? "missing"}"), first);
         }
     }
 

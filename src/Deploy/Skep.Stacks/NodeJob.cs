@@ -1,4 +1,5 @@
 using System.Text;
+using Skep.Client.Objects;
 using Skep.Docker;
 
 namespace Skep.Stacks;
@@ -65,10 +66,10 @@ public sealed class NodeJob : IAsyncDisposable
     public async Task<ILookup<string, string>> ReadOutputAsync(Action<string> isIncomplete, CancellationToken cancellation)
     {
         var lines = new List<(string Node, string Text)>();
-        await using var log = await _api.FollowAsync($"/services/{_id}/logs?stdout=1&details=1", cancellation);
+        var log = await _api.Logs.OpenAsync(LogRequest.OfService(_id) with { IncludesStderr = false }, cancellation);
         try
         {
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: false, cancellation))
+            await foreach (var line in log)
                 lines.Add((line.NodeId, Encoding.UTF8.GetString(line.Text.Span).TrimEnd()));
         }
         catch (CommandException e)

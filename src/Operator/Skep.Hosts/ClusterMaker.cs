@@ -34,6 +34,7 @@ public sealed class ClusterMaker(
     /// <summary>How often managers are asked, a second apart, before they count as gone.</summary>
     private const int MostTries = 20;
 
+    private readonly Poller _poller = new(clock) { Interval = TimeSpan.FromSeconds(1) };
     private readonly ConcurrentDictionary<SshTarget, HostFacts> _facts = new();
     private readonly ConcurrentDictionary<SshTarget, string> _failures = new();
     private readonly Dictionary<(SshTarget, Type, string), int> _made = [];
@@ -132,7 +133,7 @@ public sealed class ClusterMaker(
             var isComplete = await TakeInMachinesAsync(cancellation);
             if (!isComplete && !spec.Managers.Any(host => _facts.ContainsKey(host.Target)))
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
+                await _poller.NextAsync(cancellation);
                 continue;
             }
             var seen = await SeeClusterAsync(isDryRun: false, cancellation);
@@ -148,7 +149,7 @@ public sealed class ClusterMaker(
                     tell(null, $"note: no cluster is created without the manager {silent.Target}. Repair that host, or leave it out");
                     return [];
                 }
-                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
+                await _poller.NextAsync(cancellation);
                 continue;
             }
             (seen, var plan, var later, _, _) = await AssessAsync(seen, scope, cancellation);
@@ -184,7 +185,7 @@ public sealed class ClusterMaker(
             }
             if (changes.Count == 0)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
+                await _poller.NextAsync(cancellation);
                 continue;
             }
             await MakeAsync([.. changes.TakeWhile(change => change.Phase == changes[0].Phase)], seen, cancellation);
@@ -378,7 +379,7 @@ public sealed class ClusterMaker(
         for (var tries = 0; asked.Count > 0 && tries < MostTries; tries++)
         {
             if (tries > 0)
-                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
+                await _poller.NextAsync(cancellation);
             await LookOnceAsync(asked, cancellation);
             asked = [.. asked.Where(host => _facts.TryGetValue(host, out var facts) && (facts.Engine.State == "pending" || facts.Skepd.State == "pending"))];
         }
@@ -428,7 +429,7 @@ public sealed class ClusterMaker(
                 // This manager is gone or restarting. Another one may answer, or this one a moment later.
                 _managers?.Dispose();
                 _managers = null;
-                await Task.Delay(TimeSpan.FromSeconds(1), clock, cancellation);
+                await _poller.NextAsync(cancellation);
             }
         }
     }

@@ -62,6 +62,8 @@ public sealed class DockerApi : IDisposable
 
     public ContainerClient Containers => new(this);
 
+    public LogClient Logs => new(this);
+
     public RecordStore<Types.Config, Types.ConfigSpec> ConfigRecords => new(Configs, config => config.Spec, "config");
 
     public RecordStore<Types.Secret, Types.SecretSpec> SecretRecords => new(Secrets, secret => secret.Spec, "secret");

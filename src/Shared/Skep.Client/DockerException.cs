@@ -1,3 +1,5 @@
+using Skep.Docker;
+
 namespace Skep.Client;
 
 /// <summary>The causes of errors that the HTTP status does not tell apart.</summary>
@@ -45,6 +47,12 @@ public sealed class DockerException(int status, string message) : CommandExcepti
 
     /// <summary>Whether the request refers to this network, and it does not exist.</summary>
     public bool IsMissingNetwork(string name) => Message.Contains($"network {name} not found", StringComparison.Ordinal);
+
+    /// <inheritdoc cref="TaskErrorInfo.ConcernsNetwork"/>
+    public bool ConcernsNetwork => Message.Contains("network", StringComparison.Ordinal);
+
+    /// <summary>Whether the error is about the object with this name, whatever its cause.</summary>
+    public bool Concerns(string name) => Message.Contains(name, StringComparison.Ordinal);
 
     /// <remarks>The status of one cause differs between Docker's versions, and is often 500.</remarks>
     private static DockerError Classify(int status, string message)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Skep.Client;
+using Skep.Client.Objects;
 using Skep.Docker;
 using Skep.History;
 using Skep.View;
@@ -20,17 +21,17 @@ public sealed class DockerClusterApi(DockerApi api, Func<HistoryQuery, Cancellat
         var spec = (await api.Services.GetAsync(service, cancellation)).Spec;
         // The output of a terminal has no lines that say whose they are.
         var hasTerminal = spec.TaskTemplate.ContainerSpec?.TTY == true;
-        var path = task.Length > 0 ? $"tasks/{task}" : $"services/{service}";
-        await using var logs = await api.FollowAsync(string.Create(CultureInfo.InvariantCulture, $"/{path}/logs?stdout=1&stderr=1&timestamps={(hasTerminal ? 0 : 1)}&details={(hasTerminal ? 0 : 1)}&follow={(follow ? 1 : 0)}&tail={tail}"), cancellation);
+        var request = (task.Length > 0 ? LogRequest.OfTask(task) : LogRequest.OfService(service)) with { Follows = follow, Tail = tail };
         if (hasTerminal)
         {
-            using var reader = new StreamReader(logs, Encoding.UTF8);
+            using var reader = new StreamReader(await api.Logs.OpenTtyAsync(request, timestamps: false, cancellation), Encoding.UTF8);
             while (await reader.ReadLineAsync(cancellation) is { } line)
                 yield return new LogRow(null, task, "", IsError: false, Cut(line));
             yield break;
         }
         var names = new Dictionary<string, string>();
-        await foreach (var line in LogOrder.SortAsync(LogStream.ReadAsync(logs, hasTimes: true, cancellation), goesOn: follow, TimeProvider.System, cancellation))
+        var logs = await api.Logs.OpenAsync(request, cancellation);
+        await foreach (var line in LogOrder.SortAsync(logs, goesOn: follow, TimeProvider.System, cancellation))
         {
             if (!names.TryGetValue(line.TaskId, out var taskName))
                 names[line.TaskId] = taskName = await NameOfAsync(line.TaskId, spec.Name, cancellation);

@@ -48,6 +48,9 @@ public enum TaskError
     UnknownUser,
 
     DiskFull,
+
+    /// <summary>Stock managers have assigned the task without an address, and the engine has refused it.</summary>
+    MissingAttachment,
 }
 
 /// <summary>All that a task's error says, as types.</summary>
@@ -64,6 +67,9 @@ public sealed record TaskErrorInfo(TaskError Kind, string Detail)
 
     /// <summary>Whether a task waits because other tasks have its host port.</summary>
     public bool WaitsForHostPort { get; init; }
+
+    /// <summary>Engines have many messages for a network that is missing, or is being removed.</summary>
+    public bool ConcernsNetwork { get; init; }
 
     /// <summary>The ID of the secret or config that the error names; null for none.</summary>
     public string? FileId { get; init; }
@@ -90,23 +96,28 @@ public static partial class TaskErrors
         (TaskError.WrongArchitecture, WrongArchitecture()),
         (TaskError.UnknownUser, UnknownUser()),
         (TaskError.DiskFull, DiskFull()),
+        (TaskError.MissingAttachment, MissingAttachment()),
     ];
 
     public static TaskError Error(this Types.Task task) => Classify(task.Status.Err);
 
-    public static TaskError Classify(string message) => Parse(message).Kind;
+    public static TaskError Classify(string message) => PatternOf(message).Kind;
 
     public static TaskErrorInfo Parse(string message)
     {
-        var (kind, pattern) = Array.Find(s_patterns, entry => entry.Pattern.IsMatch(message));
+        var (kind, pattern) = PatternOf(message);
         return new(kind, pattern?.Match(message).Groups["detail"].Value ?? "")
         {
             IsUnhealthy = message.Contains("unhealthy container", StringComparison.Ordinal),
             IsStartFailure = message.StartsWith("starting container failed", StringComparison.Ordinal),
             WaitsForHostPort = message.Contains("host-mode port", StringComparison.Ordinal),
+            ConcernsNetwork = message.Contains("network", StringComparison.Ordinal),
             FileId = FileId().Match(message) is { Success: true } file ? file.Groups["id"].Value : null,
         };
     }
+
+    private static (TaskError Kind, Regex? Pattern) PatternOf(string message) =>
+        Array.Find(s_patterns, entry => entry.Pattern.IsMatch(message));
 
     [GeneratedRegex("^no suitable node")]
     private static partial Regex NoSuitableNode();
@@ -153,6 +164,9 @@ public static partial class TaskErrors
 
     [GeneratedRegex("no space left on device")]
     private static partial Regex DiskFull();
+
+    [GeneratedRegex("missing network attachments")]
+    private static partial Regex MissingAttachment();
 
     [GeneratedRegex(@"\b(?:secret|config) (?<id>[a-z0-9]{25})\b")]
     private static partial Regex FileId();

@@ -57,8 +57,12 @@ internal sealed class HelperServices(
     /// The last helper of another command takes the shared secret with it, and an engine removes a network with its last
     /// container, even while another one is joining.
     /// </summary>
-    private static bool IsRace(CommandException error) => error.Message.Contains(LegacyLock.SecretName, StringComparison.Ordinal)
-        || error.Message.Contains("network", StringComparison.Ordinal);
+    private static bool IsRace(CommandException error) => error switch
+    {
+        DockerException refusal => refusal.ConcernsNetwork || refusal.Concerns(LegacyLock.SecretName),
+        TaskStartException start => start.Error.ConcernsNetwork,
+        _ => false,
+    };
 
     private Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
     {

@@ -54,13 +54,13 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
 
     private async Task<bool> WaitUntilRunningAsync(ProcessStream stream, CancellationToken cancellation)
     {
-        for (var began = context.Clock.GetTimestamp(); !stream.HasExited;)
+        var poller = new Poller(context.Clock, StartTimeout) { Interval = PollInterval };
+        for (; !stream.HasExited; await poller.NextAsync(cancellation))
         {
             if (await context.Api.Containers.ListRunningAsync(cancellation, Filter.Name(_name)) is [_, ..])
                 return true;
-            if (context.Clock.GetElapsedTime(began) > StartTimeout)
+            if (poller.HasTimedOut)
                 throw new CommandException($"the container {_name} does not start on the manager's node");
-            await Task.Delay(PollInterval, context.Clock, cancellation);
         }
         return false;
     }

@@ -34,11 +34,12 @@ internal static class NodeWatch
     private static async Task<string?> FindLostAsync(
         VolumeContext context, IReadOnlyList<Types.Node> nodes, CancellationToken done)
     {
+        var poller = new Poller(context.Clock) { Interval = PollInterval };
         while (!done.IsCancellationRequested)
         {
             try
             {
-                await Task.Delay(PollInterval, context.Clock, done);
+                await poller.NextAsync(done);
                 foreach (var node in nodes)
                 {
                     // A node is unknown for a moment after the leader has changed.

@@ -105,14 +105,15 @@ internal sealed class ServicePlaces(VolumeContext context)
         string service, string name, ulong replicas, TimeSpan monitor, CancellationToken cancellation)
     {
         var (clock, began) = (context.Clock, context.Clock.GetTimestamp());
-        for (var (seen, since) = ("", began); replicas > 0; await Task.Delay(PollInterval, clock, cancellation))
+        var poller = new Poller(clock, context.Timeout) { Interval = PollInterval };
+        for (var (seen, since) = ("", began); replicas > 0; await poller.NextAsync(cancellation))
         {
             IReadOnlyList<Types.Task> tasks;
             try
             {
                 tasks = await TasksAsync(service, cancellation);
             }
-            catch (CommandException) when (clock.GetElapsedTime(began) < context.Timeout)
+            catch (CommandException) when (!poller.HasTimedOut)
             {
                 // Managers that are silent say nothing against the service, which may take writes already.
                 continue;
@@ -128,7 +129,7 @@ internal sealed class ServicePlaces(VolumeContext context)
                 .OrderByDescending(task => task.CreatedAt).ToList();
             if (failed.Count > 0 && failed.TrueForAll(task => TaskErrors.Classify(task.Status.Err) == TaskError.NoSuchImage))
                 throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
-            if (failed.Count >= MaxFailures || clock.GetElapsedTime(began) > context.Timeout)
+            if (failed.Count >= MaxFailures || poller.HasTimedOut)
             {
                 var error = failed.Concat(tasks.Where(task => task.IsWanted())).Select(task => task.Status.Err)
                     .FirstOrDefault(text => text.Length > 0);

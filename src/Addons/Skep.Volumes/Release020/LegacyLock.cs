@@ -31,7 +31,8 @@ internal sealed class LegacyLock(DeployContext context)
     {
         var (clock, holder) = (context.Clock, "");
         var (began, activeAt) = (clock.GetTimestamp(), 0L);
-        for (; await FindAsync(cancellation) is { } secret; await Task.Delay(PollInterval, clock, cancellation))
+        var poller = new Poller(clock) { Interval = PollInterval };
+        for (; await FindAsync(cancellation) is { } secret; await poller.NextAsync(cancellation))
         {
             if (secret.Spec.Labels?.ContainsKey(SharedLabel) == true)
                 return secret;

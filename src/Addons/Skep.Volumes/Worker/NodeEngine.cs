@@ -32,8 +32,9 @@ internal static class NodeEngine
                     errors = [.. errors.Concat(part).TakeLast(MaxErrorLength)];
             }
             JsonNode? code;
+            var poller = new Poller(TimeProvider.System) { Interval = PollInterval };
             while ((code = (await engine.GetAsync($"/exec/{id}/json", limit.Token))["ExitCode"]) is null)
-                await Task.Delay(PollInterval, limit.Token);
+                await poller.NextAsync(limit.Token);
             if (code.GetValue<int>() != 0)
                 throw new CommandException($"exit code {code}. {Encoding.UTF8.GetString(errors)}".Trim());
         }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Skep.Planning.Release020;
 using Skep.Planning.Specs;
 
 namespace Skep.Planning.Releases;
@@ -23,7 +23,7 @@ public static class Adoption
             service => VolumeLabels.IsSkeps(service.Spec.Labels) && Labels.VersionOf(service.Spec) is null))
             return [];
         List<IEnumerable<ServiceSpec>> versions = [cluster.Services.Select(service => service.Spec)];
-        if (cluster.Releases.Latest is null && BeforeLastDeployment(cluster.Services) is { } before)
+        if (cluster.Releases.Latest is null && PreviousSpecs.BeforeLastDeployment(cluster.Services) is { } before)
             versions.Insert(0, before);
 
         var releases = new List<Release>();
@@ -34,7 +34,7 @@ public static class Adoption
                 Action = Release.Adopt,
                 Outcome = Release.Succeeded,
                 Previous = (releases.LastOrDefault() ?? cluster.Releases.Current)?.Number ?? 0,
-                Time = DateTimeOffset.FromUnixTimeSeconds(specs.Max(DeployedAt)),
+                Time = DateTimeOffset.FromUnixTimeSeconds(specs.Max(PreviousSpecs.DeployedAt)),
                 Keep = cluster.Releases.Latest?.Keep ?? ReleaseHistory.DefaultKeep,
                 Content = Snapshot(project, specs, cluster, keepsPins: false),
             });
@@ -72,23 +72,6 @@ public static class Adoption
             ? Labels.VersionOf(spec) is not null && releases.All.All(release => release.Content?.Inactive.Contains(spec.Name) == false)
             : !recorded.Exists(service => Labels.VersionOf(service.Spec) == Labels.VersionOf(spec));
     }
-
-    /// <summary>
-    /// Release 0.2.0 rolled back to each service's previous spec. That is the previous release only if it was deployed
-    /// earlier: a failed deployment leaves a later one there, and a change by hand the same one.
-    /// </summary>
-    private static List<ServiceSpec>? BeforeLastDeployment(IReadOnlyList<Service> services)
-    {
-        var last = services.Max(service => DeployedAt(service.Spec));
-        var updated = services.Where(service => DeployedAt(service.Spec) == last && service.PreviousSpec is not null).ToList();
-        if (updated.Count == 0 || updated.Exists(service => DeployedAt(service.PreviousSpec!) >= last))
-            return null;
-        return [.. services.Select(service => updated.Contains(service) ? service.PreviousSpec! : service.Spec)];
-    }
-
-    private static long DeployedAt(ServiceSpec spec) =>
-        uint.TryParse(spec.Labels?.GetValueOrDefault(Labels.Deployed), NumberStyles.None,
-            CultureInfo.InvariantCulture, out var time) ? time : 0;
 
     private static WantedService ServiceOf(string project, ServiceSpec running, ClusterFacts cluster, bool keepsPins)
     {

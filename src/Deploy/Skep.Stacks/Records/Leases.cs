@@ -57,7 +57,7 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     /// <summary>Waits between two polls, and keeps the leases.</summary>
     public async Task PauseAsync(CancellationToken cancellation)
     {
-        await Task.Delay(PollInterval, context.Clock, cancellation);
+        await new Poller(context.Clock) { Interval = PollInterval }.NextAsync(cancellation);
         await KeepAsync(cancellation);
     }
 

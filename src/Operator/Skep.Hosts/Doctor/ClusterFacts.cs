@@ -10,15 +10,21 @@ public sealed record ClusterFacts
 {
     public IReadOnlyList<NodeFacts> Nodes { get; init; } = [];
 
-    public IReadOnlyList<ServiceFacts> Services { get; init; } = [];
+    public IReadOnlyList<Types.Service> Services { get; init; } = [];
 
-    public IReadOnlyList<TaskFacts> Tasks { get; init; } = [];
+    /// <summary>How many replicas of the built-in registry its nodes could run now.</summary>
+    public ulong RunnableRegistryReplicas { get; init; }
+
+    /// <inheritdoc cref="RegistryReplicas.Spare"/>
+    public ulong SpareRegistryReplicas { get; init; }
+
+    public IReadOnlyList<Types.Task> Tasks { get; init; } = [];
 
     /// <summary>By node ID: what the managers have on their disks. Null if the services or the tasks could not be read.</summary>
     public ILookup<string, LocalData>? Data { get; init; } = Array.Empty<LocalData>().ToLookup(_ => "");
 
     /// <summary>The overlay networks of the cluster.</summary>
-    public IReadOnlyList<NetworkFacts> Networks { get; init; } = [];
+    public IReadOnlyList<Types.NetworkResource> Networks { get; init; } = [];
 
     /// <summary>Whether skepd manages the cluster, and not stock managers.</summary>
     public bool IsSkep { get; init; }
@@ -54,138 +60,25 @@ public sealed record ClusterFacts
     public static IReadOnlyDictionary<string, BackupState>? BackupsIn(IEnumerable<Types.Secret>? secrets) => secrets is null ? null : BackupState.ByVolume(secrets.Select(secret => secret.Spec.Labels));
 
     /// <summary>Takes what the Docker API answers to the paths of the same names; null where it does not.</summary>
-    public static ClusterFacts From(IEnumerable<Types.Node> nodes, IEnumerable<Types.Service>? services, IEnumerable<Types.Task>? tasks, IEnumerable<Types.NetworkResource>? networks, Types.Swarm? swarm,
-        ILookup<string, LocalData>? data = null) =>
-        new()
+    public static ClusterFacts From(
+        IReadOnlyList<Types.Node> nodes, IReadOnlyList<Types.Service>? services, IEnumerable<Types.Task>? tasks,
+        IEnumerable<Types.NetworkResource>? networks, Types.Swarm? swarm, ILookup<string, LocalData>? data = null)
+    {
+        var registry = services?.FirstOrDefault(service => service.Name == BuiltInRegistry.Service);
+        return new()
         {
-            Nodes = NodeFacts.From([.. nodes], services ?? []),
-            Services = [.. (services ?? []).Select(service => ServiceFacts.From(service).WithRegistryReplicas(service, nodes))],
-            Tasks = [.. RegistryReplicas.WithoutSpare(tasks ?? [], services ?? [], nodes).Select(TaskFacts.From)],
+            Nodes = NodeFacts.From(nodes, services ?? []),
+            Services = services ?? [],
+            RunnableRegistryReplicas = registry is null ? 0
+                : RegistryReplicas.OnNodes(RegistryReplicas.Members(registry.Spec, nodes).Count(node => node.TakesTasks())),
+            SpareRegistryReplicas = registry is null ? 0 : RegistryReplicas.Spare(registry, nodes),
+            Tasks = [.. RegistryReplicas.WithoutSpare(tasks ?? [], services ?? [], nodes)],
             Data = services is null || tasks is null ? null : data,
-            Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" }).Select(NetworkFacts.From)],
+            Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" })],
             EncryptsOverlays = swarm?.Spec.Labels?.GetValueOrDefault(DockerLabels.NetworkEncrypted) == "true",
             DataPort = swarm?.DataPathPort is > 0 and var port ? port : Observation.DefaultDataPort,
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
             RootEnd = swarm?.TLSInfo.TrustRoot is { Length: > 0 } root ? CertificateLife.FromPem(root).End : DateTimeOffset.MaxValue,
-        };
-}
-
-/// <param name="HasData">Whether its containers keep data in volumes.</param>
-/// <param name="Networks">The ids of the networks that it was given.</param>
-/// <param name="VirtualAddresses">For each of its own addresses, the id of the network.</param>
-public sealed record ServiceFacts(string Id, string Name, bool HasData, IReadOnlyList<string> Networks, IReadOnlyList<string> VirtualAddresses)
-{
-    /// <summary>Whether its labels say where it should run.</summary>
-    public bool HasAffinity { get; init; }
-
-    /// <summary>Whether it uses volumes of storage plugins.</summary>
-    public bool HasClusterVolume { get; init; }
-
-    /// <summary>Whether it has published ports.</summary>
-    public bool IsPublished { get; init; }
-
-    /// <summary>The names of its volumes. Those of skep's own services can be made again.</summary>
-    public IReadOnlyList<string> Volumes { get; init; } = [];
-
-    /// <summary>Where it mounts writable volumes that have no name of the user's.</summary>
-    public IReadOnlyList<string> UnnamedVolumes { get; init; } = [];
-
-    /// <summary>The node to which it is tied; null if to none.</summary>
-    public string? Node { get; init; }
-
-    public string Image { get; init; } = "";
-
-    /// <summary>Its ports in the routing mesh, with the numbers that they were given.</summary>
-    public IReadOnlyList<Types.PortConfig> MeshPorts { get; init; } = [];
-
-    public IReadOnlyList<Types.NetworkAttachmentConfig> Attachments { get; init; } = [];
-
-    /// <summary>Whether its tasks can write to a volume or a directory of their node.</summary>
-    public bool WritesToNode { get; init; }
-
-    /// <summary>Null unless it is replicated.</summary>
-    public ulong? Replicas { get; init; }
-
-    /// <summary>For the built-in registry, how many replicas its nodes could run now.</summary>
-    public ulong RunnableReplicas { get; init; }
-
-    /// <inheritdoc cref="RegistryReplicas.Spare"/>
-    public ulong SpareReplicas { get; init; }
-
-    internal ServiceFacts WithRegistryReplicas(Types.Service service, IEnumerable<Types.Node> nodes) =>
-        Name != BuiltInRegistry.Service ? this : this with
-        {
-            RunnableReplicas = RegistryReplicas.OnNodes(RegistryReplicas.Members(service.Spec, nodes).Count(node => node.TakesTasks())),
-            SpareReplicas = RegistryReplicas.Spare(service, nodes),
-        };
-
-    public static ServiceFacts From(Types.Service service)
-    {
-        ArgumentNullException.ThrowIfNull(service);
-        var template = service.Spec.TaskTemplate;
-        var mounts = template.ContainerSpec?.Mounts?.FindAll(mount => !VolumeLabels.IsFiles(mount.Source)) ?? [];
-        return new ServiceFacts(service.ID, service.Spec.Name, mounts.Exists(mount => mount.Type == "volume"), [.. (template.Networks ?? []).Select(network => network.Target)], [.. (service.Endpoint.VirtualIPs ?? []).Select(address => address.NetworkID)])
-        {
-            HasAffinity = AffinityRule.Of(service.Spec.Labels).Count > 0 || !AffinityRule.PrefersData(service.Spec.Labels),
-            Image = template.ContainerSpec?.Image ?? "",
-            MeshPorts = [.. (service.Endpoint.Ports ?? []).Where(port => port.PublishMode != "host")],
-            Attachments = template.Networks ?? [],
-            WritesToNode = template.WrittenSources().Any(),
-            Replicas = service.Spec.Mode.Replicated?.Replicas,
-            HasClusterVolume = mounts.Exists(mount => mount.Type == "cluster"),
-            IsPublished = service.Spec.EndpointSpec?.Ports?.Count > 0,
-            Volumes = VolumeLabels.IsSkeps(service.Spec.Labels) ? [] : [.. mounts.Where(VolumeLabels.IsNamed).Select(mount => mount.Source)],
-            UnnamedVolumes = [.. mounts.Where(mount => mount is { Type: "volume", ReadOnly: false }
-                && !VolumeLabels.IsNamed(mount)).Select(mount => mount.Target)],
-            Node = VolumeLabels.NodeIn(template.Placement?.Constraints),
-        };
-    }
-}
-
-/// <param name="Place">The slot, or the node for a global service. A task that replaces this one has the same place.</param>
-/// <param name="Since">The time at which the task reached its state.</param>
-/// <param name="Networks">The ids of the networks in which it has an address.</param>
-public sealed record TaskFacts(string ServiceId, string Place, string NodeId, string State, DateTimeOffset Since, string Error, IReadOnlyList<string> Networks)
-{
-    public bool HasFailed => State is "failed" or "rejected";
-
-    /// <summary>Whether the task runs or is about to.</summary>
-    public bool IsAlive => !HasFailed && State is not ("complete" or "shutdown" or "orphaned" or "remove");
-
-    public static TaskFacts From(Types.Task task)
-    {
-        ArgumentNullException.ThrowIfNull(task);
-        return new TaskFacts(task.ServiceID, task.Place(), task.NodeID, task.Status.State.Name(),
-            task.Status.Timestamp?.ToDateTimeOffset() ?? DateTimeOffset.MinValue, task.Status.Err,
-            [.. (task.NetworksAttachments ?? []).Select(attachment => attachment.Network.ID)]);
-    }
-}
-
-/// <param name="Mtu">The largest packet that hosts must carry for it.</param>
-/// <param name="Addresses">How many addresses its IPv4 subnets have for containers; null if nobody knows.</param>
-public sealed record NetworkFacts(string Id, string Name, bool IsIngress, bool IsEncrypted, int Mtu, long? Addresses)
-{
-    private const int UsualMtu = 1500;
-
-    /// <summary>The network as the Docker API lists it.</summary>
-    public Types.NetworkResource Source { get; init; } = new();
-
-    /// <summary>Its IPv4 subnets.</summary>
-    public IEnumerable<System.Net.IPNetwork> Subnets => AddressPools.Parse((Source.IPAM.Config ?? []).Select(config => config.Subnet));
-
-    public static NetworkFacts From(Types.NetworkResource network)
-    {
-        ArgumentNullException.ThrowIfNull(network);
-        var subnets = (network.IPAM.Config ?? []).Select(config => NetworkRow.AddressesIn(config.Subnet)).Where(size => size is not null).ToList();
-        return new NetworkFacts(
-            network.Id,
-            network.Name,
-            network.Ingress,
-            network.Options?.ContainsKey("encrypted") == true,
-            int.TryParse(network.Options?.GetValueOrDefault("com.docker.network.driver.mtu"), NumberStyles.None, CultureInfo.InvariantCulture, out var mtu) && mtu > 0 ? mtu : UsualMtu,
-            subnets.Count > 0 ? subnets.Sum() : null)
-        {
-            Source = network,
         };
     }
 }

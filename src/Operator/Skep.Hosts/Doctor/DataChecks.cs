@@ -7,7 +7,7 @@ internal static class DataChecks
     {
         if (seen.Cluster is not { Backups: { } backups } cluster)
             yield break;
-        var volumes = cluster.Services.SelectMany(service => service.Volumes).Distinct().ToList();
+        var volumes = cluster.Services.SelectMany(service => service.NamedVolumes).Distinct().ToList();
         var never = volumes.Where(volume => !backups.ContainsKey(volume)).ToList();
         if (never.Count > 0)
             yield return new Finding(Severity.Advice, "data",
@@ -16,10 +16,14 @@ internal static class DataChecks
                     $"skep volume backup {never.Order(StringComparer.Ordinal).First()} --to s3:https://... --key-file backups.key, or on a "
                     + "schedule: skep volume enable-backups, and 'x-backup: daily' in the Compose file (see "
                     + "docs/guides/backups.md)");
-        foreach (var service in cluster.Services.Where(service => service.UnnamedVolumes.Count > 0 && service.Volumes.Any(backups.ContainsKey)))
+        foreach (var service in cluster.Services.Where(service => service.NamedVolumes.Any(backups.ContainsKey)))
         {
+            var anonymous = service.Mounts.FindAll(mount => mount is { Type: "volume", ReadOnly: false } && !VolumeLabels.IsNamed(mount));
+            if (anonymous.Count == 0)
+                continue;
             yield return new Finding(Severity.Advice, service.Name,
-                $"its anonymous volume at {Checks.Some([.. service.UnnamedVolumes])} is in no backup, and the stop for a backup can empty it",
+                $"its anonymous volume at {Checks.Some(anonymous.Select(mount => mount.Target))} is in no backup, "
+                    + "and the stop for a backup can empty it",
                 "mount a named volume there, if the data matters");
         }
     }

@@ -11,7 +11,7 @@ internal static class FaultyEngines
 
     private static readonly Fault[] Faults =
     [
-        new(new(26, 1, 0), new(28, 1, 99), Severity.Problem, cluster => cluster.Services.Any(service => service.HasClusterVolume),
+        new(new(26, 1, 0), new(28, 1, 99), Severity.Problem, cluster => cluster.Services.Any(service => service.HasMount("cluster")),
             "cluster volumes (CSI) do not work", "upgrade it to 28.2.0 or newer", 48133),
         new(new(28, 2, 2), new(28, 2, 2), Severity.Problem, IsLarge,
             "service discovery fails, and overlay networks have no routes", "install another version", 50129),
@@ -21,7 +21,8 @@ internal static class FaultyEngines
         new(new(29, 6, 0), new(29, 6, 2), Severity.Advice, _ => true,
             "when the registry responds \"unauthorized\", tasks are rejected even if the node has their image", "upgrade it to 29.7.0 or newer", 0),
         new(new(0, 0), new(29, 7, 2), Severity.Problem, cluster => cluster.Nodes.Any(node =>
-            node.Address.Contains(':', StringComparison.Ordinal)) && cluster.Services.Any(service => service.IsPublished),
+            node.Address.Contains(':', StringComparison.Ordinal))
+                && cluster.Services.Any(service => service.Spec.EndpointSpec?.Ports?.Count > 0),
             "published ports are unreachable over IPv6", "upgrade to a version after 29.7.2, or use IPv4", 53091),
         new(new(29, 8, 0), new(29, 8, 0), Severity.Problem, _ => true, "containers cannot reach their own host's address",
             "install another version", 53713),

@@ -140,11 +140,13 @@ internal static class NetworkChecks
             yield break;
         foreach (var network in cluster.Networks)
         {
-            var tasks = cluster.Tasks.Where(task => task.IsAlive && task.Networks.Contains(network.Id)).ToList();
+            var tasks = cluster.Tasks
+                .Where(task => !task.HasEnded() && task.NetworksAttachments?.Exists(one => one.Network.ID == network.Id) == true).ToList();
             // Besides tasks and services, each node with a task has an address of its own; in the ingress network every node has.
-            var nodes = network.IsIngress ? cluster.Nodes.Count : tasks.Select(task => task.NodeId).Distinct().Count();
-            var taken = tasks.Count + nodes + cluster.Services.Sum(service => service.VirtualAddresses.Count(id => id == network.Id));
-            if (network.Addresses is { } addresses && taken > addresses * MostTaken)
+            var nodes = network.Ingress ? cluster.Nodes.Count : tasks.Select(task => task.NodeID).Distinct().Count();
+            var taken = tasks.Count + nodes
+                + cluster.Services.SelectMany(service => service.Endpoint.VirtualIPs ?? []).Count(one => one.NetworkID == network.Id);
+            if (network.Addresses is > 0 and var addresses && taken > addresses * MostTaken)
                 yield return new Finding(Severity.Advice, network.Name,
                     $"{Math.Min(taken, addresses)} of this network's {addresses} addresses are in use. When none are "
                     + "left, new tasks cannot start",

@@ -1,4 +1,5 @@
 using System.Net;
+using Skep.Planning.Specs;
 
 namespace Skep.Hosts.Doctor;
 
@@ -10,30 +11,32 @@ internal static class NetworkMove
 {
     private const string AllocatedOption = "com.docker.network.driver.overlay.vxlanid_list";
 
-    public static string Advice(ClusterFacts cluster, NetworkFacts network, IPNetwork old, string subnet)
+    public static string Advice(ClusterFacts cluster, Types.NetworkResource network, IPNetwork old, string subnet)
     {
         var users = cluster.Services
-            .Select(service => (Service: service, Flags: network.IsIngress ? PortFlags(service) : NetworkFlags(service, network)))
+            .Select(service => (Service: service, Flags: network.Ingress ? PortFlags(service) : NetworkFlags(service, network)))
             .Where(user => user.Flags.Count > 0)
             .OrderBy(user => user.Service.Name != BuiltInRegistry.Service)
             .ThenBy(user => user.Service.Name, StringComparer.Ordinal)
             .ToList();
         // An update of the registry would wait for its spare replicas.
-        var paused = users.Select(user => user.Service).Where(service => service.SpareReplicas > 0).ToList();
+        var paused = users.Select(user => user.Service)
+            .Where(service => service.Name == BuiltInRegistry.Service && cluster.SpareRegistryReplicas > 0).ToList();
         // A restart could move these away from their data.
         var movable = users.Select(user => user.Service)
-            .Where(service => service is { WritesToNode: true, Node: null, Replicas: > 0, Name: not BuiltInRegistry.Service })
+            .Where(service => service is { Replicas: > 0, Name: not BuiltInRegistry.Service, Spec.TaskTemplate: var task }
+                && task.WrittenSources().Any() && VolumeLabels.NodeIn(task.Placement?.Constraints) is null)
             .ToDictionary(service => service.Name, service => OnlyNodeOf(cluster, service));
-        IEnumerable<string> Pin(ServiceFacts service) =>
+        IEnumerable<string> Pin(Types.Service service) =>
             movable.GetValueOrDefault(service.Name) is { } node ? [$"--constraint-add node.id=={node}"] : [];
         string[] commands =
         [
-            .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max - service.SpareReplicas}"),
+            .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max - cluster.SpareRegistryReplicas}"),
             // These updates wait for the old tasks. An engine never lets go of an ingress network that was removed under a task.
             // Without --force, stock managers keep a task whose constraints have changed, whatever happens to its ports.
             .. users.Select(user =>
                 Update(user.Service, ["--force", .. Pin(user.Service), .. user.Flags.Select(flag => flag.Remove).Distinct()])),
-            Retried($"{(network.IsIngress ? "echo y | " : "")}docker network rm {network.Id}"),
+            Retried($"{(network.Ingress ? "echo y | " : "")}docker network rm {network.Id}"),
             Retried($"docker network create {string.Join(' ', CreateFlags(network, old, subnet))} {network.Name}"),
             .. users.Select(user => Update(user.Service, ["-d", .. user.Flags.Select(flag => flag.Add)])),
             .. paused.Select(service => $"docker service scale -d {service.Name}={RegistryReplicas.Max}"),
@@ -45,23 +48,24 @@ internal static class NetworkMove
             + string.Join(" && ", commands);
     }
 
-    private static string? OnlyNodeOf(ClusterFacts cluster, ServiceFacts service) =>
-        cluster.Tasks.Where(task => task.ServiceId == service.Id && task.State == "running").Select(task => task.NodeId).Distinct().ToList()
-            is [var node] ? node : null;
+    private static string? OnlyNodeOf(ClusterFacts cluster, Types.Service service) =>
+        cluster.Tasks.Where(task => task.ServiceID == service.ID && task.Status.State == TaskState.Running)
+            .Select(task => task.NodeID).Distinct().ToList() is [var node] ? node : null;
 
-    private static string Update(ServiceFacts service, IEnumerable<string> flags) =>
+    private static string Update(Types.Service service, IEnumerable<string> flags) =>
         $"docker service update {string.Join(' ', flags)} {service.Name}";
 
     private static string Retried(string command) => $"until {command}; do sleep 5; done";
 
-    private static List<(string Remove, string Add)> PortFlags(ServiceFacts service) =>
+    private static List<(string Remove, string Add)> PortFlags(Types.Service service) =>
     [
-        .. from port in service.MeshPorts
+        .. from port in service.Endpoint.Ports ?? []
+        where port.PublishMode != "host"
         let target = $"target={port.TargetPort},protocol={port.Protocol}"
         select ($"--publish-rm {target}", $"--publish-add published={port.PublishedPort},{target}"),
     ];
 
-    private static List<(string Remove, string Add)> NetworkFlags(ServiceFacts service, NetworkFacts network) =>
+    private static List<(string Remove, string Add)> NetworkFlags(Types.Service service, Types.NetworkResource network) =>
     [
         .. from attachment in service.Attachments
         where attachment.Target == network.Id
@@ -70,18 +74,17 @@ internal static class NetworkMove
         select ($"--network-rm {network.Id}", $"--network-add {Quoted($"name={network.Name}{string.Concat(aliases.Concat(options))}")}"),
     ];
 
-    private static IEnumerable<string> CreateFlags(NetworkFacts network, IPNetwork old, string subnet)
+    private static IEnumerable<string> CreateFlags(Types.NetworkResource network, IPNetwork old, string subnet)
     {
-        var source = network.Source;
         (bool IsSet, string Flag)[] switches =
-            [(network.IsIngress, "--ingress"), (source.Attachable, "--attachable"), (source.Internal, "--internal"), (source.EnableIPv6, "--ipv6")];
+            [(network.Ingress, "--ingress"), (network.Attachable, "--attachable"), (network.Internal, "--internal"), (network.EnableIPv6, "--ipv6")];
         return
         [
             "-d overlay",
             .. switches.Where(one => one.IsSet).Select(one => one.Flag),
-            .. (source.IPAM.Config ?? []).Select(config => $"--subnet {(config.Subnet == old.ToString() ? subnet : config.Subnet)}"),
-            .. (source.Options ?? []).Where(option => option.Key != AllocatedOption).Select(option => $"--opt {Pair(option)}"),
-            .. (source.Labels ?? []).Select(label => $"--label {Pair(label)}"),
+            .. (network.IPAM.Config ?? []).Select(config => $"--subnet {(config.Subnet == old.ToString() ? subnet : config.Subnet)}"),
+            .. (network.Options ?? []).Where(option => option.Key != AllocatedOption).Select(option => $"--opt {Pair(option)}"),
+            .. (network.Labels ?? []).Select(label => $"--label {Pair(label)}"),
         ];
     }
 

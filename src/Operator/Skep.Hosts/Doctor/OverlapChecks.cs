@@ -30,7 +30,7 @@ internal static class OverlapChecks
                     ? $"contains the address of {Checks.Some(inside.Select(used => $"{used.Host} ({used.Network.BaseAddress})"))}"
                     : $"overlaps the route to {Checks.Some(routed.Select(used => used.Network.ToString()))} on "
                         + Checks.Some(routed.Select(used => used.Host));
-                var effect = network.IsIngress
+                var effect = network.Ingress
                     ? "Clients in this subnet cannot reach published ports"
                     : "Its containers and machines in this subnet cannot reach each other";
                 yield return new Finding(inside.Count > 0 ? Severity.Problem : Severity.Advice, network.Name,

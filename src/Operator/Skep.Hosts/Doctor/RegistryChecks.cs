@@ -53,9 +53,9 @@ internal static class RegistryChecks
     }
 
     /// <summary>Release 0.2.0 left no spare replicas, and neither does skepd for the stock managers that follow it.</summary>
-    private static IEnumerable<Finding> Replicas(ClusterFacts cluster, ServiceFacts registry)
+    private static IEnumerable<Finding> Replicas(ClusterFacts cluster, Types.Service registry)
     {
-        var wanted = cluster.IsSkep ? registry.RunnableReplicas : RegistryReplicas.Max;
+        var wanted = cluster.IsSkep ? cluster.RunnableRegistryReplicas : RegistryReplicas.Max;
         if (registry.Replicas < wanted)
         {
             yield return new Finding(Severity.Advice, registry.Name,

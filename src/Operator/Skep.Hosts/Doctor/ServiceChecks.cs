@@ -14,21 +14,27 @@ internal static class ServiceChecks
             .ToDictionary(node => node.Id, node => node.Labels[SiteLabel]);
         if (sites.Values.Distinct().Count() < 2)
             yield break;
-        var placed = cluster.Tasks.Where(task => task.IsAlive && sites.ContainsKey(task.NodeId)).ToLookup(task => task.ServiceId, task => sites[task.NodeId]);
-        foreach (var data in cluster.Services.Where(service => service.HasData && placed[service.Id].Any()))
+        var placed = cluster.Tasks.Where(task => !task.HasEnded() && sites.ContainsKey(task.NodeID))
+            .ToLookup(task => task.ServiceID, task => sites[task.NodeID]);
+        var users = cluster.Services.Where(service => !service.HasMount("volume") && !(cluster.IsSkep && HasAffinity(service))).ToList();
+        foreach (var data in cluster.Services.Where(service => service.HasMount("volume") && placed[service.ID].Any()))
         {
-            var home = placed[data.Id].ToHashSet();
-            var users = cluster.Services.Where(service => !service.HasData && !(cluster.IsSkep && service.HasAffinity));
-            foreach (var user in users.Where(service => service.Networks.Intersect(data.Networks).Any()))
+            var home = placed[data.ID].ToHashSet();
+            var networks = data.Attachments.Select(attachment => attachment.Target).ToHashSet();
+            foreach (var user in users.Where(service => service.Attachments.Exists(attachment => networks.Contains(attachment.Target))))
             {
-                var away = placed[user.Id].Where(site => !home.Contains(site)).ToList();
+                var away = placed[user.ID].Where(site => !home.Contains(site)).ToList();
                 if (away.Count > 0)
                     yield return new Finding(Severity.Advice, user.Name,
-                        $"{away.Count} of its {placed[user.Id].Count()} tasks run in {Checks.Some(away)}, but the data "
+                        $"{away.Count} of its {placed[user.ID].Count()} tasks run in {Checks.Some(away)}, but the data "
                         + $"of {data.Name} is in {Checks.Some(home)}. Their requests cross sites", cluster.IsSkep
                             ? $"skep cluster rebalance {user.Name}. If that moves nothing: skep why {user.Name}"
                             : $"docker service update --constraint-add node.labels.{SiteLabel}=={home.Order(StringComparer.Ordinal).First()} {user.Name}");
             }
         }
     }
+
+    /// <summary>Whether its labels say where it should run.</summary>
+    private static bool HasAffinity(Types.Service service) =>
+        AffinityRule.Of(service.Spec.Labels).Count > 0 || !AffinityRule.PrefersData(service.Spec.Labels);
 }

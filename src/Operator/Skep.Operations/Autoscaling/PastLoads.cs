@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Skep.Client;
+using Skep.Client.Objects;
 using Skep.Docker;
 using Skep.Leader.Scaling;
 using Skep.View;
@@ -33,8 +34,12 @@ internal sealed class PastLoads(DockerApi api, string service, Uri? prometheus, 
             : await api.Tasks.ListAsync(cancellation, Filter.Service(teller), Filter.DesiredRunning);
         foreach (var task in tasks.Where(task => task.Status.State == TaskState.Running))
         {
-            await using var log = await api.FollowAsync($"/tasks/{task.ID}/logs?stdout=1&timestamps=1&details=1&since={from.ToUnixTimeSeconds()}", cancellation);
-            var lines = await LogStream.ReadAsync(log, hasTimes: true, cancellation).Select(line => (At: DateTimeOffset.Parse(line.Time!, CultureInfo.InvariantCulture), Text: Encoding.UTF8.GetString(line.Text.Span).TrimEnd())).ToListAsync(cancellation);
+            var since = from.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+            var log = await api.Logs.OpenAsync(LogRequest.OfTask(task.ID) with { IncludesStderr = false, Since = since }, cancellation);
+            var lines = await log
+                .Select(line => (At: DateTimeOffset.Parse(line.Time!, CultureInfo.InvariantCulture),
+                    Text: Encoding.UTF8.GetString(line.Text.Span).TrimEnd()))
+                .ToListAsync(cancellation);
             points.AddRange(target.Kind == LoadKind.Requests
                 ? lines.SelectMany(line => RequestNotes.Read(line.Text).Where(rate => rate.Service == service).Select(rate => (line.At, "", rate.Rate)))
                 : UsageNotes.Read(task.NodeID, lines).SelectMany(minute => minute.Tasks.Where(one => one.Service == service).Select(one => (minute.At, one.Task, target.In(new(one.Usage.Cores, one.Usage.Memory))))));

@@ -35,7 +35,7 @@ public static class DoctorOperation
     private static async Task<Examination> ExamineAsync(ClusterDoctor doctor, CancellationToken cancellation)
     {
         var seen = await doctor.ExamineAsync(cancellation);
-        if (seen.Cluster?.Services.Any(service => service.Name == StoreService.FullName) != true)
+        if (seen.Cluster?.Services.Any(service => service.Spec.Name == StoreService.FullName) != true)
             return seen;
         string? error;
         try

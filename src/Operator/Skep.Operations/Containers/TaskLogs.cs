@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Threading.Channels;
 using Skep.Client;
+using Skep.Client.Objects;
 using Skep.Operations.Projects;
 using Skep.Operations.Sources;
 
@@ -11,8 +12,7 @@ namespace Skep.Operations.Containers;
 /// <param name="Since">In seconds since 1970; null for the beginning.</param>
 public sealed record LogQuery(bool Follows, uint? Tail, string? Since, bool ShowsTimes)
 {
-    internal string Parameters =>
-        $"stdout=1&stderr=1&follow={(Follows ? 1 : 0)}{(Tail is null ? "" : $"&tail={Tail}")}{(Since is null ? "" : $"&since={Since}")}";
+    internal LogRequest For(LogRequest request) => request with { Follows = Follows, Tail = Tail, Since = Since };
 }
 
 /// <summary>Copies what tasks have printed to two streams. The managers collect the logs, so this needs no connection to nodes.</summary>
@@ -46,18 +46,18 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
 
     private async Task CopyAsync(TaskChoice choice, CancellationToken cancellation)
     {
-        var path = choice.IsService ? $"services/{choice.ServiceId}" : $"tasks/{choice.Started().Id}";
-        // The output of a terminal has no lines that could get the names of tasks.
+        var request = query.For(choice.IsService ? LogRequest.OfService(choice.ServiceId) : LogRequest.OfTask(choice.Started().Id));
         var hasTerminal = (await api.Services.GetAsync(choice.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true;
-        await using var logs = await api.FollowAsync(
-            $"/{path}/logs?{query.Parameters}&details={(hasTerminal ? 0 : 1)}&timestamps={(hasTerminal && !query.ShowsTimes ? 0 : 1)}", cancellation);
         try
         {
             if (hasTerminal)
-                await logs.CopyToAsync(output, cancellation);
-            else
-                await WriteAsync(Sorted(LogStream.ReadAsync(logs, hasTimes: true, cancellation), cancellation),
-                    choice.IsService ? new TaskNames(api, choice).OfAsync : null, cancellation);
+            {
+                await using var log = await api.Logs.OpenTtyAsync(request, query.ShowsTimes, cancellation);
+                await log.CopyToAsync(output, cancellation);
+                return;
+            }
+            await WriteAsync(Sorted(await api.Logs.OpenAsync(request, cancellation), cancellation),
+                choice.IsService ? new TaskNames(api, choice).OfAsync : null, cancellation);
         }
         catch (IOException)
         {
@@ -100,9 +100,7 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
                 return;
             }
             var own = new TaskNames(api, service);
-            await using var log = await api.FollowAsync(
-                $"/services/{service.ServiceId}/logs?{query.Parameters}&details=1&timestamps=1", cancellation);
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: true, cancellation))
+            await foreach (var line in await api.Logs.OpenAsync(query.For(LogRequest.OfService(service.ServiceId)), cancellation))
             {
                 names.TryAdd(line.TaskId, own);
                 await lines.Writer.WriteAsync(line, cancellation);

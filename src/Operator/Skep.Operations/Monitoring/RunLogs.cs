@@ -1,5 +1,6 @@
 using System.Text;
 using Skep.Client;
+using Skep.Client.Objects;
 
 namespace Skep.Operations.Monitoring;
 
@@ -15,8 +16,8 @@ public static class RunLogs
         limit.CancelAfter(TimeSpan.FromSeconds(3));
         try
         {
-            await using var log = await api.FollowAsync($"/tasks/{task}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail=10", limit.Token);
-            return await LogStream.ReadAsync(log, hasTimes: true, limit.Token).OrderBy(line => line.Time, StringComparer.Ordinal)
+            var log = await api.Logs.OpenAsync(LogRequest.OfTask(task) with { Tail = 10 }, limit.Token);
+            return await log.OrderBy(line => line.Time, StringComparer.Ordinal)
                 .Select(line => string.Concat(Encoding.UTF8.GetString(line.Text.Span).Where(letter => letter == '\t' || !char.IsControl(letter)))).ToListAsync(limit.Token);
         }
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Skep.Client;
+using Skep.Client.Objects;
 using Skep.Docker;
 using Skep.Operations.Containers;
 using Skep.Planning.Projects;
@@ -132,9 +133,7 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         var count = 0L;
         try
         {
-            await using var log = await context.Api.FollowAsync(
-                $"/tasks/{task.ID}/logs?stdout=1&stderr=1&details=1&follow={(follows ? 1 : 0)}", cancellation);
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: false, cancellation))
+            await foreach (var line in await context.Api.Logs.OpenAsync(LogRequest.OfTask(task.ID) with { Follows = follows }, cancellation))
             {
                 if (++count > skipped)
                     await (line.IsError ? errors : output).WriteAsync(line.Text, CancellationToken.None);

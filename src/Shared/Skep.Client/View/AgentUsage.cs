@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Client.Objects;
 using Skep.View;
 
 namespace Skep.Client.View;
@@ -60,7 +61,7 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
             return new UsagePast("", 0, []);
         var agents = await api.Tasks.ListAsync(cancellation,
             [Filter.Service(UsageNotes.Service), Filter.DesiredRunning, .. nodes.Select(node => Filter.Node(node))]);
-        var minutes = await Task.WhenAll(agents.Select(agent => ReadAsync($"tasks/{agent.ID}", (Math.Clamp(of.Minutes, 1, UsageQuery.MostMinutes) * LinesPerMinute) + 1, cancellation)));
+        var minutes = await Task.WhenAll(agents.Select(agent => ReadAsync(LogRequest.OfTask(agent.ID), (Math.Clamp(of.Minutes, 1, UsageQuery.MostMinutes) * LinesPerMinute) + 1, cancellation)));
         var service = tasks.Count > 0 ? tasks[0].Service : "";
         return UsagePast.Of(minutes.SelectMany(node => node), minute => of.Node.Length > 0 ? [minute.Node] : minute.Tasks.Where(task => of.Task.Length > 0 ? task.Task == of.Task : task.Service == service).Select(task => task.Usage));
     }
@@ -78,7 +79,7 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
                     ? "Resource usage is not available in a namespace"
                         : "Resource usage needs the monitoring agents: `skep monitor up`", []);
             var present = (await api.InfoAsync(CancellationToken.None)).SystemTime?.ToDateTimeOffset() ?? time.GetUtcNow();
-            var minutes = (await ReadAsync($"services/{UsageNotes.Service}", LinesPerMinute + 1, CancellationToken.None)).Where(minute => present - minute.At < Old).ToList();
+            var minutes = (await ReadAsync(LogRequest.OfService(UsageNotes.Service), LinesPerMinute + 1, CancellationToken.None)).Where(minute => present - minute.At < Old).ToList();
             return new ClusterUsage(minutes.Count > 0 ? ""
                 : "The monitoring agents have not reported yet. If they run an older version: `skep monitor up`", minutes);
         }
@@ -95,7 +96,7 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
 
     /// <param name="of">The agents' service, or one of its tasks.</param>
     /// <param name="lines">Of each task.</param>
-    private async Task<IReadOnlyList<NodeMinute>> ReadAsync(string of, int lines, CancellationToken cancellation)
+    private async Task<IReadOnlyList<NodeMinute>> ReadAsync(LogRequest of, int lines, CancellationToken cancellation)
     {
         var found = new Dictionary<(string Node, string Task), List<(DateTimeOffset, string)>>();
         await _places.WaitAsync(cancellation);
@@ -103,8 +104,7 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             limit.CancelAfter(Limit);
-            await using var log = await api.FollowAsync(string.Create(CultureInfo.InvariantCulture, $"/{of}/logs?stdout=1&timestamps=1&details=1&tail={lines}"), limit.Token);
-            await foreach (var line in LogStream.ReadAsync(log, hasTimes: true, limit.Token))
+            await foreach (var line in await api.Logs.OpenAsync(of with { IncludesStderr = false, Tail = lines }, limit.Token))
             {
                 if (!found.TryGetValue((line.NodeId, line.TaskId), out var ofAgent))
                     found[(line.NodeId, line.TaskId)] = ofAgent = [];

@@ -97,8 +97,7 @@ internal sealed class StockPicture : ClusterPicture
 
     /// <summary>Stock managers do not say that a task waits for an address. But nothing else keeps a task new, and engines refuse those that came through without one.</summary>
     private string ErrorOf(Types.Task task) =>
-        (task.Status is { State: TaskState.New, Err: "" }
-            || task.Status.Err.Contains("missing network attachments", StringComparison.Ordinal))
+        (task.Status is { State: TaskState.New, Err: "" } || task.Error() == TaskError.MissingAttachment)
             && _lists.Services.FirstOrDefault(service => service.ID == task.ServiceID) is { } service
             && Networks.FirstOrDefault(network => network.Size > 0 && network.Used >= network.Size && IsOn(service, network.Id))
             is { } full

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Client.Objects;
 using Skep.View;
 using Skep.View.Health;
 
@@ -73,8 +74,7 @@ public sealed class StockView : IClusterView, IDisposable
         var lines = new List<LogLine>();
         try
         {
-            await using var logs = await _api.FollowAsync(string.Create(CultureInfo.InvariantCulture, $"/tasks/{task}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail={LastWords.Lines}"), cancellation);
-            await foreach (var line in LogStream.ReadAsync(logs, hasTimes: true, cancellation))
+            await foreach (var line in await _api.Logs.OpenAsync(LogRequest.OfTask(task) with { Tail = LastWords.Lines }, cancellation))
                 lines.Add(line);
         }
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)

@@ -57,7 +57,7 @@ public sealed class DoctorRegistryTests
         Types.Task[] tasks =
             [Replica("a"), second == NodeState.Ready ? Replica("b") : Replica("", TaskState.Pending), Replica("", TaskState.Pending)];
         var facts = ClusterFacts.From([Node("a"), Node("b", state: second)], [Service(3)], tasks, [], null);
-        Assert.Equal(pending, facts.Tasks.Count(task => task.State == "pending"));
+        Assert.Equal(pending, facts.Tasks.Count(task => task.Status.State == TaskState.Pending));
     }
 
     private static Examination Seen(Types.Node[] nodes, ulong replicas, RegistryCopies? copies, bool isSkep = true) => new()

@@ -1,7 +1,9 @@
 using Skep.Client;
+using Skep.Docker;
 using Skep.Hosts;
 using Skep.Hosts.Doctor;
 using Xunit;
+using Types = Skep.Docker.Types;
 
 namespace Skep.UnitTests.Hosts;
 
@@ -53,13 +55,13 @@ public sealed class DoctorTests
         ["a small MTU everywhere"] = (seen => seen.Hosts.Aggregate(seen, (all, host) => Signs(all, host.Name, signs => signs with { Mtu = 1450 })), "m1, m2, m3, w1 and 2 more", "sent on ingress, web", "recreate the networks"),
         ["an address of nobody"] = (seen => Signs(seen, "w1", signs => signs with { Advertised = "172.17.0.1" }), "w1", "172.17.0.1, which is not one of the host's addresses", "--advertise-addr"),
         ["another address than wanted"] = (seen => Host(seen, "w1", host => host with { Spec = host.Spec with { Address = "192.168.0.7" } }), "w1", "cluster.yaml specifies 192.168.0.7", "--advertise-addr"),
-        ["a full subnet"] = (seen => Cluster(seen, cluster => cluster with { Tasks = [.. Enumerable.Range(0, 220).Select(slot => Task("web", "w1") with { Place = $"{slot}" })] }), "web", "222 of this network's 253 addresses", "--subnet"),
+        ["a full subnet"] = (seen => Cluster(seen, cluster => cluster with { Tasks = [.. Enumerable.Range(0, 220).Select(_ => Task("web", "w1"))] }), "web", "222 of this network's 253 addresses", "--subnet"),
         ["engines that do not mix"] = (seen => Encrypted(Node(seen, "w1", node => node with { EngineVersion = "25.0.14" })), "w1", "25.0.14 is incompatible with 28.5.2", "29.2.1"),
         ["an engine that loses names"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "29.5.0" }), "w1", "can no longer resolve service names", "docker service update --force"),
-        ["an engine without storage plugins"] = (seen => Node(Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { HasClusterVolume = true }] }), "w1", node => node with { EngineVersion = "27.5.1+dfsg1" }), "w1", "(CSI) do not work", "28.2.0"),
+        ["an engine without storage plugins"] = (seen => Node(Mount(seen, new() { Type = "cluster", Source = "shared" }), "w1", node => node with { EngineVersion = "27.5.1+dfsg1" }), "w1", "(CSI) do not work", "28.2.0"),
         ["an engine without routes"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "28.2.2" }), "w1", "overlay networks have no routes", "another version"),
         ["an engine that cannot reach itself"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "29.8.0" }), "w1", "their own host's address", "another version"),
-        ["published ports over IPv6"] = (seen => Cluster(Node(seen, "w1", node => node with { Address = "fd00::7" }), cluster => cluster with { Services = [cluster.Services[0] with { IsPublished = true }] }), "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
+        ["published ports over IPv6"] = (seen => Web(Node(seen, "w1", node => node with { Address = "fd00::7" }), web => web.EndpointSpec = new() { Ports = [new()] }), "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
         ["logs without rotation"] = (seen => Host(seen, "w1", host => host with { Facts = host.Facts with { HasUnboundedLogs = true } }), "w1", "not rotated", "daemon.json"),
         ["log options as flags"] = (seen => Host(seen, "w1", host => host with { Facts = host.Facts with { HasUnboundedLogs = true, HasLogFlags = true } }),
             "w1", "not rotated", "--log-opt max-size"),
@@ -68,10 +70,8 @@ public sealed class DoctorTests
         ["two versions of skepd"] = (seen => Host(seen, "m2", host => host with { Facts = host.Facts with { SkepVersion = "0.2.0" } }), "managers", "m2 0.2.0", "skep apply"),
         ["data that nothing saves"] = (seen => Volume(seen, []), "data", "no backup is configured for db_data", "skep volume backup db_data"),
         ["an anonymous volume beside a backup"] = (
-            seen => Cluster(Volume(seen, new() { ["db_data"] = Now }), cluster => cluster with
-            {
-                Services = [.. cluster.Services.Select(service => service with { UnnamedVolumes = ["/cache"] })],
-            }), "web", "at /cache is in no backup", "named volume"),
+            seen => Mount(Volume(seen, new() { ["db_data"] = Now }), new() { Type = "volume", Target = "/cache" }),
+            "web", "at /cache is in no backup", "named volume"),
         ["data in another site, with Skep's managers"] = (
             seen => Tasks(Node(Node(seen with { Cluster = seen.Cluster! with { IsSkep = true } }, "w1", Site("ams")), "w2", Site("fra")), Task("db", "w1"), Task("web", "w2")),
             "web", "1 of its 2 tasks run in fra", "skep cluster rebalance web"),
@@ -148,7 +148,7 @@ public sealed class DoctorTests
     public void No_rebalance_is_advised_against_a_rule_or_towards_a_lost_site()
     {
         var seen = Troubles["data in another site, with Skep's managers"].Item1(Healthy());
-        var ruled = Cluster(seen, cluster => cluster with { Services = [.. cluster.Services.Select(service => service with { HasAffinity = true })] });
+        var ruled = Web(seen, web => web.Labels = new() { [AffinityRule.DataLabel] = "false" });
         Assert.Empty(Checks.Run(ruled));
         Assert.DoesNotContain(Checks.Run(Node(seen, "w1", node => node with { IsReady = false })), finding => finding.Where == "web");
     }
@@ -222,25 +222,54 @@ public sealed class DoctorTests
             Cluster = new ClusterFacts
             {
                 Nodes = [.. names.Select(name => new NodeFacts(name, name, name[0] == 'm' ? HostRole.Manager : HostRole.Worker, name[0] == 'm' ? "drain" : "active", true, name[0] == 'm' ? "reachable" : null, name == "m1", new Dictionary<string, string> { [NodeFacts.HostLabel] = name }) { Address = "10.0.0.1", EngineVersion = "28.5.2" })],
-                Services = [new ServiceFacts("web", "web", false, ["web"], ["web"]), new ServiceFacts("db", "db", true, ["web"], [])],
-                Networks = [new NetworkFacts("ingress", "ingress", true, false, 1500, 253), new NetworkFacts("web", "web", false, false, 1500, 253)],
+                Services = [Service("web", [new() { NetworkID = "web" }], []), Service("db", [], [new() { Type = "volume", Source = "db_data" }])],
+                Networks = [Network("ingress", "172.30.0.0/24"), Network("web", "172.30.1.0/24")],
                 Tasks = [Task("web", "w1")],
                 RootEnd = Now.AddYears(19),
             },
         };
     }
 
-    private static TaskFacts Task(string service, string node) => new(service, "1", node, "running", Now.AddMinutes(-5), "", ["web"]);
+    private static Types.Service Service(string name, List<Types.EndpointVirtualIP> addresses, List<Types.Mount> mounts) => new()
+    {
+        ID = name,
+        Spec = new() { Name = name, TaskTemplate = new() { ContainerSpec = new() { Mounts = mounts }, Networks = [new() { Target = "web" }] } },
+        Endpoint = new() { VirtualIPs = addresses },
+    };
 
-    private static Examination Volume(Examination seen, Dictionary<string, DateTimeOffset> backups) => Cluster(seen, cluster => cluster with { Services = [cluster.Services[0] with { Volumes = ["db_data"] }], Backups = backups.ToDictionary(backup => backup.Key, backup => new Skep.View.BackupState(backup.Key, "/backups") { Saved = backup.Value }) });
+    private static Types.NetworkResource Network(string name, string subnet) =>
+        new() { Id = name, Name = name, Ingress = name == "ingress", IPAM = new() { Config = [new() { Subnet = subnet }] } };
+
+    private static Types.Task Task(string service, string node) => new()
+    {
+        ServiceID = service,
+        NodeID = node,
+        Status = new() { State = TaskState.Running },
+        NetworksAttachments = [new() { Network = new() { ID = "web" } }],
+    };
+
+    private static Examination Web(Examination seen, Action<Types.ServiceSpec> change)
+    {
+        change(seen.Cluster!.Services[0].Spec);
+        return seen;
+    }
+
+    private static Examination Mount(Examination seen, Types.Mount mount) =>
+        Web(seen, web => web.TaskTemplate.ContainerSpec!.Mounts!.Add(mount));
+
+    private static Examination Volume(Examination seen, Dictionary<string, DateTimeOffset> backups) => Cluster(Mount(seen, new() { Type = "volume", Source = "db_data" }), cluster => cluster with { Backups = backups.ToDictionary(backup => backup.Key, backup => new Skep.View.BackupState(backup.Key, "/backups") { Saved = backup.Value }) });
 
     private static Examination Cluster(Examination seen, Func<ClusterFacts, ClusterFacts> change) => seen with { Cluster = change(seen.Cluster!) };
 
     private static Examination Node(Examination seen, string name, Func<NodeFacts, NodeFacts> change) => Cluster(seen, cluster => cluster with { Nodes = [.. cluster.Nodes.Select(node => node.Id == name ? change(node) : node)] });
 
-    private static Examination Tasks(Examination seen, params TaskFacts[] more) => Cluster(seen, cluster => cluster with { Tasks = [.. cluster.Tasks, .. more] });
+    private static Examination Tasks(Examination seen, params Types.Task[] more) => Cluster(seen, cluster => cluster with { Tasks = [.. cluster.Tasks, .. more] });
 
-    private static Examination Encrypted(Examination seen) => Cluster(seen, cluster => cluster with { Networks = [.. cluster.Networks.Select(network => network with { IsEncrypted = !network.IsIngress })] });
+    private static Examination Encrypted(Examination seen)
+    {
+        seen.Cluster!.Networks[1].Options = new() { ["encrypted"] = "" };
+        return seen;
+    }
 
     private static Examination Host(Examination seen, string name, Func<SeenHost, SeenHost> change) => seen with { Hosts = [.. seen.Hosts.Select(host => host.Name == name ? change(host) : host)] };
 
