@@ -26,6 +26,10 @@ public sealed class LifecycleTests
         LabScript.RunAsync("upgrade", minutes: 40, "0.3.0");
 
     [Fact]
+    [Long(Part.Upgrade3)]
+    public Task Json_output_has_all_fields_of_release_0_3() => LabScript.RunAsync("json", minutes: 30, "0.3.0");
+
+    [Fact]
     [Long(Part.Disaster)]
     public Task One_command_recovers_a_destroyed_cluster_and_can_be_killed() =>
         LabScript.RunAsync("disaster", minutes: 40);
