@@ -46,6 +46,10 @@ public sealed class NewerEngineTests : IAsyncLifetime
 
         Assert.Contains("1 of 1 tasks of web are running", (await Skep("why", "web")).Out, StringComparison.Ordinal);
         Assert.Contains("web.1@h1 | it begins", (await Skep("logs", "web")).Out, StringComparison.Ordinal);
+        Task<CommandResult> LogsTo(string rest) =>
+            Command.Run("bash", ["-c", $"set -o pipefail; {SkepTool.Program} -H {Socket} logs {rest}"], Limit);
+        Assert.Equal(0, (await LogsTo("-f web | true")).ExitCode);
+        Assert.Contains("cannot write the logs", (await LogsTo("web >/dev/full")).Err, StringComparison.Ordinal);
         Assert.Contains("h1", (await Skep("status", "--json")).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("force-new-cluster", (await SkepTool.Try("-H", Socket, "doctor")).Out, StringComparison.Ordinal);
 

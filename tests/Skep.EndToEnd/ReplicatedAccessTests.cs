@@ -70,6 +70,9 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
         (await _machines.Operator(release.Skep, "access revoke bob")).OrFail();
         (await _machines.Operator("cp", "-aT stale .config/skep/access")).OrFail();
 
+        // That release points the Docker context at any of the managers.
+        var context = (await _machines.Operator(Cluster.DockerCli, "context show")).OrFail().Out.Trim();
+        (await _machines.Operator(Cluster.DockerCli, $"context update {context} --docker host=ssh://root@{_machines.Address("m1")}")).OrFail();
         (await _machines.Lab("kill", "m3")).OrFail();
         await Eventually.SeeAsync("a leader", 30, () => _machines.Operator(Cluster.DockerCli, "node ls"), nodes => nodes.ExitCode == 0);
         var missed = await _machines.Skep("access revoke fred");

@@ -14,7 +14,9 @@ public sealed class BackupIdentityTests
         var storage = Directory.CreateDirectory($"{cluster.Hosts.Folder}/storage").FullName;
         await cluster.DeployAsync("notes", Projects.Notes("h4", "keep: 1"));
         await cluster.DeployAsync("mail", Projects.Notes("h4"));
-        await cluster.EnableBackupsAsync(storage);
+        // Two colleagues at once still make one key.
+        await Task.WhenAll(cluster.EnableBackupsAsync(storage), cluster.EnableBackupsAsync(storage));
+        Assert.Single(File.ReadLines(cluster.KeyFile), line => line.StartsWith("SKEP_BACKUP_KEY=", StringComparison.Ordinal));
         await cluster.ExecAsync("notes_app", "echo precious >/data/note");
         await cluster.ExecAsync("mail_app", "echo hello >/data/inbox");
         await cluster.VolumeAsync("backup --yes");

@@ -93,7 +93,8 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
         }
         catch (CommandException e)
         {
-            context.Progress.Report($"warning: the container was not removed: {e.Message}. Run: docker service rm {_name}");
+            context.Progress.Report(
+                $"warning: the container was not removed: {e.Message.TrimEnd('.')}. Run: docker service rm {_name}");
             return;
         }
         async Task<bool> HasEndedAsync() =>

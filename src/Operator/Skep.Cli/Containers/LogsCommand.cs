@@ -51,12 +51,13 @@ internal static class LogsCommand
             {
                 using var api = DockerApi.Connect(arguments.GetValue(host));
                 string[] names = arguments.GetValue(task) is { } first ? [first, .. arguments.GetValue(more) ?? []] : [];
-                var logs = new TaskLogs(arguments.Context(), api, query, Console.OpenStandardOutput(), Console.OpenStandardError());
+                var logs = new TaskLogs(arguments.Context(), api, query,
+                    LogOutput.Stdout(query.Follows), new(Console.OpenStandardError()));
                 await logs.RunAsync(project.Of(arguments), names, cancellation);
             }
             catch (OperationCanceledException) when (arguments.GetValue(follow))
             {
-                // Ctrl-C is the normal end.
+                // Ctrl-C is the normal end, and so is a reader that has read enough.
             }
         });
     }

@@ -4,6 +4,7 @@ using Skep.Hosts.Addons;
 using Skep.Operations.Data;
 using Skep.Planning;
 using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
 using Skep.Volumes;
 using Skep.Volumes.Scheduling;
 using Skep.Volumes.Storage;
@@ -13,6 +14,9 @@ namespace Skep.Operations.Addons;
 /// <summary>Scheduled backups and restore tests.</summary>
 public sealed record BackupsRequest() : AddonRequest(Addon.Backups)
 {
+    /// <summary>The key and the storage belong together, so only one command at a time may set them.</summary>
+    private const string SettingsLock = $"{VolumeLabels.Stack}_settings";
+
     public StorageChoice? Storage { get; init; }
 
     /// <summary>The file with the encryption key. It gets a new key if it has none.</summary>
@@ -51,10 +55,17 @@ public sealed record BackupsRequest() : AddonRequest(Addon.Backups)
         program = program with { Socket = Socket ?? socket ?? program.Socket };
         List<DeployPlan> plans = await session.PrepareStorageAsync(program, storage, cancellation) is { } server ? [server] : [];
         plans.AddRange(await NodeStorage.UpgradeAsync(api, program, plans, IsDryRun, session.Report, cancellation));
+        var volumes = session.ContextWith(program);
+        await using var leases = new Leases(volumes.Deploy, "skep volume enable-backups");
         if (!IsDryRun)
-            await SetUpKeyAsync(session.ContextWith(program), storage, cancellation);
-        plans.Add(await scheduler.UpAsync(
-            program, storage, Timeout ?? timeout ?? DeployOptions.DefaultTimeout, IsDryRun, session.Report, cancellation));
+            await leases.LockDataAsync([SettingsLock], volumes.Timeout, cancellation);
+        plans.Add(await leases.KeepDuringAsync(async locked =>
+        {
+            if (!IsDryRun)
+                await SetUpKeyAsync(volumes, storage, locked);
+            return await scheduler.UpAsync(
+                program, storage, Timeout ?? timeout ?? DeployOptions.DefaultTimeout, IsDryRun, session.Report, locked);
+        }, cancellation));
 
         var keep = KeyFile is null ? "" : $" Keep {KeyFile} outside of the cluster.";
         session.Report(IsDryRun

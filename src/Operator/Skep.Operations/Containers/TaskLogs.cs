@@ -16,7 +16,7 @@ public sealed record LogQuery(bool Follows, uint? Tail, string? Since, bool Show
 }
 
 /// <summary>Copies what tasks have printed to two streams. The managers collect the logs, so this needs no connection to nodes.</summary>
-public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery query, Stream output, Stream errors)
+public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery query, LogOutput output, LogOutput errors)
 {
     /// <summary>Lines that have come and are not printed yet.</summary>
     private const int MostWaiting = 1000;
@@ -53,7 +53,9 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
             if (hasTerminal)
             {
                 await using var log = await api.Logs.OpenTtyAsync(request, query.ShowsTimes, cancellation);
-                await log.CopyToAsync(output, cancellation);
+                var buffer = new byte[16 << 10];
+                for (int read; (read = await log.ReadAsync(buffer, cancellation)) > 0;)
+                    await output.WriteAsync(buffer.AsMemory(0, read), cancellation);
                 return;
             }
             await WriteAsync(Sorted(await api.Logs.OpenAsync(request, cancellation), cancellation),

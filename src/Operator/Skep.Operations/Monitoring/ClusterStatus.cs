@@ -3,6 +3,7 @@ using Skep.Client.View;
 using Skep.Docker;
 using Skep.Leader.Errands;
 using Skep.Operations.GitOps;
+using Skep.Planning.Projects;
 using Skep.View;
 
 namespace Skep.Operations.Monitoring;
@@ -71,7 +72,7 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
     {
         if (service.ServiceStatus is not { } status)
             return 0;
-        if (RunsByTheClock(service))
+        if (RunsByTheClock(service) || service.Spec.IsOneOff())
             return status.RunningTasks;
         if (service.Spec.Mode is { ReplicatedJob: null, GlobalJob: null })
             return status.DesiredTasks - Docker.RegistryReplicas.Spare(service, nodes);

@@ -1,6 +1,7 @@
 using Skep.Cli;
 using Skep.Docker.Types;
 using Skep.Operations.Monitoring;
+using Skep.Planning.Projects;
 using Skep.View;
 using Xunit;
 
@@ -76,5 +77,13 @@ public sealed class ClusterStatusTests
         var services = DockerObject.List<Service>(
             $$"""[{"Spec":{"Name":"job","Mode":{{mode}} },"ServiceStatus":{"DesiredTasks":1,"CompletedTasks":{{completed}} } }]""");
         Assert.Equal(isWhole ? 0ul : 1ul, new ClusterStatus(Nodes, services, [], Addresses.None).Services[0].Desired);
+    }
+
+    [Fact]
+    public void The_service_of_a_killed_run_misses_no_tasks()
+    {
+        var left = new Service { Spec = OneOff.SpecOf(new() { Name = "web", TaskTemplate = new() { ContainerSpec = new() } }, "1", null) };
+        left.ServiceStatus = new() { DesiredTasks = 1 };
+        Assert.Equal(0ul, new ClusterStatus(Nodes, [left], [], Addresses.None).Services[0].Desired);
     }
 }
