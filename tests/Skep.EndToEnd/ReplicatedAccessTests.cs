@@ -72,7 +72,8 @@ public sealed class ReplicatedAccessTests : IAsyncDisposable
 
         // That release points the Docker context at any of the managers.
         var context = (await _machines.Operator(Cluster.DockerCli, "context show")).OrFail().Out.Trim();
-        (await _machines.Operator(Cluster.DockerCli, $"context update {context} --docker host=ssh://root@{_machines.Address("m1")}")).OrFail();
+        var first = $"ssh://root@{_machines.Address("m1")}";
+        (await _machines.Operator(Cluster.DockerCli, $"context update {context} --docker host={first}")).OrFail();
         (await _machines.Lab("kill", "m3")).OrFail();
         await Eventually.SeeAsync("a leader", 30, () => _machines.Operator(Cluster.DockerCli, "node ls"), nodes => nodes.ExitCode == 0);
         var missed = await _machines.Skep("access revoke fred");

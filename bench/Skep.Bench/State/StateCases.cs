@@ -149,7 +149,8 @@ internal static class StateCases
     {
         var state = Running(size);
         var tasks = state.Services.Keys.SelectMany(state.Tasks.OfService);
-        var (median, _) = Timing.Rounds(rounds, timing => GC.KeepAlive(timing.Of(() => tasks.Select(TaskConversion.Of(state).ToApi).ToList())));
+        var (median, _) = Timing.Rounds(rounds,
+            timing => GC.KeepAlive(timing.Of(() => tasks.Select(TaskConversion.Of(state).ToApi).ToList())));
         return Measured(name, size, median);
     }
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Skep.Planning.Nodes;
-using Skep.Planning.Specs;
 using Skep.View;
 
 namespace Skep.Hosts.Doctor;

@@ -77,7 +77,10 @@ internal static class NetworkMove
     private static IEnumerable<string> CreateFlags(Types.NetworkResource network, IPNetwork old, string subnet)
     {
         (bool IsSet, string Flag)[] switches =
-            [(network.Ingress, "--ingress"), (network.Attachable, "--attachable"), (network.Internal, "--internal"), (network.EnableIPv6, "--ipv6")];
+        [
+            (network.Ingress, "--ingress"), (network.Attachable, "--attachable"), (network.Internal, "--internal"),
+            (network.EnableIPv6, "--ipv6"),
+        ];
         return
         [
             "-d overlay",

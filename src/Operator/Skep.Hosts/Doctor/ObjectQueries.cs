@@ -1,5 +1,4 @@
 using System.Net;
-using Skep.Planning.Specs;
 using Skep.View;
 
 namespace Skep.Hosts.Doctor;

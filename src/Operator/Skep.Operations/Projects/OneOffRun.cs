@@ -133,7 +133,8 @@ internal sealed class OneOffRun(DeployContext context, Types.Service service, Ac
         var count = 0L;
         try
         {
-            await foreach (var line in await context.Api.Logs.OpenAsync(LogRequest.OfTask(task.ID) with { Follows = follows }, cancellation))
+            var request = LogRequest.OfTask(task.ID) with { Follows = follows };
+            await foreach (var line in await context.Api.Logs.OpenAsync(request, cancellation))
             {
                 if (++count > skipped)
                     await (line.IsError ? errors : output).WriteAsync(line.Text, CancellationToken.None);

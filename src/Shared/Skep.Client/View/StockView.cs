@@ -1,4 +1,3 @@
-using System.Globalization;
 using Skep.Client.Objects;
 using Skep.View;
 using Skep.View.Health;

@@ -233,7 +233,11 @@ public sealed class DoctorTests
     private static Types.Service Service(string name, List<Types.EndpointVirtualIP> addresses, List<Types.Mount> mounts) => new()
     {
         ID = name,
-        Spec = new() { Name = name, TaskTemplate = new() { ContainerSpec = new() { Mounts = mounts }, Networks = [new() { Target = "web" }] } },
+        Spec = new()
+        {
+            Name = name,
+            TaskTemplate = new() { ContainerSpec = new() { Mounts = mounts }, Networks = [new() { Target = "web" }] },
+        },
         Endpoint = new() { VirtualIPs = addresses },
     };
 
