@@ -48,6 +48,8 @@ public sealed class DeployWithoutRootTests
         Assert.Contains("cannot read stdin", (await AsAsync("ci", "echo row | skep run web busybox cat")).Err);
         Assert.Contains(" ci@", (await AsAsync("ci", "skep releases")).OrFail().Out);
         Assert.Contains("for the project shop", (await AsAsync("ci", "skep releases bank")).Err);
+        Assert.Contains("Run: skep why shop", (await AsAsync("ci", "skep why shop_web")).Err);
+        (await AsAsync("ci", "skep why shop")).OrFail();
         Assert.Contains("cannot check the cluster", (await AsAsync("ci", "skep doctor")).Err);
         (await AsAsync("ci", "skep rollback --yes")).OrFail();
         foreach (var refused in (string[])["skep deploy --yes -p bank", "docker ps", "docker service rm skep-images_store", "skep access ls", "skep exec web sh"])
