@@ -61,7 +61,8 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
             return new UsagePast("", 0, []);
         var agents = await api.Tasks.ListAsync(cancellation,
             [Filter.Service(UsageNotes.Service), Filter.DesiredRunning, .. nodes.Select(node => Filter.Node(node))]);
-        var minutes = await Task.WhenAll(agents.Select(agent => ReadAsync(LogRequest.OfTask(agent.ID), (Math.Clamp(of.Minutes, 1, UsageQuery.MostMinutes) * LinesPerMinute) + 1, cancellation)));
+        var lines = (Math.Clamp(of.Minutes, 1, UsageQuery.MostMinutes) * LinesPerMinute) + 1;
+        var minutes = await Task.WhenAll(agents.Select(agent => ReadAsync(LogRequest.OfTask(agent.ID), lines, cancellation)));
         var service = tasks.Count > 0 ? tasks[0].Service : "";
         return UsagePast.Of(minutes.SelectMany(node => node), minute => of.Node.Length > 0 ? [minute.Node] : minute.Tasks.Where(task => of.Task.Length > 0 ? task.Task == of.Task : task.Service == service).Select(task => task.Usage));
     }
@@ -79,7 +80,8 @@ public sealed class AgentUsage(DockerApi api, IClusterView view, TimeProvider ti
                     ? "Resource usage is not available in a namespace"
                         : "Resource usage needs the monitoring agents: `skep monitor up`", []);
             var present = (await api.InfoAsync(CancellationToken.None)).SystemTime?.ToDateTimeOffset() ?? time.GetUtcNow();
-            var minutes = (await ReadAsync(LogRequest.OfService(UsageNotes.Service), LinesPerMinute + 1, CancellationToken.None)).Where(minute => present - minute.At < Old).ToList();
+            var minutes = (await ReadAsync(LogRequest.OfService(UsageNotes.Service), LinesPerMinute + 1, CancellationToken.None))
+                .Where(minute => present - minute.At < Old).ToList();
             return new ClusterUsage(minutes.Count > 0 ? ""
                 : "The monitoring agents have not reported yet. If they run an older version: `skep monitor up`", minutes);
         }

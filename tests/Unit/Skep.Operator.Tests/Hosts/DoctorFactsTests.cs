@@ -62,13 +62,15 @@ public sealed class DoctorFactsTests
             new Swarm { Spec = { Raft = { KeepOldSnapshots = 1 } }, TLSInfo = { TrustRoot = Certificate } });
         Assert.Equal(("10.0.0.1", "26.1"), (cluster.Nodes[0].Address, cluster.Nodes[0].EngineVersion));
         var network = Assert.Single(cluster.Networks);
-        Assert.Equal(("back", true, 1400, 253), (network.Name, network.IsEncrypted, network.Mtu, network.Addresses));
+        Assert.Equal(("o1", "back", false, true, 1400, 253),
+            (network.Id, network.Name, network.Ingress, network.IsEncrypted, network.Mtu, network.Addresses));
         Assert.Equal("10.0.1.0/24", Assert.Single(network.Subnets).ToString());
         var service = Assert.Single(cluster.Services);
         Assert.Equal((true, "o1"), (service.HasMount("volume"), Assert.Single(service.Attachments).Target));
         Assert.Equal("o1", Assert.Single(service.Endpoint.VirtualIPs!).NetworkID);
         var task = Assert.Single(cluster.Tasks);
-        Assert.Equal((2, true, "o1"), (task.Slot, task.HasEnded(), Assert.Single(task.NetworksAttachments!).Network.ID));
+        Assert.Equal((2, true, true, "exit 1", "o1"),
+            (task.Slot, task.HasFailed(), task.HasEnded(), task.Status.Err, Assert.Single(task.NetworksAttachments!).Network.ID));
         Assert.Equal((1, 2046), (cluster.OldSnapshots, cluster.RootEnd.Year));
     }
 

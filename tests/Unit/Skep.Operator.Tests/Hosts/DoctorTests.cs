@@ -55,13 +55,20 @@ public sealed class DoctorTests
         ["a small MTU everywhere"] = (seen => seen.Hosts.Aggregate(seen, (all, host) => Signs(all, host.Name, signs => signs with { Mtu = 1450 })), "m1, m2, m3, w1 and 2 more", "sent on ingress, web", "recreate the networks"),
         ["an address of nobody"] = (seen => Signs(seen, "w1", signs => signs with { Advertised = "172.17.0.1" }), "w1", "172.17.0.1, which is not one of the host's addresses", "--advertise-addr"),
         ["another address than wanted"] = (seen => Host(seen, "w1", host => host with { Spec = host.Spec with { Address = "192.168.0.7" } }), "w1", "cluster.yaml specifies 192.168.0.7", "--advertise-addr"),
-        ["a full subnet"] = (seen => Cluster(seen, cluster => cluster with { Tasks = [.. Enumerable.Range(0, 220).Select(_ => Task("web", "w1"))] }), "web", "222 of this network's 253 addresses", "--subnet"),
+        ["a full subnet"] = (
+            seen => Cluster(seen, cluster => cluster with { Tasks = [.. Enumerable.Range(0, 220).Select(_ => Task("web", "w1"))] }),
+            "web", "222 of this network's 253 addresses", "--subnet"),
         ["engines that do not mix"] = (seen => Encrypted(Node(seen, "w1", node => node with { EngineVersion = "25.0.14" })), "w1", "25.0.14 is incompatible with 28.5.2", "29.2.1"),
         ["an engine that loses names"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "29.5.0" }), "w1", "can no longer resolve service names", "docker service update --force"),
-        ["an engine without storage plugins"] = (seen => Node(Mount(seen, new() { Type = "cluster", Source = "shared" }), "w1", node => node with { EngineVersion = "27.5.1+dfsg1" }), "w1", "(CSI) do not work", "28.2.0"),
+        ["an engine without storage plugins"] = (
+            seen => Node(Mount(seen, new() { Type = "cluster", Source = "shared" }), "w1",
+                node => node with { EngineVersion = "27.5.1+dfsg1" }),
+            "w1", "(CSI) do not work", "28.2.0"),
         ["an engine without routes"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "28.2.2" }), "w1", "overlay networks have no routes", "another version"),
         ["an engine that cannot reach itself"] = (seen => Node(seen, "w1", node => node with { EngineVersion = "29.8.0" }), "w1", "their own host's address", "another version"),
-        ["published ports over IPv6"] = (seen => Web(Node(seen, "w1", node => node with { Address = "fd00::7" }), web => web.EndpointSpec = new() { Ports = [new()] }), "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
+        ["published ports over IPv6"] = (
+            seen => Web(Node(seen, "w1", node => node with { Address = "fd00::7" }), web => web.EndpointSpec = new() { Ports = [new()] }),
+            "m1, m2, m3, w1 and 2 more", "over IPv6", "IPv4"),
         ["logs without rotation"] = (seen => Host(seen, "w1", host => host with { Facts = host.Facts with { HasUnboundedLogs = true } }), "w1", "not rotated", "daemon.json"),
         ["log options as flags"] = (seen => Host(seen, "w1", host => host with { Facts = host.Facts with { HasUnboundedLogs = true, HasLogFlags = true } }),
             "w1", "not rotated", "--log-opt max-size"),
@@ -222,7 +229,11 @@ public sealed class DoctorTests
             Cluster = new ClusterFacts
             {
                 Nodes = [.. names.Select(name => new NodeFacts(name, name, name[0] == 'm' ? HostRole.Manager : HostRole.Worker, name[0] == 'm' ? "drain" : "active", true, name[0] == 'm' ? "reachable" : null, name == "m1", new Dictionary<string, string> { [NodeFacts.HostLabel] = name }) { Address = "10.0.0.1", EngineVersion = "28.5.2" })],
-                Services = [Service("web", [new() { NetworkID = "web" }], []), Service("db", [], [new() { Type = "volume", Source = "db_data" }])],
+                Services =
+                [
+                    Service("web", [new() { NetworkID = "web" }], []),
+                    Service("db", [], [new() { Type = "volume", Source = "db_data" }]),
+                ],
                 Networks = [Network("ingress", "172.30.0.0/24"), Network("web", "172.30.1.0/24")],
                 Tasks = [Task("web", "w1")],
                 RootEnd = Now.AddYears(19),
@@ -261,13 +272,19 @@ public sealed class DoctorTests
     private static Examination Mount(Examination seen, Types.Mount mount) =>
         Web(seen, web => web.TaskTemplate.ContainerSpec!.Mounts!.Add(mount));
 
-    private static Examination Volume(Examination seen, Dictionary<string, DateTimeOffset> backups) => Cluster(Mount(seen, new() { Type = "volume", Source = "db_data" }), cluster => cluster with { Backups = backups.ToDictionary(backup => backup.Key, backup => new Skep.View.BackupState(backup.Key, "/backups") { Saved = backup.Value }) });
+    private static Examination Volume(Examination seen, Dictionary<string, DateTimeOffset> backups) =>
+        Cluster(Mount(seen, new() { Type = "volume", Source = "db_data" }), cluster => cluster with
+        {
+            Backups = backups.ToDictionary(
+                backup => backup.Key, backup => new Skep.View.BackupState(backup.Key, "/backups") { Saved = backup.Value }),
+        });
 
     private static Examination Cluster(Examination seen, Func<ClusterFacts, ClusterFacts> change) => seen with { Cluster = change(seen.Cluster!) };
 
     private static Examination Node(Examination seen, string name, Func<NodeFacts, NodeFacts> change) => Cluster(seen, cluster => cluster with { Nodes = [.. cluster.Nodes.Select(node => node.Id == name ? change(node) : node)] });
 
-    private static Examination Tasks(Examination seen, params Types.Task[] more) => Cluster(seen, cluster => cluster with { Tasks = [.. cluster.Tasks, .. more] });
+    private static Examination Tasks(Examination seen, params Types.Task[] more) =>
+        Cluster(seen, cluster => cluster with { Tasks = [.. cluster.Tasks, .. more] });
 
     private static Examination Encrypted(Examination seen)
     {
