@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Skep.Compose;
 using Skep.Compose.Model;
+using Skep.Planning;
 
 namespace Skep.ComposeFiles;
 

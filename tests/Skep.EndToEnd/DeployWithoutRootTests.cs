@@ -3,7 +3,9 @@ using Xunit;
 
 namespace Skep.EndToEnd;
 
-/// <summary>A pipeline and a team build and deploy with nothing but a certificate. m1 manages, m2 is the team's, and m3 builds.</summary>
+/// <summary>
+/// A pipeline and a team do their everyday work with only a certificate. m1 manages, m2 is the team's, and m3 builds.
+/// </summary>
 [Long(Part.Deployments)]
 public sealed class DeployWithoutRootTests
 {
@@ -16,7 +18,12 @@ public sealed class DeployWithoutRootTests
             environment: { GREETING: hello }
             secrets: [key]
             volumes: ["data:/data"]
+            depends_on: { migrate: { condition: service_completed_successfully } }
+            x-backup: { schedule: yearly, verify: never }
             healthcheck: { test: [CMD, busybox, "true"], interval: 1s }
+          migrate:
+            build: .
+            command: [busybox, echo, migrated]
         secrets: { key: { file: Dockerfile } }
         volumes: { data: {} }
         """;
@@ -36,22 +43,25 @@ public sealed class DeployWithoutRootTests
             skep namespace create team-a --nodes m2 --yes
             skep access grant ci --project shop --pem ci
             skep access grant bob --namespace team-a --pem bob
+            skep access grant eve --namespace team-a --role viewer --pem eve
+            skep access grant sam --role viewer --pem sam
             mkdir shop; cp /bin/busybox shop; ln -s busybox shop/sh
             """);
         await File.WriteAllTextAsync($"{machines.Home}/shop/compose.yaml", Compose);
         await WriteVersionAsync("first");
         Assert.Contains("An admin can start it: skep image up", (await AsAsync("ci", "skep deploy --yes")).Err);
-        await AdminAsync("skep image up");
+        await AdminAsync("skep image up; skep volume enable-backups --yes --to node:m1 --key-file key");
 
         await DeployTwiceAsync("ci");
         Assert.Equal("second", (await AsAsync("ci", "skep run web busybox cat /version </dev/null")).OrFail().Out.Trim());
         Assert.Contains("cannot read stdin", (await AsAsync("ci", "echo row | skep run web busybox cat")).Err);
         Assert.Contains(" ci@", (await AsAsync("ci", "skep releases")).OrFail().Out);
         Assert.Contains("for the project shop", (await AsAsync("ci", "skep releases bank")).Err);
-        Assert.Contains("Run: skep why shop", (await AsAsync("ci", "skep why shop_web")).Err);
+        Assert.Contains("shop_web", (await AsAsync("ci", "skep why shop_web")).OrFail().Out);
         (await AsAsync("ci", "skep why shop")).OrFail();
         Assert.Contains("cannot check the cluster", (await AsAsync("ci", "skep doctor")).Err);
-        (await AsAsync("ci", "skep rollback --yes")).OrFail();
+        Assert.Contains("docker tag tool:1 shop/tool:1", (await AsAsync("ci", "skep image push tool:1")).Err);
+        Assert.Contains("your role is deployer:shop", (await AsAsync("ci", "skep volume snapshots shop_data")).Err);
         foreach (var refused in (string[])["skep deploy --yes -p bank", "docker ps", "docker service rm skep-images_store", "skep access ls", "skep exec web sh"])
             Assert.NotEqual(0, (await AsAsync("ci", refused)).ExitCode);
 
@@ -67,8 +77,28 @@ public sealed class DeployWithoutRootTests
         Assert.Contains("only admins", (await AsAsync("bob", $"docker exec --privileged {Container} sh")).Err);
         var foreign = (await machines.Lab("exec", "m1", "docker", "ps", "-q", "--no-trunc", "--filter", "name=shop_web")).OrFail().Out.Trim();
         Assert.NotEqual(0, (await AsAsync("bob", $"docker exec {foreign} busybox true")).ExitCode);
-        Assert.All((await AsAsync("bob", "skep image ls")).OrFail().Lines.Skip(1), line => Assert.StartsWith("ns.team-a/shop/web:", line));
+        Assert.All((await AsAsync("bob", "skep image ls")).OrFail().Lines.Skip(1),
+            line => Assert.StartsWith("ns.team-a/shop/", line));
         Assert.Contains("exec in service shop_web@team-a", await AdminAsync("skep history --by bob"));
+        Assert.Contains("needs the role developer", (await AsAsync("eve", "skep exec web sh")).Err);
+        Assert.Contains("only admins can read its key", (await AsAsync("sam", "skep doctor")).Out);
+
+        await BackUpAndRemoveAsync("ci", "m1", "shop_data");
+        await BackUpAndRemoveAsync("bob", "m2", "ns.team-a.shop_data");
+    }
+
+    private async Task BackUpAndRemoveAsync(string user, string node, string volume)
+    {
+        Assert.Contains("migrated", (await AsAsync(user, "skep logs migrate")).OrFail().Out);
+        (await AsAsync(user, "skep rollback --yes && skep run web busybox cp /version /data </dev/null")).OrFail();
+        Assert.Equal("first", (await AsAsync(user, "skep run web busybox cat /data/version </dev/null")).OrFail().Out.Trim());
+        var snapshot = (await AsAsync(user, "skep volume backup --yes")).OrFail().Out.Trim()[^8..];
+        Assert.Contains(snapshot, await AdminAsync($"skep volume snapshots {volume}"));
+
+        Assert.Contains($"removed the volume shop_data on {node}",
+            (await AsAsync(user, "skep down --volumes --yes")).OrFail().Out);
+        Assert.DoesNotContain("shop_data", (await _machines.Lab("exec", node, "docker", "volume", "ls")).OrFail().Out);
+        Assert.Contains("nothing to do", (await AsAsync(user, "skep down --volumes --yes")).OrFail().Out);
     }
 
     private async Task DeployTwiceAsync(string user)

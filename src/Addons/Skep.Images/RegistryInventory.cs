@@ -22,8 +22,9 @@ public static class RegistryInventory
         var tasks = await registry.TasksAsync(cancellation);
         try
         {
-            if (!tasks.Any(StoreTasks.IsRunning) || await registry.KeyAsync(cancellation) is not { } key)
+            if (!tasks.Any(StoreTasks.IsRunning))
                 throw new CommandException("none of its tasks is running");
+            var key = await registry.KeyAsync(cancellation) ?? throw new CommandException("only admins can read its key");
             var request = new RelayedRequest(api, await registry.RelayImageAsync(StoreService.ImageOf(service), cancellation), key);
             if (await request.GetAsync("/copies", cancellation) is { } copies)
                 return Of(nodes, tasks, JsonSerializer.Deserialize(copies, StoreJson.Default.IReadOnlyListReplicaImages)!);

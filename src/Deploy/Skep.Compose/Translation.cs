@@ -50,7 +50,7 @@ public static class Translation
         }
         foreach (var same in services.GroupBy(service => service.Name).Where(same => same.Count() > 1))
             findings.Refuse($"services.{same.Last().Key}", $"it would be {same.Key} in the cluster, as would {same.First().Key}. Rename one of them");
-        return new Deployment
+        return Planning.Specs.ShortNames.OffProxyNetwork(new Deployment
         {
             Name = project.Name,
             Networks = NetworkTranslation.Of(project, findings),
@@ -61,7 +61,7 @@ public static class Translation
             Services = [.. services.DistinctBy(service => service.Name)],
             Findings = findings.All,
             WantsSystemImage = wantsSystemImage,
-        };
+        });
     }
 
     /// <summary>What can be said without a cluster: all but the bind mounts. Its refusals hold for every cluster.</summary>

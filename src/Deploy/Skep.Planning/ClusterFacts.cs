@@ -62,6 +62,9 @@ public sealed record ClusterFacts
     /// <summary>The namespace that the project is in; empty for the whole cluster.</summary>
     public string Namespace { get; init; } = "";
 
+    /// <summary>The role of the user who plans.</summary>
+    public Docker.Access.Permit Permit { get; init; } = Docker.Access.Permit.All;
+
     /// <summary>The managers' verdict on the plan's specs; null before they were asked, and for stock managers.</summary>
     public AdmissionResult? Admission { get; init; }
 

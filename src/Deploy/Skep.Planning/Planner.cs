@@ -16,6 +16,9 @@ public static class Planner
         ArgumentNullException.ThrowIfNull(options);
         if (deployment.IsPartial)
             deployment = PartialRelease.LeaveOthers(deployment, cluster);
+        // A release of 0.3.0 may have such aliases.
+        if (options.Restores is not null)
+            deployment = ShortNames.OffProxyNetwork(deployment);
         var findings = new List<Finding>(deployment.Findings);
         var hasEdgeNetwork = cluster.Networks.Any(network => network.Name == EdgeNames.Network);
         // Edges that somebody has stopped leave their network, and stay stopped.
@@ -23,10 +26,8 @@ public static class Planner
         var services = deployment.Services.Select(service => service with { Spec = ServiceSpecs.Copy(service.Spec) }).ToList();
         findings.AddRange(services.SelectMany(service => OldApiFields.Remove(service, cluster)));
         if (hasEdgeNetwork || startsEdges)
-        {
             services.ForEach(service => EdgeNetworks.Join(service.Spec));
-            findings.AddRange(deployment.IsAddon ? [] : EdgeNetworks.PreferOwnNames(services, cluster));
-        }
+        findings.AddRange(deployment.IsAddon ? [] : ShortNames.PreferOwn(services, deployment.Inactive, cluster));
         if (options.Restores is null)
             ImageDigests.Apply(services, cluster, all: options.GitOpsCommit is null, findings);
         deployment = deployment with { Services = services };

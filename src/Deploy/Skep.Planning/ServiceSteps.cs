@@ -129,7 +129,9 @@ internal static class ServiceSteps
         {
             var isSkeps = name.StartsWith("skep.", StringComparison.Ordinal)
                 && name is not (Labels.Version or Labels.Deployed or Labels.Completed or Labels.FilesOwner);
-            if (isSkeps && IsSetByHand(name) && (spec.Labels ??= []).TryAdd(name, value))
+            if (name == AffinityRule.ScopeLabel)
+                (spec.Labels ??= []).TryAdd(name, value);
+            else if (isSkeps && IsSetByHand(name) && (spec.Labels ??= []).TryAdd(name, value))
                 kept.Add($"the label {name}");
         }
         return kept;

@@ -79,8 +79,12 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         var routes = new ApiRoutes();
         var tls = options.Tls?.Load();
         tls?.Users = new(() => node.Manager, TimeProvider.System);
-        using var swarm = new SwarmApi(node, routes, serviceLogs, TimeProvider.System, new StateBackups(node, TimeProvider.System), history, node.Exchange);
         await using var tunnels = new EngineTunnels(node, options.Engine, options.DataDir, logs.CreateLogger<EngineTunnels>());
+        using var swarm = new SwarmApi(
+            node, routes, serviceLogs, TimeProvider.System, new StateBackups(node, TimeProvider.System),
+            history, node.Exchange, volumes: new NodeVolumes(tunnels),
+            servesRoles: tls is not null
+                || options.Hosts.Any(host => host is ListenAddress.Unix { Permit.Project.Length: > 0 }));
         await using var api = new ApiHost(
             new ApiHostOptions
             {

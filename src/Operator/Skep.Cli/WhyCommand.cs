@@ -49,8 +49,6 @@ internal static class WhyCommand
         }
         if (!choice.IsService && choice.Tasks.Count == 0)
             throw new CommandException($"{choice.ServiceName} has no task '{choice.Name}'. See: docker service ps {choice.ServiceName}");
-        if ((await api.PermitAsync(cancellation)).Project is [_, ..] own)
-            throw new CommandException($"a deployer can only ask about its whole project. Run: skep why {own}");
         var view = await ClusterViews.OpenAsync(api, cancellation);
         return await view.WhyAsync(choice.ServiceId, choice.IsService ? "" : choice.Tasks[0].Name, cancellation);
     }

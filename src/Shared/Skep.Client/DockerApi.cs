@@ -38,6 +38,7 @@ public sealed class DockerApi : IDisposable
     private readonly string _host;
     private readonly Ssh? _ssh;
     private Types.SystemVersion? _pinnedVersion;
+    private Types.SystemVersion? _lastVersion;
 
     private DockerApi(HttpMessageHandler connections, string host, Uri? address = null, Ssh? ssh = null, Dictionary<string, string>? headers = null)
     {
@@ -131,8 +132,8 @@ public sealed class DockerApi : IDisposable
     public Task<Types.SystemInfo> InfoAsync(CancellationToken cancellation) =>
         ReadAsync<Types.SystemInfo>("/info", cancellation);
 
-    public Task<Types.SystemVersion> VersionAsync(CancellationToken cancellation) =>
-        _pinnedVersion is null ? ReadAsync<Types.SystemVersion>("/version", cancellation) : Task.FromResult(_pinnedVersion);
+    public async Task<Types.SystemVersion> VersionAsync(CancellationToken cancellation) =>
+        _lastVersion = _pinnedVersion ?? await ReadAsync<Types.SystemVersion>("/version", cancellation);
 
     /// <summary>Reads the version once for all later questions about skepd and this user. It is for short operations.</summary>
     public async Task PinVersionAsync(CancellationToken cancellation) => _pinnedVersion = await VersionAsync(cancellation);
@@ -353,7 +354,22 @@ public sealed class DockerApi : IDisposable
 
     /// <summary>This connection's role and namespace. Stock managers and those of 0.2.0 do not say them, so there it is an admin's.</summary>
     public async Task<Permit> PermitAsync(CancellationToken cancellation) =>
-        (await FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("Permit") is { } permit ? Permit.Parse(permit) : Permit.All;
+        (_lastVersion ?? await VersionAsync(cancellation)).Components?.Find(component => component.Name == "Skep")
+            ?.Details?.GetValueOrDefault("Permit") is { } permit ? Permit.Parse(permit) : Permit.All;
+
+    /// <summary>Asks whether this user's role and namespace allow some writes.</summary>
+    /// <returns>Null if the managers cannot tell. They then refuse the write itself.</returns>
+    public async Task<Types.AdmissionResult?> PreviewAsync(Types.AdmissionRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await AskAsync<Types.AdmissionRequest, Types.AdmissionResult>("/skep/admission", request, cancellation);
+        }
+        catch (DockerException e) when (e.Status is 403 or 404 or 413)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Whether this user may run and enter containers on the manager's engine. Some roles may only inspect them.</summary>
     public async Task<bool> MayUseEngineAsync(CancellationToken cancellation)

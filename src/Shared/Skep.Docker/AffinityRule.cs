@@ -13,6 +13,9 @@ public sealed partial record AffinityRule(string Kind, string Service, string To
     /// <summary>"false" turns off the preference for the site of the data.</summary>
     public const string DataLabel = $"{Label}.data";
 
+    /// <summary>With it, a service's rules do not bind other projects. The managers add it to those of a deployer.</summary>
+    public const string ScopeLabel = $"{Label}-scope";
+
     public const string SiteLabel = "site";
     public const string Require = "require";
     public const string Prefer = "prefer";

@@ -6,6 +6,9 @@ public static class DockerLabels
     /// <summary>The stack that an object belongs to.</summary>
     public const string Stack = "com.docker.stack.namespace";
 
+    /// <summary>The project of a container or network of docker compose.</summary>
+    public const string ComposeProject = "com.docker.compose.project";
+
     /// <summary>Skep's own, on a node: the namespace that it is to belong to.</summary>
     public const string Namespace = "skep.namespace";
 

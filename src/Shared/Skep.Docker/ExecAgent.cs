@@ -1,8 +1,8 @@
 namespace Skep.Docker;
 
 /// <summary>
-/// The job that lends a node's engine to the managers, for a team's docker exec. A manager starts it on demand, with a key of
-/// its own for mutual TLS, and it ends when it is idle.
+/// The job that lends a node's engine to the managers, for a team's docker exec and to delete volumes. A manager starts
+/// it on demand, with a key of its own for mutual TLS, and it ends when it is idle.
 /// </summary>
 public static class ExecAgent
 {

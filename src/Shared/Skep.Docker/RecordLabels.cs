@@ -11,7 +11,9 @@ public static class RecordLabels
 {
     public const string Prefix = "io.skep.";
 
-    /// <summary>Its value is <see cref="Release"/>, <see cref="Volume"/> or <see cref="Lease"/>.</summary>
+    /// <summary>
+    /// Its value is <see cref="Release"/>, <see cref="Volume"/>, <see cref="Lease"/> or <see cref="Backup"/>.
+    /// </summary>
     public const string Kind = $"{Prefix}record";
 
     /// <summary>The project that a release or a volume belongs to.</summary>
@@ -23,9 +25,16 @@ public static class RecordLabels
     /// <summary>The project of a one-off container's service, which has no stack label.</summary>
     public const string RunProject = $"{Prefix}run.project";
 
+    /// <summary>Of a release that a deployer has written, and whose content the managers have not checked.</summary>
+    public const string ByDeployer = $"{ReleaseNumber}.by-deployer";
+
+    /// <summary>Of a volume's lease: its holder is the deployer of a project that only mounts the volume.</summary>
+    public const string Borrower = $"{Prefix}{Lease}.borrower";
+
     public const string Release = "release";
     public const string Volume = "volume";
     public const string Lease = "lease";
+    public const string Backup = "backup";
 
     private const int MaxNameLength = 64;
     private const int HashLength = 8;

@@ -23,7 +23,7 @@ internal static partial class CaddyLabels
             var accepted = 0;
             try
             {
-                directives = [.. directives.SelectMany(block => Import(block, snippets, 0))];
+                directives = [.. directives.SelectMany(block => Use(block, snippets, names))];
                 for (; accepted < addresses.Count; accepted++)
                     routes.AddRange(ReadSite(addresses[accepted], (rule, _) => new CaddyDirectives(names, note).Read(directives, rule, [])));
             }
@@ -39,6 +39,18 @@ internal static partial class CaddyLabels
     private static bool IsSnippet(CaddyBlock block) => block.Arguments is [['(', .., ')']];
 
     private static IEnumerable<string> AddressesOf(CaddyBlock site) => site.Arguments.SelectMany(LabelValue.List);
+
+    /// <summary>Expands an import, and notes what comes from other services.</summary>
+    private static List<CaddyBlock> Use(CaddyBlock block, ILookup<string, CaddyBlock> snippets, ServiceNames names)
+    {
+        static string TextOf(IEnumerable<CaddyBlock> blocks) => string.Concat(blocks.Select(one =>
+            $"{one.Name} {string.Concat(one.Arguments.Select(argument => $"{argument.Length}:{argument}"))}{{{TextOf(one.Inner)}}}"));
+
+        var imported = Import(block, snippets, 0).ToList();
+        foreach (var owner in imported.Select(one => one.Owner).Except([block.Owner]))
+            names.Links.Add(new(block.Owner, owner, $"the Caddy snippet {block.Arguments[0]}", TextOf(imported)));
+        return imported;
+    }
 
     private static IEnumerable<CaddyBlock> Import(CaddyBlock block, ILookup<string, CaddyBlock> snippets, int depth) =>
         block.Name != "import" ? [block]

@@ -21,8 +21,9 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
             return $"another project has a route on {shared}";
         var (before, after) = (new RouteTable([.. others, .. present]), new RouteTable([.. others, .. wanted]));
         var foreign = others.Select(other => other.Name).ToHashSet();
-        IEnumerable<(string Service, string Rule)> WaysIn(RouteTable table) =>
-            table.Routes.Where(route => foreign.Contains(route.Service)).Select(route => (route.Service, route.Rule.Text));
+        IEnumerable<(string Service, int Port, string Rule)> WaysIn(RouteTable table) =>
+            table.Routes.Where(route => foreign.Contains(route.Service))
+                .Select(route => (route.Service, route.Port, route.Rule.Text));
         IEnumerable<(string Name, string Value)> HeadersIn(RouteTable table) => table.Routes
             .Where(route => !foreign.Contains(route.Service))
             .SelectMany(route => route.Steps.OfType<RequestHeader>()).Select(header => (header.Name, header.Value));
@@ -33,7 +34,8 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
             if (headers.Except(HeadersIn(visible)).FirstOrDefault().Name is { } name)
                 return $"a route gets its request header {name} from another project's labels";
         }
-        return SideEffects(before, after, foreign.Contains).FirstOrDefault()
+        return ChangedLinks(before, after, foreign).Concat(ForeignLogins(before, after, foreign)).FirstOrDefault()
+            ?? SideEffects(before, after, foreign.Contains).FirstOrDefault()
             ?? WaysIn(after).Except(WaysIn(before)).Select(way => $"{way.Rule} routes to another project's {way.Service}").FirstOrDefault();
     }
 
@@ -49,6 +51,39 @@ public sealed class RouteClaims(IReadOnlyList<RoutedService> others)
         return closed.Select(fault => $"these labels close a route of another project's {fault}")
             .Concat(opened.Select(service => $"these labels open a closed route of another project's {service}"));
     }
+
+    /// <summary>What working routes of other projects use must keep its meaning.</summary>
+    private static IEnumerable<string> ChangedLinks(RouteTable before, RouteTable after, HashSet<string> foreign)
+    {
+        HashSet<(string User, string What, string Definition)> UsedIn(RouteTable table) =>
+        [
+            .. table.Links.Where(link => link.What != RouteLink.LoginService)
+                .Select(link => (link.User, link.What, link.Definition))
+                // Equal middlewares of two projects each mean their own login service.
+                .Concat(LoginsIn(table).Select(use => (User: use.Service, RouteLink.LoginService, use.Login.Service)))
+                .Where(use => foreign.Contains(use.User)),
+        ];
+        var (old, now) = (UsedIn(before), UsedIn(after));
+        var opened = before.Faults.Except(after.Faults).Select(fault => fault.Service).ToHashSet();
+        return old.Except(now).Concat(now.Except(old).Where(use => !opened.Contains(use.User)))
+            .Select(use => $"this would change or remove {use.What}, which another project's {use.User} uses");
+    }
+
+    /// <summary>
+    /// The proxy would call any port and path of another project, also an isolated one, and pass the answer on.
+    /// </summary>
+    private static IEnumerable<string> ForeignLogins(RouteTable before, RouteTable after, HashSet<string> foreign)
+    {
+        static IEnumerable<(string Service, int, string)> Addresses(RouteTable table) =>
+            LoginsIn(table).Select(use => (use.Login.Service, use.Login.Port, use.Login.Path));
+        var named = after.Links.Where(link => link.What == RouteLink.LoginService && !foreign.Contains(link.User))
+            .Select(link => link.Owner).Where(foreign.Contains);
+        return Addresses(after).Except(Addresses(before)).IntersectBy(named, address => address.Service)
+            .Select(address => $"a route's forward auth calls another project's {address.Service}");
+    }
+
+    private static IEnumerable<(string Service, AskedLogin Login)> LoginsIn(RouteTable table) =>
+        table.Routes.SelectMany(route => route.Steps.OfType<AskedLogin>(), (route, login) => (route.Service, login));
 
     private static HashSet<(string, string, string)> LabelsOf(IEnumerable<RoutedService> services) =>
         [.. services.SelectMany(service => service.Labels, (service, label) => (service.Name, label.Key, label.Value))];

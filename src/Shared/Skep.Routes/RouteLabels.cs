@@ -18,7 +18,7 @@ public static class RouteLabels
     public static bool Matter(string label) => OwnLabels.Matter(label) || TraefikLabels.Matter(label) || CaddyBlock.Matter(label);
 
     /// <summary>All routes, and what of the labels is not understood. What is not understood becomes a closed route.</summary>
-    internal static (IReadOnlyList<Route> Routes, IReadOnlyList<RouteFault> Faults) Of(
+    internal static (IReadOnlyList<Route> Routes, IReadOnlyList<RouteFault> Faults, IReadOnlySet<RouteLink> Links) Of(
         IReadOnlyList<RoutedService> services, Action<string, string>? note = null)
     {
         note ??= (_, _) => { };
@@ -34,6 +34,6 @@ public static class RouteLabels
         // Among equal priorities, a copy without the login must not win. Caddy's routes have an order of their own.
         routes = [.. routes.OrderByDescending(route => route.Steps.Any(step => step.IsGuard))];
         routes.AddRange(CaddyLabels.Read(services, names, (service, fault) => faults.Add(new(service, fault)), note));
-        return (ClosedRoutes.Confine(routes), faults);
+        return (ClosedRoutes.Confine(routes), faults, names.Links);
     }
 }

@@ -21,7 +21,7 @@ public sealed class RouteTable
     public RouteTable(IEnumerable<RoutedService> services)
     {
         var notes = new List<(string, string)>();
-        var (routes, faults) = RouteLabels.Of(
+        (var routes, var faults, Links) = RouteLabels.Of(
             [.. services.OrderBy(service => service.Name, StringComparer.Ordinal)], (service, note) => notes.Add((service, note)));
         Notes = [.. notes.Distinct()];
         var all = routes.OrderByDescending(route => route.Priority).ToList();
@@ -42,6 +42,8 @@ public sealed class RouteTable
 
     /// <summary>Labels that are accepted, but do less than in Traefik or Caddy, or something else.</summary>
     public IReadOnlyList<(string Service, string Text)> Notes { get; }
+
+    internal IReadOnlySet<RouteLink> Links { get; }
 
     /// <summary>The names that need a certificate.</summary>
     public IReadOnlyList<string> SecureHosts { get; }

@@ -14,7 +14,7 @@ internal sealed partial class TraefikLabels
     /// <summary>Routers, services and middlewares with their settings, by the name of the service that has them.</summary>
     private readonly Dictionary<string, ILookup<(string Kind, string Name), Setting>> _all;
     private readonly ILookup<(string Kind, string Name), string> _owners;
-    private readonly TraefikMiddlewares _middlewares;
+    private readonly ServiceNames _names;
     private readonly HashSet<string> _disabled;
     private readonly Action<string, string> _note;
 
@@ -25,7 +25,7 @@ internal sealed partial class TraefikLabels
         _disabled = [.. services.Where(service => AreOff(service.Labels)).Select(service => service.Name)];
         _all = services.ToDictionary(service => service.Name, Parse, StringComparer.Ordinal);
         _owners = _all.SelectMany(service => service.Value.Select(part => (part.Key, Owner: service.Key))).ToLookup(part => part.Key, part => part.Owner);
-        _middlewares = new TraefikMiddlewares(Find, names, note);
+        _names = names;
     }
 
     public static bool Matter(string label) => label.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase);
@@ -89,13 +89,15 @@ internal sealed partial class TraefikLabels
         if (settings.GetValueOrDefault("rule") is not { Length: > 0 } rule)
             throw new FormatException($"it has no rule: add the label traefik.http.routers.{router}.rule=Host(`app.example.com`)");
         var (isHttp, isHttps) = PointsOf(service, settings);
+        var middlewares = new TraefikMiddlewares((kind, from, name) => Use(service, kind, from, name), _names, _note);
         var route = ServiceOf(service, router, settings.GetValueOrDefault("service")) with
         {
             HasImpliedProtocols = HasImpliedProtocols(settings),
             Rule = RequestRule.Parse(rule),
             IsHttps = isHttps,
             IsHttp = isHttp,
-            Steps = [.. LabelValue.List(settings.GetValueOrDefault("middlewares") ?? "").SelectMany(name => _middlewares.Read(service, name))],
+            Steps = [.. LabelValue.List(settings.GetValueOrDefault("middlewares") ?? "")
+                .SelectMany(name => middlewares.Read(service, name))],
         };
         if (route.HasImpliedProtocols)
             _note(service, $"Traefik router {router} names no entry point, so it serves HTTP and HTTPS. "
@@ -177,7 +179,9 @@ internal sealed partial class TraefikLabels
             return route;
         if (name?.EndsWith("@internal", StringComparison.OrdinalIgnoreCase) == true)
             throw new FormatException($"{name} is internal to Traefik: remove this router");
-        var (owner, settings) = name is null ? (service, OnlyService(service)) : Find("services", service, name) ?? throw new FormatException($"there is no service {name}: add the label traefik.http.services.{name.Split('@')[0]}.loadbalancer.server.port=8000");
+        var (owner, settings) = name is null
+            ? (service, OnlyService(service))
+            : Use(service, "services", service, name) ?? throw new FormatException($"there is no service {name}: add the label traefik.http.services.{name.Split('@')[0]}.loadbalancer.server.port=8000");
         route = route with { Service = owner };
         var cookie = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var setting in settings)
@@ -242,6 +246,18 @@ internal sealed partial class TraefikLabels
             };
         }
         return cookie;
+    }
+
+    /// <summary><see cref="Find"/>, for a router of <paramref name="user"/>.</summary>
+    private (string Owner, IEnumerable<Setting> Settings)? Use(string user, string kind, string service, string name)
+    {
+        var found = Find(kind, service, name);
+        if (found is var (owner, settings) && owner != user)
+        {
+            var definition = string.Concat(settings.Select(one => $"{one.Name}={one.Value.Length}:{one.Value}"));
+            _names.Links.Add(new(user, owner, $"the Traefik {kind[..^1]} {name}", definition));
+        }
+        return found;
     }
 
     /// <summary>Finds what a label names: in its own service, or else in any.</summary>

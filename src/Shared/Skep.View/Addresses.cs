@@ -71,8 +71,8 @@ public sealed partial class Addresses
     private readonly ILookup<(string Service, int Port), ProbeFailure> _failures;
 
     /// <param name="configs">The labels of all configs.</param>
-    public Addresses(IEnumerable<EdgeService> services, IEnumerable<IReadOnlyDictionary<string, string>?> configs, DateTimeOffset now,
-        IEnumerable<Problem>? namesakes = null)
+    public Addresses(
+        IEnumerable<EdgeService> services, IEnumerable<IReadOnlyDictionary<string, string>?> configs, DateTimeOffset now)
     {
         _now = now;
         var labels = configs.ToList();
@@ -153,8 +153,7 @@ public sealed partial class Addresses
                 $"add the new root on your clients: {Certificate("root")}") with
             { Since = changed });
         }
-        var twins = (namesakes ?? []).ToList();
-        (Rows, Problems, Errors) = (rows, [.. problems, .. twins], errors.Concat(twins).ToLookup(problem => problem.Subject.Id));
+        (Rows, Problems, Errors) = (rows, problems, errors.ToLookup(problem => problem.Subject.Id));
     }
 
     public IReadOnlyList<AddressRow> Rows { get; }

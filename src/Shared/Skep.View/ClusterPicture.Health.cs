@@ -57,6 +57,7 @@ public abstract partial class ClusterPicture
             ClusterBackup = ClusterBackup,
             FullNetworks = fullNetworks,
             ReadAddresses = suffix => suffix.Length == 0 ? _addresses.Value : ReadAddresses(suffix),
+            NetworkUses = NetworkUses,
             Data = Data,
             Causes = causes,
             TasksOfService = id => TasksOfService(id, faults: false).Rows,

@@ -77,7 +77,8 @@ public abstract partial class ClusterPicture
     private IEnumerable<Problem> OutcomesOf(ServiceRow service)
     {
         var subjects = _addresses.Value.Rows.Where(row => row.ServiceId == service.Id).Select(row => row.Address).Append(service.Name).ToHashSet();
-        var conditions = HealthReport.Conditions.Where(condition => condition.Kind is "route" or "certificate" or "schedule"
+        var conditions = HealthReport.Conditions.Where(condition =>
+            condition.Kind is "route" or "certificate" or "schedule" or "name"
             && condition.Application == service.Application && subjects.Contains(condition.Subject)).ToList();
         var ofTasks = HealthReport.Conditions.Where(condition => condition.Kind is "release" or "add-on")
             .SelectMany(condition => condition.Causes).Where(cause => cause.Subject.Id == service.Id)

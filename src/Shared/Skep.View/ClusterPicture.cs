@@ -92,6 +92,9 @@ public abstract partial class ClusterPicture
     /// <param name="suffix">That of a namespace's objects, such as @team-a; empty for those without one.</param>
     protected virtual Addresses ReadAddresses(string suffix) => Addresses.None;
 
+    /// <summary>Every service on each of its networks.</summary>
+    protected virtual IEnumerable<Routes.NetworkUse> NetworkUses => [];
+
     /// <summary>The services with mounts.</summary>
     protected virtual IEnumerable<DataService> DataServices => [];
 

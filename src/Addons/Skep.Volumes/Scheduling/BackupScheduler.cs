@@ -20,9 +20,10 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
     /// <summary>A run that takes longer no longer keeps others from starting.</summary>
     private static readonly TimeSpan SlowRun = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan RunTimeout = TimeSpan.FromHours(12);
+    internal static readonly TimeSpan RunTimeout = TimeSpan.FromHours(12);
 
     private readonly DockerApi _api = context.Api;
+    private readonly BackupOrders _orders = new(context.Deploy);
     private readonly List<Run> _runs = [];
 
     /// <summary>Volumes whose services it has tried to pin. Some can have no record, such as those of global services.</summary>
@@ -94,7 +95,56 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         }
         if (due.Count > 0 && HasRoom)
             await StartAsync([.. due.OrderBy(work => work.Since)], cancellation);
+        foreach (var order in (await _orders.ListOpenAsync(cancellation)).TakeWhile(_ => HasRoom))
+            await TryAsync(() => StartAsync(order, wishes.Contains, cancellation));
     }
+
+    /// <param name="isScheduled">Whether a volume has x-backup. The managers have checked that against its writer's role.</param>
+    private async Task StartAsync(OpenOrder order, Func<string, bool> isScheduled, CancellationToken cancellation)
+    {
+        if (order.Volumes.Any(IsBusy))
+            return;
+        var (map, records) =
+            (await VolumeMap.ReadAsync(_api, cancellation), await BackupRecord.ListAsync(_api, cancellation));
+        List<BackupJob> jobs;
+        try
+        {
+            jobs = order.Volumes.Count > 0 && order.Volumes.All(isScheduled)
+                ? [.. order.Volumes.Select(volume => JobOf(volume, map, records)).DistinctBy(job => job.Plan.VolumeNames)]
+                : throw new CommandException("a backup was ordered of a volume without x-backup");
+        }
+        catch (CommandException)
+        {
+            await _orders.NoteAsync(order, BackupOrderState.Failed, [], cancellation);
+            throw;
+        }
+        if (jobs.TrueForAll(CanStart))
+            Track(jobs, FulfilAsync(order, jobs, cancellation));
+    }
+
+    private async Task FulfilAsync(OpenOrder order, List<BackupJob> jobs, CancellationToken cancellation)
+    {
+        await _orders.NoteAsync(order, BackupOrderState.Running, [], cancellation);
+        var saved = (await WorkAsync(jobs, isTest: false, cancellation))
+            .Where(result => result.Error is null).SelectMany(result => result.Snapshots).ToDictionary();
+        await (order.Volumes.All(saved.ContainsKey)
+            ? _orders.NoteAsync(order, BackupOrderState.Succeeded,
+                [.. order.Volumes.Select(volume => saved[volume].Id)], cancellation)
+            : _orders.NoteAsync(order, BackupOrderState.Failed, [], cancellation));
+    }
+
+    /// <exception cref="CommandException">The volume cannot be backed up, or has a wrong label.</exception>
+    private BackupJob JobOf(string volume, VolumeMap map, IReadOnlyDictionary<string, BackupRecord> records)
+    {
+        var plan = map.Plan(volume, to: null, isSaved: false);
+        BackupPolicy.Of(plan.Users);
+        return new(plan, [.. plan.Names.Select(name => storage.LocationOf(name, records.GetValueOrDefault(name)))]);
+    }
+
+    private bool CanStart(BackupJob job) => !job.Plan.Users.Any(IsChanging) && !job.Plan.Names.Any(IsBusy);
+
+    private void Track(IEnumerable<BackupJob> jobs, Task work) =>
+        _runs.Add(new(jobs.SelectMany(job => job.Plan.Names).ToHashSet(), context.Clock.GetTimestamp(), work));
 
     /// <summary>A rollback may come before the next backup. An update in progress may still be undone.</summary>
     private async Task RememberRetentionAsync(BackupRecord record, List<Types.Service> users, CancellationToken cancellation)
@@ -172,10 +222,8 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         {
             try
             {
-                var plan = map.Plan(work.Record.Volume, to: null, isSaved: false);
-                BackupPolicy.Of(plan.Users);
-                if (!plan.Users.Any(IsChanging) && !plan.Names.Any(IsBusy))
-                    jobs[new(plan, [.. plan.Names.Select(volume => storage.LocationOf(volume, records.GetValueOrDefault(volume)))])] = work;
+                if (JobOf(work.Record.Volume, map, records) is var job && CanStart(job))
+                    jobs[job] = work;
             }
             catch (CommandException e)
             {
@@ -185,13 +233,11 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         bool IsTest(BackupJob job) => jobs[job].IsTest && job.Locations.All(location => location.Record?.State.Saved is not null);
         var tests = jobs.Keys.Where(IsTest).Select(job => (IReadOnlyList<BackupJob>)[job]);
         foreach (var group in VolumeBackup.ByProject(jobs.Keys.Where(job => !IsTest(job))).Concat(tests).TakeWhile(_ => HasRoom))
-        {
-            var volumes = group.SelectMany(job => job.Plan.Names).ToHashSet();
-            _runs.Add(new(volumes, context.Clock.GetTimestamp(), WorkAsync(group, IsTest(group[0]), cancellation)));
-        }
+            Track(group, WorkAsync(group, IsTest(group[0]), cancellation));
     }
 
-    private async Task WorkAsync(IReadOnlyList<BackupJob> jobs, bool isTest, CancellationToken cancellation)
+    private async Task<IReadOnlyList<BackupResult>> WorkAsync(
+        IReadOnlyList<BackupJob> jobs, bool isTest, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(RunTimeout, context.Clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
@@ -200,18 +246,21 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             if (isTest)
             {
                 context.Report(await new RestoreTest(context).RunAsync(jobs[0], stop.Token));
-                return;
+                return [];
             }
             foreach (var job in jobs)
                 await new ServicePause(context).PinAsync(job.Plan, stop.Token);
-            foreach (var result in await new VolumeBackup(context).RunAsync(jobs, stop.Token))
+            var results = await new VolumeBackup(context).RunAsync(jobs, stop.Token);
+            foreach (var result in results)
                 context.Report($"{result}");
+            return results;
         }
         catch (Exception e) when (e is (CommandException and not LeaseBusyException) or IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             var records = jobs.SelectMany(job => job.Locations).Select(location => location.Record).OfType<BackupRecord>();
             var reason = timeout.IsCancellationRequested ? $"it was not done after {RunTimeout.TotalHours} hours" : e.Message;
             await NoteFailureAsync(records, isTest ? VolumeLabels.VerifyFailure : VolumeLabels.Failure, reason, cancellation);
+            return [];
         }
     }
 

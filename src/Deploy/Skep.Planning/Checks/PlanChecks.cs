@@ -30,6 +30,7 @@ internal static class PlanChecks
         .. MountChecks.Of(plan, cluster, options),
         .. DataHints.Of(plan, cluster, options),
         .. Size(plan),
+        .. RoleChecks.Of(plan, cluster),
     ];
 
     private static IEnumerable<Finding> Name(DeployPlan plan)
@@ -64,8 +65,15 @@ internal static class PlanChecks
             _ => cluster.Secrets.Contains(thing.Name),
         };
         foreach (var thing in plan.Release.External.Where(thing => !Has(thing)))
-            yield return new(
-                $"{thing.Kind}s", $"the external {thing.Kind} {thing.Name} does not exist. Create it first: {thing.Command}", IsRefusal: true);
+        {
+            // A deployer does not see the secrets and configs of others.
+            var text = cluster.Permit.Project.Length == 0 ? $"does not exist. Create it first: {thing.Command}"
+                : thing.Name.StartsWith($"{plan.Project}_", StringComparison.Ordinal)
+                    ? $"is not in the project. Create it first: {thing.Command} --label {DockerLabels.Stack}={plan.Project}"
+                : "is not the project's, so an admin must make the first deployment that uses it. "
+                    + RoleChecks.AdminCommand(plan, cluster);
+            yield return new($"{thing.Kind}s", $"the external {thing.Kind} {thing.Name} {text}", IsRefusal: true);
+        }
         if (plan.Restores is not { } release)
             yield break;
 
@@ -79,8 +87,13 @@ internal static class PlanChecks
             .Concat(changed.SelectMany(ServiceSpecs.SecretNames).Except(cluster.Secrets).Select(name => $"secret {name}"))
             .Concat(networks.Select(name => $"network {name}"));
         foreach (var what in missing)
+        {
+            var otherwise = cluster.Permit.Project.Length > 0
+                ? $". If it is external, it may only be hidden from a deployer. {RoleChecks.AdminCommand(plan, cluster)}"
+                : "";
             yield return new($"release {release.Number}",
-                $"its {what} has been removed. Deploy that release's Compose file instead", IsRefusal: true);
+                $"its {what} has been removed. Deploy that release's Compose file instead{otherwise}", IsRefusal: true);
+        }
     }
 
     private static IEnumerable<Finding> Networks(DeployPlan plan, ClusterFacts cluster)
@@ -133,8 +146,6 @@ internal static class PlanChecks
                 place, $"the service {step.Name} exists, and does not belong to this project. Rename one of them", IsRefusal: true);
         if (step.IsChange && Malformed(step.Spec) is { } error)
             yield return new($"{place}.deploy.placement", $"invalid constraint: {error}", IsRefusal: true);
-        if (cluster.Admission?.Refusals.GetValueOrDefault(step.Name) is { } refusal)
-            yield return new(place, refusal, IsRefusal: true);
         if (Placement(step, plan, cluster) is { } placement)
             yield return placement;
         if (!step.IsChange && !step.Wanted.IsJob && RecentFailures(step, cluster) is >= 2 and var failures)

@@ -49,8 +49,9 @@ public sealed record ProjectVolume(string Name)
     }
 
     /// <summary>Whether the labels of a volume on an engine say that Skep has created it for the project.</summary>
-    public static bool BelongsTo(string project, IReadOnlyDictionary<string, string>? labels) =>
-        (labels?.GetValueOrDefault(DockerLabels.Stack) ?? labels?.GetValueOrDefault(VolumeLabels.Files)) == project;
+    public static bool IsCreatedBy(string project, IReadOnlyDictionary<string, string>? labels) =>
+        (labels?.GetValueOrDefault(DockerLabels.Stack) ?? labels?.GetValueOrDefault(VolumeLabels.Files)) == project
+        || labels?.ContainsKey(VolumeLabels.Unprotected) == true;
 
     private static IEnumerable<ServiceSpec> SpecsOf(Release? release) =>
         release?.Content?.Services.Select(service => service.Spec) ?? [];
@@ -58,9 +59,7 @@ public sealed record ProjectVolume(string Name)
     private static string? WhyKept(string project, IGrouping<string, Mount> volume, string? otherUser)
     {
         // The mount of an external volume has no labels, because it must not create anything.
-        var isOwn = volume.All(mount =>
-            BelongsTo(project, mount.VolumeOptions?.Labels) || mount.HasLabel(VolumeLabels.Unprotected));
-        if (!isOwn)
+        if (!volume.All(mount => IsCreatedBy(project, mount.VolumeOptions?.Labels)))
             return "it is external";
         if (otherUser is not null)
             return $"{otherUser} uses it";

@@ -51,7 +51,7 @@ internal sealed class SpecFields(
         var task = spec.TaskTemplate;
         foreach (var (name, value) in spec.Labels ?? [])
         {
-            if (name is not (Labels.Version or Labels.Deployed or Labels.Image))
+            if (name is not (Labels.Version or Labels.Deployed or Labels.Image or AffinityRule.ScopeLabel))
                 _fields[$"labels.{name}"] = new(value, null, RestartsTasks: false);
         }
         Show("mode", spec.ModeName(), restartsTasks: true);

@@ -54,6 +54,7 @@ internal sealed class ClusterReader(DeployContext context, string project)
             Releases = await new ReleaseStore(_api).ReadAsync(project, cancellation),
             HasSkepManagers = skepd is not null && skepd.GetValueOrDefault("SwarmManager") != "engine",
             ApiVersion = ApiVersion.TryParse(version.ApiVersion, out var api) ? api : ApiVersionRange.OfSwarm.Max,
+            Permit = await _api.PermitAsync(cancellation),
             Namespace = skepd?.GetValueOrDefault("Namespace") ?? "",
         };
     }

@@ -1,5 +1,6 @@
 using Skep.Docker;
 using Skep.Planning;
+using Skep.Planning.Checks;
 using Skep.Planning.Releases;
 using Skep.Stacks.Records;
 
@@ -49,7 +50,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
             foreach (var (volume, search) in await new VolumeProbe(context, leases).SearchAsync(unknown, cluster, cancellation))
                 _searches[volume] = search;
         }
-        if (await AdmissionAsync(plan, cluster, cancellation) is not { } admission)
+        if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any()
+            || await context.Api.PreviewAsync(RoleChecks.RequestOf(plan), cancellation) is not { } admission)
             return (plan, cluster);
         cluster = cluster with { Admission = admission };
         return (Planner.Plan(deployment, cluster, planOptions), cluster);
@@ -68,28 +70,6 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
             if (context.Clock.GetElapsedTime(began) > PauseTimeout)
                 throw new CommandException($"{state}: try again later. If that command was interrupted, repeat it");
             context.Progress.Waiting(state);
-        }
-    }
-
-    /// <returns>Null if the managers cannot tell. They then refuse the write itself.</returns>
-    private async Task<Types.AdmissionResult?> AdmissionAsync(
-        DeployPlan plan, ClusterFacts cluster, CancellationToken cancellation)
-    {
-        if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any())
-            return null;
-        var request = new Types.AdmissionRequest
-        {
-            Services = [.. plan.Services.Where(step => step.IsChange).Select(step => step.Spec)],
-            Removed = [.. plan.Removed.Select(service => service.Spec.Name)],
-        };
-        try
-        {
-            return await context.Api.AskAsync<Types.AdmissionRequest, Types.AdmissionResult>(
-                "/skep/admission", request, cancellation);
-        }
-        catch (DockerException e) when (e.Status is 403 or 404 or 413)
-        {
-            return null;
         }
     }
 }

@@ -1,5 +1,6 @@
 using Skep.Docker;
 using Skep.Planning;
+using Skep.Planning.Checks;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
@@ -47,6 +48,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
     public async Task<RemovalPlan> PlanAsync(bool removesVolumes, CancellationToken cancellation)
     {
         var plan = await ReadAsync(removesVolumes, new Dictionary<string, VolumeSearch>(), cancellation);
+        if (plan.Cluster.Permit.IsConfined)
+            return await PlanThroughManagerAsync(plan, removesVolumes, cancellation);
         if (!plan.RemovedVolumes.Any())
             return plan;
         await using var leases = new Leases(context, "");
@@ -79,6 +82,38 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             stop => new VolumeRemoval(context, project, engines).RunAsync(plan, stop), cancellation);
     }
 
+    /// <exception cref="CommandException">The user's role could not finish the removal.</exception>
+    private async Task<RemovalPlan> PlanThroughManagerAsync(
+        RemovalPlan plan, bool removesVolumes, CancellationToken cancellation)
+    {
+        var permit = plan.Cluster.Permit;
+        var command = permit.AsAdmin($"skep down -p {project}{(removesVolumes ? " --volumes" : "")}");
+        CommandException Refusal(string reason, string remedy) =>
+            new($"cannot remove {project}: {reason}. Nothing was changed. {remedy}");
+        var request = new Types.AdmissionRequest
+        {
+            Removed = [.. plan.Cluster.Services.Select(service => service.Spec.Name)],
+            Configs = [.. plan.RemovedVolumes.Select(volume => RoleChecks.RecordOf(volume.Name))],
+        };
+        if (await _api.PreviewAsync(request, cancellation) is { } admission
+            && admission.Refusals.Concat(admission.ObjectRefusals).FirstOrDefault().Value is { } refused)
+            throw Refusal(refused, $"As an admin, run: {command}");
+        if (!plan.RemovedVolumes.Any())
+            return plan;
+        try
+        {
+            return await ReadAsync(removesVolumes,
+                await new ManagerVolumes(context, project).SearchAsync(plan, cancellation), cancellation);
+        }
+        catch (CommandException e)
+        {
+            // In a namespace, an admin takes the same way.
+            throw Refusal(e.Message, permit.Namespace.Length > 0
+                ? "To keep the volumes, leave out --volumes"
+                : $"Leave out --volumes, or as an admin, run: {command}");
+        }
+    }
+
     private async Task<RemovalPlan> ReadAsync(
         bool removesVolumes, IReadOnlyDictionary<string, VolumeSearch> searches, CancellationToken cancellation)
     {
@@ -95,11 +130,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
             VolumeRecords = await new VolumeRecordStore(_api).ReadAllAsync(cancellation),
             VolumeSearches = searches,
             HasSkepManagers = await _api.IsSkepAsync(cancellation),
-            Namespace = await _api.NamespaceAsync(cancellation),
+            Permit = await _api.PermitAsync(cancellation),
         };
-        if (removesVolumes && cluster.Namespace.Length > 0)
-            throw new CommandException(
-                "volumes cannot be removed from within a namespace. Leave out --volumes, and ask an admin");
         var volumes = removesVolumes ? ProjectVolume.Of(project, cluster, await store.ReadAllAsync(cancellation)) : [];
         return new(cluster, await _reader.ObjectsAsync(cancellation), volumes);
     }

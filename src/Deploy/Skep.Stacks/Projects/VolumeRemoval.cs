@@ -25,7 +25,9 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
             {
                 try
                 {
-                    await RemoveAsync(volume.Name, copy, plan.Cluster, cancellation);
+                    await (plan.Cluster.Permit.IsConfined
+                        ? RemoveThroughManagerAsync(volume.Name, copy, cancellation)
+                        : RemoveAsync(volume.Name, copy, plan.Cluster, cancellation));
                 }
                 catch (CommandException e)
                 {
@@ -40,6 +42,16 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         return failures;
     }
 
+    private async Task RemoveThroughManagerAsync(string volume, VolumeCopy copy, CancellationToken cancellation)
+    {
+        var volumes = new ManagerVolumes(context, project);
+        if (!await new Poller(context.Clock, ContainerTimeout) { Interval = TimeSpan.FromSeconds(1) }
+            .UntilAsync(() => volumes.TryRemoveAsync(copy.NodeId, volume, removesContainers: true, cancellation),
+                cancellation))
+            throw new CommandException("a container still has the volume");
+        context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
+    }
+
     private async Task RemoveAsync(string volume, VolumeCopy copy, ClusterFacts cluster, CancellationToken cancellation)
     {
         var node = cluster.FindNode(copy.NodeId)
@@ -50,8 +62,7 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         if (await engine.FindAsync<JsonNode>(path, cancellation) is not { } found)
             return;
         var labels = found["Labels"]?.AsObject().ToDictionary(label => label.Key, label => (string?)label.Value ?? "");
-        var isOwn = ProjectVolume.BelongsTo(project, labels) || labels?.ContainsKey(VolumeLabels.Unprotected) == true;
-        if (!copy.IsCertain && !isOwn)
+        if (!copy.IsCertain && !ProjectVolume.IsCreatedBy(project, labels))
             throw new CommandException(
                 $"that copy was not created by this project. If nothing needs it, run there: docker volume rm {volume}");
 

@@ -54,7 +54,7 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
         for (; ; await pause(cancellation))
         {
             var config = await ReadAsync(cancellation);
-            if (config is not null && TokenOf(config).Length == 0)
+            if (config is not null && (TokenOf(config).Length == 0 || config.Spec.Labels!.ContainsKey(RecordLabels.Borrower)))
             {
                 await context.Api.Configs.EnsureDeletedAsync(config.ID, cancellation);
                 config = null;

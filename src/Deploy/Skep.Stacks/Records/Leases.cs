@@ -36,7 +36,12 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     {
         var isNew = false;
         foreach (var volume in volumes.Distinct().Order(StringComparer.Ordinal))
-            isNew |= await AcquireAsync(new(context, Volume, volume), timeout, cancellation);
+        {
+            // A deployer must not block a volume's owner. Its managers start no task on a volume that is being copied.
+            var project = (await context.Api.PermitAsync(cancellation)).Project;
+            if (project.Length == 0 || volume.StartsWith($"{project}_", StringComparison.Ordinal))
+                isNew |= await AcquireAsync(new(context, Volume, volume), timeout, cancellation);
+        }
         return isNew;
     }
 

@@ -7,7 +7,7 @@ namespace Skep.Stacks.Takeover;
 /// <summary>Reads, stops and restarts what docker compose has of one project on one engine.</summary>
 internal sealed class ComposeEngine(DockerApi engine, string project)
 {
-    public const string ProjectLabel = "com.docker.compose.project";
+    public const string ProjectLabel = Docker.DockerLabels.ComposeProject;
 
     private const string ServiceLabel = "com.docker.compose.service";
 
@@ -33,7 +33,9 @@ internal sealed class ComposeEngine(DockerApi engine, string project)
         var ofProject = Filter.Label(ProjectLabel, project);
         var listed = await engine.GetAsync(
             $"/containers/json?all=1&{Filter.Query(ofProject, Filter.Label(ContainerLabel))}", cancellation);
-        var containers = listed.AsArray().Select(container => ContainerOf(container!)).ToList();
+        // Any project can give its tasks these labels.
+        var containers = listed.AsArray().Where(container => container!["Labels"]!["com.docker.swarm.task.id"] is null)
+            .Select(container => ContainerOf(container!)).ToList();
         var inTheWay = new List<ComposeNetwork>();
         foreach (var network in await engine.Networks.ListAsync(cancellation, ofProject))
         {

@@ -27,6 +27,7 @@ internal static partial class Rights
             "POST /configs/create", "POST /configs/{id}/update", "DELETE /configs/{id}",
             "POST /volumes/create", "PUT /volumes/{name}",
             "GET /skep/registry", "HEAD /skep/registry", "POST /skep/registry", "PUT /skep/registry", "DELETE /skep/registry",
+            "GET /skep/nodes/{id}/volumes", "DELETE /skep/nodes/{id}/volumes/{name}",
         ],
         [Role.Operator] = ["POST /nodes/{id}/update"],
     }.SelectMany(role => role.Value.Select(call => KeyValuePair.Create(call, role.Key))).ToFrozenDictionary();
@@ -85,7 +86,7 @@ internal static partial class Rights
         new(403, $"{asker.By} is {asker.Permit.RoleName} {(asker.Permit.Namespace.Length > 0 ? $"in namespace {asker.Permit.Namespace}" : "of this cluster")}, and {why}");
 
     /// <summary>What a deployer may call of the routes of a developer. Each of them shows only its project.</summary>
-    [GeneratedRegex(@"^\w+ /(_ping|version|info|swarm|skep/admission|skep/registry|skep/view/applications/.+|(nodes|services|tasks|secrets|configs|networks(?!/prune))(/.*)?)\z")]
+    [GeneratedRegex(@"^\w+ /(_ping|version|info|swarm|skep/admission|skep/registry|skep/(nodes|view/applications|view/why)/.+|(nodes|services|tasks|secrets|configs|networks(?!/prune))(/.*)?)\z")]
     private static partial Regex OfDeployments();
 
     [GeneratedRegex(@"^/(info|events|system/df|(networks|volumes)(/[^/]*)?|(containers|images)/json|containers/[^/]+/(json|stats))\z")]

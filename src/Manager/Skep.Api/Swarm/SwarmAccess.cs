@@ -83,20 +83,19 @@ internal sealed class SwarmAccess(ISwarmLifecycle lifecycle, TimeProvider time, 
     }
 
     /// <summary>Sends a request to the manager, and waits for the commit.</summary>
+    /// <param name="warnings">Gets what was changed in the request because of the sender's role.</param>
     /// <exception cref="ApiException">The request was refused. Code and message are stock's.</exception>
-    public async Task<TResponse> CallAsync<TResponse>(IMessage request, ApiContext context)
+    public async Task<TResponse> CallAsync<TResponse>(IMessage request, ApiContext context, List<string>? warnings = null)
         where TResponse : IMessage<TResponse>
     {
         var space = context.Namespace;
         var refusal = context.Asker.Permit == Permit.All ? null : Manager.Store.Read(state =>
         {
-            if (space.Length > 0)
-                WriteGuard.Widen(state, request, state.Namespaces.ContainsKey(space) ? context.Asker.Permit : throw NoNamespace(space));
-            if (request is Wire.CreateServiceRequest create)
-                RegistryAccess.Authorize(state, context.Asker.Permit, present: null, create.Spec);
-            if (request is Wire.UpdateServiceRequest update)
-                RegistryAccess.Authorize(state, context.Asker.Permit, state.Services.GetValueOrDefault(update.ServiceId), update.Spec);
-            return WriteGuard.RefusalOf(state, request, context.Asker);
+            if (space.Length > 0 && !state.Namespaces.ContainsKey(space))
+                throw NoNamespace(space);
+            var guard = new WriteGuard(state, context.Asker);
+            (warnings ?? []).AddRange(guard.Prepare(request));
+            return guard.RefusalOf(request);
         });
         if (request is Wire.RemoveConfigRequest remove)
             refusal ??= Manager.Store.Read(state => OwnData.InUse(state, remove));

@@ -23,8 +23,9 @@ public sealed class SwarmApi : IDisposable
     /// <param name="history">Gets the requests for changes; null when /skep/history is not served.</param>
     /// <param name="exchange">Exchanges stock managers for skepd and back; null when /skep/adopt and /skep/return are not served.</param>
     /// <param name="registry">Answers instead of the built-in registry's port.</param>
+    /// <param name="servesRoles">Whether a client can log in with a role other than admin.</param>
     public SwarmApi(ISwarmLifecycle lifecycle, ApiRoutes routes, IServiceLogs? logs = null, TimeProvider? time = null, IBackups? backups = null, ClusterHistory? history = null, IManagerExchange? exchange = null,
-        HttpMessageHandler? registry = null)
+        HttpMessageHandler? registry = null, Engine.INodeVolumes? volumes = null, bool servesRoles = true)
     {
         ArgumentNullException.ThrowIfNull(lifecycle);
         time ??= TimeProvider.System;
@@ -45,7 +46,8 @@ public sealed class SwarmApi : IDisposable
         new NodeEndpoints(swarm).Map(fresh);
         new NamespaceEndpoints(swarm).Map(fresh);
         new ServiceEndpoints(swarm).Map(fresh);
-        new AdmissionEndpoints(swarm).Map(fresh);
+        new AdmissionEndpoints(swarm, servesRoles).Map(fresh);
+        new NodeVolumeEndpoints(swarm, volumes).Map(fresh);
         new RegistryEndpoints(swarm, _registry).Map(fresh);
         _views.Map(routes);
         new TaskEndpoints(swarm).Map(fresh);

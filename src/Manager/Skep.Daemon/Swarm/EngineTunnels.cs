@@ -44,7 +44,7 @@ internal sealed class EngineTunnels : IEngineTunnels, IAsyncDisposable
         }
         catch (ControlException e)
         {
-            throw new ApiException(503, $"cannot start the exec agent on the container's node: {e.Message}", e);
+            throw new ApiException(503, $"cannot start the exec agent on the node: {e.Message}", e);
         }
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(s_poll, cancellation))
         {
@@ -98,7 +98,7 @@ internal sealed class EngineTunnels : IEngineTunnels, IAsyncDisposable
     {
         if (Agents.Find(nodeId) is not var (address, text))
         {
-            throw new IOException($"the exec agent does not run on the container's node ({Agents.StatusOf(nodeId).Text}). Try again. "
+            throw new IOException($"the exec agent does not run on the node ({Agents.StatusOf(nodeId).Text}). Try again. "
                 + "After an upgrade, an admin must run: skep image up");
         }
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -112,7 +112,8 @@ internal sealed class EngineTunnels : IEngineTunnels, IAsyncDisposable
         catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             await (connection?.DisposeAsync() ?? ValueTask.CompletedTask);
-            throw new IOException($"this manager cannot reach port {ExecAgent.Port}/tcp of the container's node. An admin must open it to the managers", e);
+            throw new IOException(
+                $"this manager cannot reach port {ExecAgent.Port}/tcp of the node. An admin must open it to the managers", e);
         }
     }
 }

@@ -29,7 +29,8 @@ internal sealed class ExecAgents(IManager manager)
     public async Task StartAsync(string nodeId, CancellationToken cancellation)
     {
         var registry = manager.Store.Read(state => state.ServiceByName(BuiltInRegistry.Service))?.Spec.Task.Container
-            ?? throw new ApiException(412, "entering a container on another node needs the built-in registry. An admin can start it: skep image up");
+            ?? throw new ApiException(412,
+                "reaching the engine of another node needs the built-in registry. An admin can start it: skep image up");
         if (StatusOf(nodeId).HasEnded)
             await RemoveAsync(nodeId, cancellation);
         var annotations = new Annotations { Name = ExecAgent.NameOf(nodeId), Labels = { [DockerLabels.Stack] = ExecAgent.Stack } };

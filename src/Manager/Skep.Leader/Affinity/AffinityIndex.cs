@@ -5,7 +5,12 @@ namespace Skep.Leader.Affinity;
 
 /// <summary>An affinity rule with the services at both ends.</summary>
 /// <param name="Target">Null if there is no such service.</param>
-internal sealed record AffinityLink(AffinityRule Rule, Service Owner, Service? Target);
+internal sealed record AffinityLink(AffinityRule Rule, Service Owner, Service? Target)
+{
+    public bool BindsTarget => Target is not null
+        && (Owner.Spec.Annotations.Label(AffinityRule.ScopeLabel) is null
+            || DataSites.StackOf(Owner) == DataSites.StackOf(Target));
+}
 
 /// <summary>Finds the affinity rules that concern a service, and the pinned data on its networks.</summary>
 internal sealed class AffinityIndex
@@ -69,7 +74,8 @@ internal sealed class AffinityIndex
         if (_rules.Count == 0)
             return [];
         var incoming = (_ownersByTargetName.GetValueOrDefault(service.Spec.Annotations.Name) ?? []).Where(id => id != service.Id)
-            .SelectMany(id => OwnLinksOf(state, state.Services[id])).Where(link => link.Target?.Id == service.Id);
+            .SelectMany(id => OwnLinksOf(state, state.Services[id]))
+            .Where(link => link.Target?.Id == service.Id && link.BindsTarget);
         return [.. OwnLinksOf(state, service), .. incoming];
     }
 

@@ -16,6 +16,6 @@ public static class AffinityRepair
             return new HashSet<string>();
         var index = AffinityIndex.Of(state);
         return owners.SelectMany(owner => index.LinksOf(state, owner)).Where(link => link.Rule.IsRequired)
-            .SelectMany(link => new[] { link.Owner.Id, (link.Target ?? link.Owner).Id }).ToHashSet();
+            .SelectMany(link => new[] { link.Owner.Id, (link.BindsTarget ? link.Target! : link.Owner).Id }).ToHashSet();
     }
 }

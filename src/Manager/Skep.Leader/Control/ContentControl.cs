@@ -21,7 +21,7 @@ internal sealed class ContentControl<T>(
         if (wanted is null)
             throw Refusals.InvalidArgument();
         Names.RequireFileName(turn.State, wanted.Annotations);
-        Admission.Admit(wanted.Annotations!);
+        Admission.Admit(turn.State, present: null, wanted.Annotations!);
         check?.Invoke(wanted);
         RequireSize(wanted);
         if (all(turn.State).Values.Any(other => Names.AreSame(other.Annotations!.Name, wanted.Annotations!.Name)))
@@ -38,7 +38,7 @@ internal sealed class ContentControl<T>(
         if (present.Annotations!.Name != wanted.Annotations?.Name)
             throw Refusals.InvalidArgument("only updates to Labels are allowed");
         Refusals.ThrowIfOutOfSequence(seen, present.Meta);
-        Admission.Admit(wanted.Annotations);
+        Admission.Admit(turn.State, present.Annotations, wanted.Annotations);
         var changed = present.Clone();
         if (wanted.Data.IsEmpty || CryptographicOperations.FixedTimeEquals(wanted.Data.Span, present.Data.Span))
         {

@@ -9,7 +9,7 @@ internal static class ServiceControl
     public static Wire.CreateServiceResponse Create(Turn turn, Wire.CreateServiceRequest request)
     {
         var spec = Checked(turn.State, request.Spec);
-        ServiceReferences.RequirePorts(turn.State, spec, serviceId: null);
+        ServiceReferences.RequirePorts(turn.State, spec, isOther: _ => true);
         ServiceReferences.RequireIngress(turn.State, spec);
         ServiceReferences.RequireSecretsAndConfigs(turn.State, spec);
         var name = spec.Annotations.Name;
@@ -27,7 +27,7 @@ internal static class ServiceControl
         var present = turn.State.Services.GetValueOrDefault(request.ServiceId) ?? throw Refusals.NotFound("service", request.ServiceId);
         var spec = SpecOrder.Keep(present.Spec, wanted);
         if (spec.Endpoint is { } endpoint && !endpoint.Equals(present.Spec.Endpoint))
-            ServiceReferences.RequirePorts(turn.State, spec, present.Id);
+            ServiceReferences.RequirePorts(turn.State, spec, other => other.Id != present.Id);
         ServiceReferences.RequireSecretsAndConfigs(turn.State, spec);
         RequireChangeable(present.Spec, spec);
         var isRollback = request.Rollback == Wire.UpdateServiceRequest.Types.Rollback.Previous;

@@ -36,8 +36,8 @@ internal static class ServiceReferences
     }
 
     /// <summary>Refuses published ports that another service uses on the same nodes. Several services may publish a port in host mode, because the scheduler keeps them apart.</summary>
-    /// <param name="serviceId">The service that is updated, which does not conflict with itself; null for a new service.</param>
-    public static void RequirePorts(ClusterState state, Wire.ServiceSpec spec, string? serviceId)
+    /// <param name="isOther">Whether a service's ports count. One that is updated does not conflict with itself.</param>
+    public static void RequirePorts(ClusterState state, Wire.ServiceSpec spec, Func<Wire.Service, bool> isOther)
     {
         var wanted = (spec.Endpoint?.Ports ?? [])
             .Where(port => port.PublishedPort != 0)
@@ -45,7 +45,7 @@ internal static class ServiceReferences
         if (wanted.Count == 0)
             return;
         var owner = OwnerOfNodes(state, spec);
-        foreach (var service in state.Services.Values.Where(service => service.Id != serviceId))
+        foreach (var service in state.Services.Values.Where(isOther))
         {
             if (owner is not null && OwnerOfNodes(state, service.Spec) is { } other && other != owner)
                 continue;

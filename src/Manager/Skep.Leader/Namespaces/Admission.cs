@@ -1,6 +1,7 @@
 using System.Globalization;
 using Skep.Leader.Allocation;
 using Skep.Leader.Control;
+using Skep.Leader.Permissions;
 using Skep.State.Namespaces;
 
 namespace Skep.Leader.Namespaces;
@@ -8,21 +9,6 @@ namespace Skep.Leader.Namespaces;
 /// <summary>Keeps the rules of a namespace for each object that is written into it, whoever writes it.</summary>
 public static class Admission
 {
-    /// <summary>
-    /// Skep's own services work for the whole cluster, and do what labels tell them. In a namespace there are only those labels of Skep's that concern the object itself; a new one is
-    /// refused until it stands here.
-    /// </summary>
-    private static readonly string[] s_harmlessLabels =
-    [
-        "skep.deploy.version", "skep.deploy.time", "skep.former-version-of", "skep.volume.",
-        Wire.AutomationLabels.Rebalance, Wire.AutomationLabels.Schedule, Wire.AutomationLabels.Scale, Docker.AffinityRule.Label,
-        // Only the namespace's own edges read these.
-        "skep.ports", "skep.edge.",
-    ];
-
-    /// <summary>The keys of x-backup. Other labels below skep.backup say where backups are.</summary>
-    private static readonly string[] s_backupKeys = ["schedule", "keep", "stop", "before", "after", "timeout", "exclude", "verify", "check"];
-
     /// <param name="present">Null for a new service.</param>
     /// <param name="used">What the namespace uses before this write; null for what it uses now.</param>
     internal static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse? used = null)
@@ -37,15 +23,12 @@ public static class Admission
                 + "namespaces: remove the service, and create it again");
         if (!state.Namespaces.TryGetValue(spec.Annotations.Namespace, out var space))
             return;
-        Admit(spec.Annotations);
         foreach (var attachment in NetworkKinds.Of(spec))
         {
             if (state.Networks.TryGetValue(attachment.Target, out var network) && network.Spec.Annotations.Namespace != space.Id && !NetworkKinds.IsPredefined(network))
                 throw Refusals.NotFound("network", attachment.Target);
         }
-        // What ran before the rules became stricter can still be scaled and restarted.
-        if (!Reaches.RunsTheSame(present, spec))
-            RequireAllowed(space, Reaches.Of(state, spec));
+        RequireAllowed(space, Claims.OfWrite(state, present, spec));
         if (space.Spec is not { Tasks: 0, NanoCpus: 0, MemoryBytes: 0 } && !NamespaceUse.IsEdge(spec))
             RequireRoom(state, space, present, spec, used ?? NamespaceUse.Of(state, space.Id));
     }
@@ -54,35 +37,34 @@ public static class Admission
     {
         if (!state.Namespaces.TryGetValue(spec.Annotations.Namespace, out var space))
             return;
-        Admit(spec.Annotations);
+        InnerNames.Widen(spec.Annotations);
         if (!space.Spec.OwnNodes && (spec.Ingress || Names.AreSame(Wire.FullName.Short(spec.Annotations.Name), "ingress")))
             throw Refusals.AlreadyExists($"namespace {space.Id} shares the common nodes, and their ingress network");
-        RequireAllowed(space, Reaches.Of(spec));
+        RequireAllowed(space, Claims.Of(state, spec));
     }
 
-    /// <summary>Checks the labels of an object, and gives its stack the full name.</summary>
-    internal static void Admit(Wire.Annotations annotations)
+    /// <summary>Checks the labels of a config or secret, and gives its stack the full name.</summary>
+    internal static void Admit(ClusterState state, Wire.Annotations? present, Wire.Annotations wanted)
     {
-        if (annotations.Namespace.Length == 0)
-            return;
-        if (annotations.Labels.Keys.FirstOrDefault(IsForCluster) is { } label)
-            throw new ControlException(ControlError.PermissionDenied,
-                $"the label {label} affects the whole cluster, and cannot be used in a namespace");
-        InnerNames.Widen(annotations);
+        if (state.Namespaces.TryGetValue(wanted.Namespace, out var space))
+            RequireAllowed(space, Claims.OfWrite(state, present, wanted));
+        InnerNames.Widen(wanted);
     }
 
-    /// <summary>Whether Skep's own services would act on a label for the whole cluster.</summary>
-    public static bool IsForCluster(string label) =>
-        label.StartsWith("skep.", StringComparison.OrdinalIgnoreCase) && !IsBackupPolicy(label)
-            && !Array.Exists(s_harmlessLabels, harmless => label.StartsWith(harmless, StringComparison.Ordinal));
-
-    private static bool IsBackupPolicy(string label) =>
-        label == Docker.VolumeLabels.Policy || (label.Split('.') is ["skep", "backup", var key, ..] && s_backupKeys.Contains(key));
-
-    private static void RequireAllowed(Wire.ClusterNamespace space, IEnumerable<Reaching> reaches)
+    /// <returns>Null if the namespace allows it.</returns>
+    public static string? RefusalOf(Wire.ClusterNamespace space, Claim claim) => PermissionTable.RowOf(claim.Impact) switch
     {
-        if (reaches.FirstOrDefault(reach => !space.Spec.Allow.Contains(reach.Kind)) is ({ } kind, var what))
-            throw new ControlException(ControlError.PermissionDenied, $"namespace {space.Id} does not allow {what}. An admin can change that: skep namespace update {space.Id} --allow {kind}");
+        { Namespace: Permission.No } => $"{claim.What} cannot be used in a namespace",
+        { Namespace: Permission.IfAllowed, Allowance: var kind } when !space.Spec.Allow.Contains(kind) =>
+            $"namespace {space.Id} does not allow {claim.What}. "
+            + $"An admin can change that: skep namespace update {space.Id} --allow {kind}",
+        _ => null,
+    };
+
+    private static void RequireAllowed(Wire.ClusterNamespace space, IEnumerable<Claim> claims)
+    {
+        if (claims.Select(claim => RefusalOf(space, claim)).FirstOrDefault(refusal => refusal is not null) is { } first)
+            throw new ControlException(ControlError.PermissionDenied, first);
     }
 
     private static void RequireRoom(

@@ -30,6 +30,9 @@ public sealed record AdmissionPreview(
             try
             {
                 Admission.Admit(state, present, wanted!, used: final.Minus(growth));
+                // The plan compares the ports of its own namespace, but cannot see the others.
+                if (!Equals(wanted!.Endpoint, present?.Endpoint))
+                    Control.ServiceReferences.RequirePorts(state, wanted, other => other.Spec.Annotations.Namespace != space);
             }
             catch (ControlException refusal)
             {

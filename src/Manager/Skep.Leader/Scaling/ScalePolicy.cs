@@ -22,16 +22,6 @@ public sealed record ScalePolicy(int Least, int Most, TimeSpan DownAfter, IReadO
 
     public static bool IsAskedFor(Service? service) => service?.Spec.Annotations.Label($"{AutomationLabels.Scale}.max") is not null;
 
-    /// <summary>The labels that make the leader fetch a URL, each with the URL and the PromQL query that it adds.</summary>
-    public static IEnumerable<(string Label, string Url, string? Query)> FetchesOf(Annotations service)
-    {
-        var labels = new LabelGroup(service, AutomationLabels.Scale);
-        if (labels["queue"] is { } queue)
-            yield return ($"{AutomationLabels.Scale}.queue", queue, null);
-        if (labels["prometheus"] is { } prometheus)
-            yield return ($"{AutomationLabels.Scale}.prometheus", prometheus, labels["query"]);
-    }
-
     /// <returns>Null if the service has none.</returns>
     /// <exception cref="FormatException">A label is wrong.</exception>
     public static ScalePolicy? Of(ServiceSpec spec)

@@ -59,11 +59,14 @@ public sealed class ScheduleRule(RestartSupervisor restarts) : IRule
         NextDue = _due.Count == 0 ? null : _due.Values.Min();
     }
 
+    internal static bool IsSwarmCronjob(string image) => image.Contains("swarm-cronjob", StringComparison.Ordinal);
+
     private void Note(string id, Service? service)
     {
         if (service is not null && (service.Spec.Annotations.HasSchedule() || service.Automation is { Schedule.Length: > 0 }))
             _changed.Add(id);
-        if (service?.Spec is { Task.Container.Image: var image, Replicated: null or { Replicas: > 0 } } spec && image.Contains("swarm-cronjob", StringComparison.Ordinal) && !spec.Annotations.IsConfined() && !spec.Annotations.HasSchedule())
+        if (service?.Spec is { Task.Container.Image: var image, Replicated: null or { Replicas: > 0 } } spec
+            && IsSwarmCronjob(image) && !spec.Annotations.IsConfined() && !spec.Annotations.HasSchedule())
             _cronjobs.Add(id);
         else
             _cronjobs.Remove(id);

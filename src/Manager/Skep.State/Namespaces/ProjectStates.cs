@@ -23,7 +23,8 @@ public static class ProjectStates
             new() { Cluster = state.Cluster },
             .. state.Managers.Values.Select(manager => new SnapshotRecord { Manager = manager }),
             .. state.Nodes.Values.Where(node => state.IsPart || node.Owner.Length == 0).Select(node => new SnapshotRecord { Node = node }),
-            .. state.Networks.Values.Where(network => network.Spec.Annotations.Namespace.Length == 0).Select(network => new SnapshotRecord { Network = network }),
+            .. state.Networks.Values.Where(network => network.Spec.Annotations.Namespace.Length == 0)
+                .Select(network => new SnapshotRecord { Network = ShownNetwork(network) }),
             .. services[true].Select(service => new SnapshotRecord { Service = service }),
             .. services[false].Select(service => new SnapshotRecord
             {
@@ -40,6 +41,17 @@ public static class ProjectStates
         foreach (var task in state.Tasks.ByService.Where(tasks => owns(tasks.First().Spec.ServiceAnnotations)).SelectMany(tasks => tasks))
             made.Restore(task);
         return made;
+
+        Network ShownNetwork(Network network)
+        {
+            if (owns(network.Spec.Annotations))
+                return network;
+            var shown = network.Clone();
+            foreach (var label in network.Spec.Annotations.Labels.Keys.Where(key =>
+                !key.StartsWith("com.docker.", StringComparison.Ordinal)))
+                shown.Spec.Annotations.Labels.Remove(label);
+            return shown;
+        }
 
         Config? Shown(Config config) => owns(config.Spec.Annotations) || used.Contains(config.Id) ? config
             : isListed(config.Spec.Annotations) ? new() { Id = config.Id, Meta = config.Meta, Spec = new() { Annotations = config.Spec.Annotations } }

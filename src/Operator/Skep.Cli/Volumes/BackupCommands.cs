@@ -8,7 +8,7 @@ internal static class BackupCommands
 {
     public static Command CreateBackup()
     {
-        var (volumes, place, options) = (Volumes(), new StorageOptions(), new VolumeOptions());
+        var (volumes, place, options) = (Volumes(), new StorageOptions(), new VolumeOptions { IsForProjects = true });
         var project = VolumeOptions.Project("Back up all volumes of this project at one moment, or none");
         var key = new Option<string?>("--key-file")
         {

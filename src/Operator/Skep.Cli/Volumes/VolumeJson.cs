@@ -18,6 +18,11 @@ internal static class VolumeJson
                 ["away"] = backup.Away.TotalSeconds,
                 ["snapshots"] = Json.Object(backup.Snapshots.Select(volume => KeyValuePair.Create(volume.Key, volume.Value.Id))),
             },
+            VolumeResult.Ordered(var order) => new()
+            {
+                ["snapshots"] = Json.Object(order.Volumes.Zip(order.Snapshots, KeyValuePair.Create)),
+                ["volumes"] = Json.Array(order.Volumes),
+            },
             VolumeResult.Restored(var plan, var restore, var lost) => new()
             {
                 ["saved"] = plan.Time?.ToString("O"),

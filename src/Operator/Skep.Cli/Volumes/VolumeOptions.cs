@@ -23,6 +23,9 @@ internal sealed class VolumeOptions
     /// <summary>Whether the command changes nothing. Its stdout then has only its result.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Whether deployers and namespaces may run the command.</summary>
+    public bool IsForProjects { get; init; }
+
     public static Option<string?> Project(string description) => new("--project", "-p") { Description = description, HelpName = "name" };
 
     public static Option<string?> Image() => new("--image") { Description = SystemImageCommand.ImageOption };
@@ -49,7 +52,7 @@ internal sealed class VolumeOptions
             var context = arguments.Context(isStdoutTaken: IsReadOnly);
             using var api = context.Connect();
             var session = new VolumeSession(context, api, Of(arguments));
-            if (!IsReadOnly)
+            if (await session.CheckRoleAsync(IsForProjects, cancellation) && !IsReadOnly)
                 await session.ResumeInterruptedAsync(cancellation);
             await operation(arguments, session, cancellation);
             if (!IsReadOnly)

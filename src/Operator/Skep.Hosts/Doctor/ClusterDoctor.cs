@@ -46,6 +46,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             Silent = silent.Keys.ToHashSet(),
             Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true })], cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
             Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
+            Refusals = cluster is { IsSkep: true } ? await RefusalsAsync(unseen, cancellation) : [],
             Unseen = unseen,
         };
     }
@@ -93,6 +94,20 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         {
             unseen.Add($"the health of applications: {e.Message}");
             return null;
+        }
+    }
+
+    private async Task<Dictionary<string, string>> RefusalsAsync(List<string> unseen, CancellationToken cancellation)
+    {
+        try
+        {
+            // Managers of 0.3.0 lack the route.
+            return (await Api!.FindAsync<Types.AdmissionResult>("/skep/admission", cancellation))?.Refusals ?? [];
+        }
+        catch (CommandException e)
+        {
+            unseen.Add($"project isolation: {e.Message}");
+            return [];
         }
     }
 

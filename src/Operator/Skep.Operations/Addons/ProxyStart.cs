@@ -77,9 +77,8 @@ internal sealed class ProxyStart(OperationContext context, DockerApi api, Author
 
     private async Task<CommandException> IsolationRefusalAsync(CancellationToken cancellation)
     {
-        var prefix = await api.NamespaceAsync(cancellation) is [_, ..] space ? $"SKEP_NAMESPACE={space} " : "";
-        return new($"x-isolate-routes changes the reverse proxy, so an admin must make the first such deployment: "
-            + $"{prefix}skep deploy");
+        return new("x-isolate-routes changes the reverse proxy, so an admin must make the first such deployment: "
+            + (await api.PermitAsync(cancellation)).AsAdmin("skep deploy"));
     }
 
     private async Task StartAsync(CancellationToken cancellation)

@@ -20,6 +20,10 @@ public sealed class RegistryImages(OperationContext context, DockerApi api)
             throw new CommandException(
                 $"invalid image name '{given}' for the built-in registry. Use 'docker tag' to give it a name "
                 + "without a registry");
+        if ((await api.PermitAsync(cancellation)).Project is [_, ..] project
+            && !name.StartsWith($"{project}/", StringComparison.Ordinal))
+            throw new CommandException($"a deployer pushes only images whose names begin with {project}/. "
+                + $"Run: docker tag {given} {project}/{given} && skep image push {project}/{given}");
         using var archive = await (await LocalDocker.ForAsync(api, context.Host, cancellation)).SaveAsync(given, cancellation);
         using var store = await _service.NeedAsync(cancellation);
         name = await _service.PrefixAsync(cancellation) + name;

@@ -47,6 +47,8 @@ public sealed class TaskContainer : IDisposable
         var permit = await api.PermitAsync(cancellation);
         if (permit.Project.Length > 0)
             throw new CommandException("a deployer cannot enter containers. For a one-off command: skep run SERVICE COMMAND");
+        if (permit is { Role: < Role.Developer, Namespace.Length: > 0 })
+            throw new CommandException($"a {permit.RoleName} cannot enter containers: that needs the role developer");
         if (onlyExecs && permit is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0 })
         {
             var node = await api.Nodes.GetAsync(task.NodeId, cancellation);

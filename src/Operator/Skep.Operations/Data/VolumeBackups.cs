@@ -34,6 +34,11 @@ public static class VolumeBackups
 {
     public static async Task BackUpAsync(VolumeSession session, BackupRequest request, CancellationToken cancellation)
     {
+        if (await session.Api.PermitAsync(cancellation) is { IsConfined: true } permit)
+        {
+            await OrderedBackups.RunAsync(session, request, permit, cancellation);
+            return;
+        }
         var storage = request.Storage is null ? null : await request.Storage.ReadAsync(session.Operation, session.Api, cancellation);
         if (request is { IsForced: true, Volumes: [], Project: null })
             throw new CommandException("--force needs the name of a volume or project");

@@ -51,6 +51,10 @@ public sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
     /// <param name="program">Null if the nodes do not have it, and so cannot be asked.</param>
     public static async Task<VolumeList> ReadAsync(DockerApi api, VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
     {
+        var permit = await api.PermitAsync(cancellation);
+        if (permit.Project.Length > 0)
+            throw new CommandException(
+                "a deployer cannot list the nodes' volumes. For its own, and their last backups: skep status");
         var nodes = await api.Nodes.ListAsync(cancellation);
         var records = await new VolumeRecordStore(api).ReadAllAsync(cancellation);
         var used = UsesOf(await api.Services.ListAsync(cancellation),
@@ -61,6 +65,9 @@ public sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
         foreach (var record in records.Values)
             names.TryAdd(record.NodeId, record.Hostname);
         var saved = (await BackupRecord.ListAsync(api, cancellation)).ToDictionary(record => record.Key, record => record.Value.State);
+        if (permit != Docker.Access.Permit.All)
+            return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
+                "Only admins see sizes and unused volumes.", records);
         if (program is null)
             return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
                 "Sizes and unused volumes are shown once the built-in registry is running: skep image up", records);

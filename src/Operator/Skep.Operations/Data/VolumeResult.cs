@@ -15,6 +15,9 @@ public abstract record VolumeResult(MovePlan? Place)
 
     public sealed record BackedUp(BackupResult Backup) : VolumeResult(Backup.Plan);
 
+    /// <summary>The scheduler has made the backup, or in a dry run would.</summary>
+    public sealed record Ordered(Docker.BackupOrder Order) : VolumeResult(Place: null);
+
     public sealed record Verified(MovePlan Plan) : VolumeResult(Plan);
 
     /// <param name="Lost">How much newer than the backup the data may have been.</param>

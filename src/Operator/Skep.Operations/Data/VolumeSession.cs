@@ -53,6 +53,19 @@ public sealed class VolumeSession
 
     internal bool HasFailed => _failures.Count > 0;
 
+    /// <summary>Helpers have a node's Docker socket and the storage's credentials, so only admins start them.</summary>
+    /// <param name="isForProjects">Whether the operation has another way for deployers and namespaces.</param>
+    /// <returns>Whether the user may start helpers.</returns>
+    /// <exception cref="CommandException">The user's role cannot run the operation.</exception>
+    public async Task<bool> CheckRoleAsync(bool isForProjects, CancellationToken cancellation)
+    {
+        var permit = await Api.PermitAsync(cancellation);
+        if (permit.IsConfined ? isForProjects : permit.Role == Docker.Access.Role.Admin || IsDryRun)
+            return permit == Docker.Access.Permit.All;
+        throw new CommandException($"only an admin of the whole cluster can run this command, and your role is {permit}. "
+            + "For a project's volumes and their last backups: skep status PROJECT");
+    }
+
     /// <summary>Starts the services that an interrupted operation has left stopped. A dry run does not.</summary>
     public Task ResumeInterruptedAsync(CancellationToken cancellation) =>
         EachAsync<PauseRecovery>(IsDryRun ? [] : [new(Context)], recovery => recovery.RunAsync(volumes: null, cancellation));

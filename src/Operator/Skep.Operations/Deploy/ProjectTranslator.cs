@@ -8,6 +8,7 @@ using Skep.Planning.Specs;
 using Skep.Planning.Takeover;
 using Skep.Stacks;
 using Skep.Stacks.Engine;
+using Skep.Stacks.Projects;
 using Skep.Stacks.Records;
 using Skep.Volumes;
 
@@ -83,7 +84,10 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
             if (await store.FindProgramAsync(cancellation) is not var (image, credentials))
                 return;
             output.WriteLine("removing former versions of the project's folders");
-            await FileVolumeCleanup.RunAsync(api, new(_state.SystemImage ?? image, credentials), plan.Project, cancellation);
+            await ((await api.PermitAsync(cancellation)).IsConfined
+                ? new ManagerVolumes(new(api, TimeProvider.System, new LineProgress(output.WriteLine)), plan.Project)
+                    .PruneFilesAsync(cancellation)
+                : FileVolumeCleanup.RunAsync(api, new(_state.SystemImage ?? image, credentials), plan.Project, cancellation));
             using var registry = await store.FindAsync(cancellation);
             await store.SweepAsync(registry!, cancellation);
         }

@@ -26,7 +26,7 @@ public sealed record DownResult(
         if (Failures.Count == 0)
             return;
         throw new CommandException($"cannot remove {string.Join(", ", Failures.Keys)}. Fix the cause, and run the command again. "
-            + "Without ssh, use: skep volume rm VOLUME --node NODE")
+            + "Without ssh, an admin can use: skep volume rm VOLUME --node NODE")
         {
             Details = [.. Failures.Select(failure => $"{failure.Key} {failure.Value}")],
         };
@@ -110,7 +110,7 @@ public static class DownOperation
             var nodes = string.Join(", ", volume.Copies.Select(copy => copy.Hostname));
             var backup = lastBackup(volume) is { } time
                 ? string.Create(CultureInfo.InvariantCulture, $"last backup {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
-                : "no backup";
+                : plan.Cluster.Permit.IsConfined ? "its backups stay, if it has any" : "no backup";
             if (volume.KeptBecause is { } reason)
                 yield return $"keep    volume {volume.Name}  ({reason})";
             else if (volume.Copies.Count > 0)

@@ -1,6 +1,6 @@
 using Skep.Client;
-using Skep.Compose;
 using Skep.Operations.Sources;
+using Skep.Planning;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Projects;

@@ -43,8 +43,7 @@ public static class StockAddresses
                 {
                     Version = service.Version.Index,
                 },
-                (task.Networks ?? []).Select(network => (network.Target, (IReadOnlyList<string>)(network.Aliases ?? []))),
-                task.ContainerSpec?.DNSConfig?.Search ?? []);
+                (task.Networks ?? []).Select(network => network.Target));
         var names = networks.DistinctBy(network => network.Id).ToDictionary(network => network.Id, network => network.Name);
         return AttachedService.AddressesOf([.. attached], names, configs.Select(config => config.Spec.Labels), now);
     }

@@ -93,6 +93,12 @@ internal sealed class StockPicture : ClusterPicture
 
     protected override Addresses ReadAddresses(string suffix) => StockAddresses.Of(_lists.Services, _lists.Networks, _lists.Configs, Time);
 
+    protected override IEnumerable<Routes.NetworkUse> NetworkUses =>
+        from service in _lists.Services
+        from use in service.Spec.TaskTemplate.Networks ?? []
+        join network in _lists.Networks on use.Target equals network.Id
+        select Routes.NetworkUse.Of(service.ID, service.Spec, network.Name, use);
+
     private static bool IsOn(Types.Service service, string networkId) => service.Spec.TaskTemplate.Networks?.Any(network => network.Target == networkId) == true;
 
     /// <summary>Stock managers do not say that a task waits for an address. But nothing else keeps a task new, and engines refuse those that came through without one.</summary>

@@ -39,8 +39,15 @@ public sealed partial record Permit
     /// <summary>The one project of a deployer; empty for all other roles.</summary>
     public string Project { get; private init; } = "";
 
+    /// <summary>Whether it is limited to a project or a namespace.</summary>
+    public bool IsConfined => Project.Length > 0 || Namespace.Length > 0;
+
     /// <summary>With the project, if there is one.</summary>
     public string RoleName => Project.Length > 0 ? $"{Deployer}:{Project}" : NameOf(Role);
+
+    /// <returns>Null if no deployer can have that project.</returns>
+    public static Permit? OfDeployer(string? project, string space) =>
+        project is not null && ProjectName().IsMatch(project) ? new(Role.Developer, space) { Project = project } : null;
 
     public static string NameOf(Role role) => s_roles[(int)role];
 
@@ -63,6 +70,9 @@ public sealed partial record Permit
 
     /// <inheritdoc cref="Of"/>
     public static Permit Parse(string text) => text.Split('@', 2) is [var role, var space] ? Of(role, space) : Of(text, null);
+
+    /// <summary>A skep command as an admin types it, to act where this user does.</summary>
+    public string AsAdmin(string command) => Namespace.Length > 0 ? $"SKEP_NAMESPACE={Namespace} {command}" : command;
 
     public override string ToString() => Namespace.Length == 0 ? RoleName : $"{RoleName}@{Namespace}";
 

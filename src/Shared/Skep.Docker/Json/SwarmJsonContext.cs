@@ -12,6 +12,7 @@ namespace Skep.Docker.Json;
 [JsonSerializable(typeof(IEnumerable<Types.ClusterNamespace>))]
 [JsonSerializable(typeof(Types.AdmissionRequest))]
 [JsonSerializable(typeof(Types.AdmissionResult))]
+[JsonSerializable(typeof(Types.VolumeListResponse))]
 [JsonSerializable(typeof(Types.Swarm))]
 [JsonSerializable(typeof(Types.Info))]
 [JsonSerializable(typeof(Types.InitRequest))]

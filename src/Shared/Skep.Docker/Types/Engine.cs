@@ -67,6 +67,14 @@ public sealed class AuthConfig
     public string ServerAddress { get; set; } = "";
 }
 
+/// <summary>The answer of /volumes, and of /skep/nodes/ID/volumes.</summary>
+public sealed class VolumeListResponse
+{
+    public List<VolumeSummary> Volumes { get; set; } = [];
+}
+
+public sealed class VolumeSummary : AnnotatedSpec;
+
 /// <summary>A container in the answer of /containers/json.</summary>
 public sealed class ContainerSummary
 {

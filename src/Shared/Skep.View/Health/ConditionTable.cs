@@ -18,6 +18,7 @@ internal static class ConditionTable
         GitOpsConditions.Judge,
         StoppedServices.Judge,
         StoppedServices.OfRegistry,
+        Namesakes.Judge,
     ];
 
     public static IReadOnlyList<Condition> Judge(HealthFacts facts)

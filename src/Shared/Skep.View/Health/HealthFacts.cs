@@ -46,6 +46,8 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
 
     public required IReadOnlyList<Problem> FullNetworks { get; init; }
 
+    public required IEnumerable<NetworkUse> NetworkUses { get; init; }
+
     /// <summary>Reads the routes of a namespace, by the suffix of its objects.</summary>
     public required Func<string, Addresses> ReadAddresses { get; init; }
 

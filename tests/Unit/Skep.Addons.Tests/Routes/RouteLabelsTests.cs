@@ -204,7 +204,7 @@ public sealed class RouteLabelsTests
 
     private static IReadOnlyList<Route> Read(params string[] labels)
     {
-        var (routes, faults) = RouteLabels.Of([new("web", Labels(labels))]);
+        var (routes, faults, _) = RouteLabels.Of([new("web", Labels(labels))]);
         Assert.Empty(faults);
         return routes;
     }

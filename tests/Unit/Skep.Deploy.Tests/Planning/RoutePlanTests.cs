@@ -203,6 +203,59 @@ public sealed class RoutePlanTests : PlanFixture
         Assert.Contains("x-isolate-routes", Assert.Single(plan.Findings).Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("shop_default", "comes first")]
+    [InlineData("proxy", "resolves to that service and to")]
+    public void On_any_shared_network_the_plan_names_both_projects(string networkOfApi, string effect)
+    {
+        RunOther("prod_api").Spec.TaskTemplate.Networks = [new() { Target = "proxy", Aliases = ["api"] }];
+        var plan = Plan(On("web", "shop_default", "proxy"), On("api", networkOfApi));
+
+        var search = plan.Services.Single(step =>
+            step.Wanted.Key == "web").Spec.TaskTemplate.ContainerSpec!.DNSConfig?.Search;
+        Assert.Equal(networkOfApi == "proxy" ? null : [networkOfApi], search);
+        var note = Assert.Single(plan.Findings, finding => finding.Place == "services.web");
+        Assert.All((string[])["(project prod)", "(project shop)", effect], text => Assert.Contains(text, note.Text));
+        Assert.Empty(plan.Refusals);
+    }
+
+    [Fact]
+    public void A_new_name_that_shadows_one_of_another_project_is_noted()
+    {
+        RunOther("prod_web").Spec.TaskTemplate.Networks = [new() { Target = "proxy" }, new() { Target = "prod_default" }];
+        RunOther("prod_api").Spec.TaskTemplate.Networks = [new() { Target = "prod_default", Aliases = ["api"] }];
+        Assert.Contains("(project prod) both have the name api", Assert.Single(Plan(On("api", "proxy")).Findings).Text);
+    }
+
+    [Theory]
+    [InlineData("shop_default", "shop_default")]
+    [InlineData("shop_back", "shop_back shop_skep-names")]
+    public void Short_names_move_from_the_proxys_network_to_one_of_the_project(string networkOfApi, string networksWithName)
+    {
+        var project = Plan(On("web", "shop_default", EdgeNames.Network), On("api", networkOfApi, EdgeNames.Network)).Release;
+        var moved = Skep.Planning.Specs.ShortNames.OffProxyNetwork(project);
+
+        var api = moved.Services.Single(service => service.Key == "api").Spec.TaskTemplate.Networks!;
+        Assert.Equal(networksWithName.Split(' '), api.Where(use => use.Aliases is ["api"]).Select(use => use.Target));
+        Assert.Equal(networksWithName.Split(' ').Skip(1), moved.Networks.Select(network => network.Name));
+        Assert.Equivalent(moved, Skep.Planning.Specs.ShortNames.OffProxyNetwork(moved), strict: true);
+    }
+
+    [Fact]
+    public void What_the_managers_add_for_a_deployer_is_no_change()
+    {
+        static WantedService Db(string hostname) =>
+            With(Wanted("shop_db"), spec => spec.TaskTemplate.ContainerSpec!.Hostname = hostname);
+        Run(Db("db.shop").Spec).Spec.Labels![AffinityRule.ScopeLabel] = "project";
+
+        Assert.False(Plan(Db("db")).HasChanges);
+        Assert.Contains(AffinityRule.ScopeLabel, Assert.Single(Plan(Db("other")).Services).Spec.Labels!.Keys);
+    }
+
+    private static WantedService On(string name, params string[] networks) =>
+        With(Wanted(name), spec => spec.TaskTemplate.Networks =
+        [.. networks.Select(network => new Docker.Types.NetworkAttachmentConfig { Target = network, Aliases = [name] })]);
+
     private static WantedService Labelled(string name, params (string Name, string Value)[] labels) =>
         With(Wanted(name), spec => Array.ForEach(labels, label => spec.Labels![label.Name] = label.Value));
 

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Skep.Routes;
 using Skep.Wire;
 
@@ -22,24 +21,25 @@ internal static class OwnData
     /// <summary>Refuses, for every role, to remove what the managers or the proxy's controller use.</summary>
     public static ApiException? InUse(ClusterState state, RemoveConfigRequest request)
     {
-        if (TargetOf(state, request) is { Name: UserList.ConfigName or UserList.KeyConfigName } access)
+        var target = state.Configs.GetValueOrDefault(request.ConfigId)?.Spec.Annotations;
+        if (target is { Name: UserList.ConfigName or UserList.KeyConfigName } access)
             return new(400, $"config '{access.Name}' is in use by the managers, for TLS access. To remove a user: skep access revoke NAME");
-        if (TargetOf(state, request) is not { } config || !s_controllerKeys.Contains(FullName.Short(config.Name)))
+        if (target is not { } config || !s_controllerKeys.Contains(FullName.Short(config.Name)))
             return null;
         return state.ServiceByName(EdgeNames.ControlOf(config.Namespace)) is null ? null : new(400,
             $"config '{config.Name}' is in use by the reverse proxy. To discard this key, first run: skep edge down");
     }
 
     /// <returns>Why a role below admin may not do this; null if it may.</returns>
-    public static string? RefusalOf(ClusterState state, IMessage request, Permit permit)
+    public static string? RefusalOf(ClusterState state, Write write, Permit permit)
     {
-        if (TargetOf(state, request) is not { } target)
+        if (write is not { Present: ConfigSpec or SecretSpec, Before: { } target })
             return null;
         if (IsKey(target))
             return "only admins can change or remove the keys and certificates of Skep's add-ons";
-        if (request is not RemoveConfigRequest || target.Label(RecordLabels.Kind) is not { } kind)
+        if (write is not { Present: ConfigSpec, Wanted: null } || target.Label(RecordLabels.Kind) is not { } kind)
             return null;
-        if (permit.Namespace.Length == 0 && WriteGuard.IsSkeps(target))
+        if (permit.Namespace.Length == 0 && OperatorGuard.IsSkeps(target))
             return "only admins can remove the records of Skep's own stacks";
 
         // Whoever deploys must remove records. skep holds their lease meanwhile, and docker config rm does not.
@@ -55,27 +55,7 @@ internal static class OwnData
             : null;
     }
 
-    /// <summary>Whether the update changes nothing of a GitOps repository but its pause.</summary>
-    public static bool OnlyPauses(ClusterState state, UpdateSecretRequest update)
-    {
-        static HashSet<KeyValuePair<string, string>> OtherLabels(Annotations secret) =>
-            [.. secret.Labels.Where(label => label.Key != FollowedRepository.PausedLabel)];
-
-        return TargetOf(state, update) is { } stored && FollowedRepository.Of(stored) is not null
-            && update.Spec.Data.IsEmpty && OtherLabels(stored).SetEquals(OtherLabels(update.Spec.Annotations));
-    }
-
     private static bool IsKey(Annotations data) =>
         Array.Exists(s_keyPrefixes, prefix => data.Name.StartsWith(prefix, StringComparison.Ordinal))
         || (data.Name.StartsWith(EdgeNames.Stack, StringComparison.Ordinal) && KeptCertificate.Read(data.Labels) is not null);
-
-    /// <summary>The stored config or secret that a request changes or removes.</summary>
-    private static Annotations? TargetOf(ClusterState state, IMessage request) => request switch
-    {
-        UpdateConfigRequest update => state.Configs.GetValueOrDefault(update.ConfigId)?.Spec.Annotations,
-        RemoveConfigRequest remove => state.Configs.GetValueOrDefault(remove.ConfigId)?.Spec.Annotations,
-        UpdateSecretRequest update => state.Secrets.GetValueOrDefault(update.SecretId)?.Spec.Annotations,
-        RemoveSecretRequest remove => state.Secrets.GetValueOrDefault(remove.SecretId)?.Spec.Annotations,
-        _ => null,
-    };
 }

@@ -17,7 +17,7 @@ internal sealed class ProjectScope(string project, string space)
     public static string? ProjectOf(Annotations annotations) =>
         (annotations.Label(DockerLabels.Stack) ?? annotations.Label(RecordLabels.RunProject) ?? annotations.Label(RecordLabels.Project)) is { } name ? FullName.Short(name) : null;
 
-    public ClusterState Narrow(ClusterState state) => ProjectStates.Of(state, Owns, IsListed, Outline);
+    public ClusterState Narrow(ClusterState state) => ProjectStates.Of(state, Owns, IsListed, spec => Outline(state, spec));
 
     /// <summary>Leases have no project label.</summary>
     private bool IsOwnLease(string name) => name == RecordLabels.NameOf(project, $"project.{RecordLabels.Lease}");
@@ -27,7 +27,7 @@ internal sealed class ProjectScope(string project, string space)
         && (config.Label(RecordLabels.Kind) is RecordLabels.Volume or RecordLabels.Lease || config.Name.StartsWith($"{EdgeNames.Stack}_", StringComparison.Ordinal));
 
     /// <summary>The names, routes, ports, networks and volumes that a plan must not clash with.</summary>
-    private ServiceSpec Outline(ServiceSpec spec)
+    private ServiceSpec Outline(ClusterState state, ServiceSpec spec)
     {
         var container = spec.Task?.Container ?? new();
         var labels = spec.Annotations.Labels.Where(label => RouteLabels.Matter(label.Key))
@@ -36,6 +36,10 @@ internal sealed class ProjectScope(string project, string space)
             labels[DockerLabels.Stack] = stack;
         // The registry's cleanup must know who else uses the project's images.
         var isOwnImage = container.Image.StartsWith($"{BuiltInRegistry.Address}/", StringComparison.Ordinal) && container.Image.Contains($"/{project}/", StringComparison.Ordinal);
+        // Engines publish a hostname in DNS.
+        var sharesNetwork = NetworkKinds.Of(spec).Any(use =>
+            (state.Networks.GetValueOrDefault(use.Target)?.Spec.Annotations).Label(DockerLabels.Stack) is not { } owner
+                || owner != stack);
         return new()
         {
             Annotations = new() { Name = spec.Annotations.Name, Labels = { labels } },
@@ -44,9 +48,10 @@ internal sealed class ProjectScope(string project, string space)
                 Container = new()
                 {
                     Image = isOwnImage ? container.Image : "",
+                    Hostname = sharesNetwork ? container.Hostname : "",
                     Mounts = { container.Mounts.Where(mount => mount.Type == Mount.Types.Type.Volume).Select(mount => new Mount { Type = mount.Type, Source = mount.Source, Target = mount.Target }) },
                 },
-                Networks = { NetworkKinds.Of(spec) },
+                Networks = { NetworkKinds.Of(spec).Select(use => new NetworkAttachmentConfig { Target = use.Target, Aliases = { use.Aliases } }) },
                 Placement = spec.Task?.Placement,
             },
             Endpoint = spec.Endpoint,

@@ -19,26 +19,40 @@ internal static class RegistryAccess
             ? BuiltInRegistry.PasswordOf(key.Spec.Data.Span, purpose)
             : null;
 
-    /// <summary>Lets nodes pull the user's own images. Credentials that an update would keep for any other image are dropped.</summary>
+    /// <summary>
+    /// Lets nodes pull the user's own images. An update keeps an admin's credentials, and an engine sends them to
+    /// whichever registry the image names. So they are dropped when the image moves to another registry.
+    /// </summary>
     /// <param name="present">Null for a new service.</param>
     public static void Authorize(ClusterState state, Permit permit, Service? present, ServiceSpec spec)
     {
-        if (PrefixOf(permit) is not { } prefix || PasswordOf(state, BuiltInRegistry.Reading) is not { } password || spec.Task?.Container is not { } container)
+        if (PrefixOf(permit) is not { } prefix || spec.Task?.Container is not { } container)
             return;
-        if (container.Image.StartsWith($"{BuiltInRegistry.Address}/{prefix}", StringComparison.Ordinal))
+        if (IsBelow(prefix, container.Image) && PasswordOf(state, BuiltInRegistry.Reading) is { } password)
         {
             if (!Has(container, password))
                 container.PullOptions = new() { RegistryAuth = HeaderOf(password) };
             return;
         }
-        // An engine sends them to whichever registry the image names.
-        var former = new[] { present?.Spec, present?.PreviousSpec }.Select(other => other?.Task?.Container).Where(other => Has(other, password)).ToList();
-        if (former.Count > 0 && Has(container, password) && !former.Exists(other => RepositoryOf(other!.Image) == RepositoryOf(container.Image)))
+        var registries = new[] { present?.Spec, present?.PreviousSpec }.Select(other => other?.Task?.Container)
+            .Where(other => other?.PullOptions?.Equals(container.PullOptions) == true)
+            .Select(other => RegistryOf(other!.Image)).ToList();
+        if (registries.Count > 0 && !registries.Contains(RegistryOf(container.Image)))
             container.PullOptions = null;
     }
 
-    private static string RepositoryOf(string image) =>
+    /// <summary>Whether an image is in the built-in registry, with this prefix.</summary>
+    public static bool IsBelow(string prefix, string image) =>
+        image.StartsWith($"{BuiltInRegistry.Address}/{prefix}", StringComparison.Ordinal);
+
+    public static string RepositoryOf(string image) =>
         image.Split('@')[0] is var name && name.LastIndexOf(':') is var tag && tag > name.LastIndexOf('/') ? name[..tag] : name;
+
+    private static string RegistryOf(string image) =>
+        image.Split('/') is [var host, _, ..]
+            && (host == "localhost" || host.Any(letter => letter is '.' or ':' || char.IsUpper(letter)))
+            ? host
+            : "docker.io";
 
     private static string HeaderOf(string password)
     {

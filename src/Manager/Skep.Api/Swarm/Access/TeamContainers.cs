@@ -2,6 +2,7 @@ using Skep.Api.Access;
 using Skep.Api.Engine;
 using Skep.History;
 using Skep.Leader.Namespaces;
+using Skep.Leader.Permissions;
 
 namespace Skep.Api.Swarm.Access;
 
@@ -18,8 +19,8 @@ internal sealed class TeamContainers(SwarmAccess swarm, IEngineTunnels tunnels) 
             return null;
         var service = task.Spec.ServiceAnnotations.Name;
         // It may have started before the namespace's rules became stricter.
-        var forbidden = swarm.Read(space: "", state => Reaches.Of(state, new Wire.ServiceSpec { Task = task.Spec.Spec })
-            .FirstOrDefault(reach => state.Namespaces.GetValueOrDefault(space)?.Spec.Allow.Contains(reach.Kind) != true).What);
+        var forbidden = swarm.Read(space: "", state => Claims.HostAccessOf(state, task.Spec.Spec).FirstOrDefault(claim =>
+            !state.Namespaces.TryGetValue(space, out var rules) || Admission.RefusalOf(rules, claim) is not null)?.What);
         if (asker.Permit.Role != Role.Admin && (service == NamespaceUse.EdgeService ? "the proxy's keys" : forbidden) is { } what)
             throw Rights.Refusal(asker, $"only admins can enter a container with {what}");
         if (purpose is not null)

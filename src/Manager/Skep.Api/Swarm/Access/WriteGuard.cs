@@ -2,141 +2,148 @@ using Google.Protobuf;
 using Skep.Api.Access;
 using Skep.History;
 using Skep.Leader.Namespaces;
+using Skep.Leader.Permissions;
 using Skep.Leader.Scheduling;
+using Skep.State.Namespaces;
 using Skep.Wire;
 
 namespace Skep.Api.Swarm.Access;
 
 /// <summary>Keeps a write within what its sender may change. The rules of a namespace itself are the leader's to keep.</summary>
-internal static class WriteGuard
+/// <param name="state">That of the whole cluster.</param>
+internal sealed class WriteGuard(ClusterState state, Asker asker)
 {
-    /// <summary>How the names of Skep's own stacks begin. Their services hold keys of the whole cluster.</summary>
-    private const string OwnStacks = "skep-";
+    private readonly Permit _permit = asker.Permit;
+    private readonly Tenant _tenant = new(state, asker.Permit);
 
-    /// <summary>Gives the object of a request its full name, and a node the label that its namespace does not see.</summary>
-    public static void Widen(ClusterState state, IMessage request, Permit permit)
-    {
-        var space = permit.Namespace;
-        // In a namespace that shares the common nodes, an admin means their ingress network.
-        if (request is CreateNetworkRequest { Spec.Ingress: true } && permit.Role == Role.Admin)
-            space = state.NodeOwnerFor(space);
-        if (AnnotationsOf(request) is { } annotations)
-            annotations.Name = FullName.Of(annotations.Name, space);
-        if (request is UpdateNodeRequest update && state.Nodes.GetValueOrDefault(update.NodeId)?.Spec.Annotations?.Labels.GetValueOrDefault(FullName.Label) is { } label)
-            update.Spec.Annotations.Labels.TryAdd(FullName.Label, label);
-    }
+    /// <summary>Null unless the sender is a deployer.</summary>
+    private ProjectGuard? Project => field ??= _permit.Project.Length > 0 ? new(_tenant) : null;
 
-    /// <param name="state">That of the whole cluster.</param>
-    /// <returns>Null if the write is allowed.</returns>
-    public static ApiException? RefusalOf(ClusterState state, IMessage request, Asker asker) => request switch
+    /// <summary>Completes a request, before it is checked.</summary>
+    /// <returns>Warnings for the client.</returns>
+    public List<string> Prepare(IMessage request)
     {
-        _ when asker.Permit.Role == Role.Admin => null,
-        _ when OwnData.RefusalOf(state, request, asker.Permit) is { } refusal => refusal,
-        RemoveNetworkRequest remove when asker.Permit.Namespace is { Length: > 0 } space && state.Networks.GetValueOrDefault(remove.NetworkId)?.Spec is { Ingress: true } network && network.Annotations.Namespace != space
-            => "the ingress network belongs to the common nodes",
-        UpdateNodeRequest update => OfNode(state, update, asker.Permit.Namespace),
-        _ when NotesIn(AnnotationsOf(request)).Except(NotesIn(state.Services.GetValueOrDefault((request as UpdateServiceRequest)?.ServiceId ?? "")?.Spec.Annotations)).FirstOrDefault() is { Key: { } note }
-            => $"the label {note} is reserved for skep volume",
-        _ when asker.Permit.Project.Length > 0 => new ProjectGuard(state, asker.Permit).RefusalOf(request),
-        _ when asker.Permit.Namespace.Length > 0 =>
-            ChangesEdge(state, request) ? "only admins can change or remove a namespace's reverse proxy" : null,
-        _ => OfOperator(state, request),
-    } is { } why ? Rights.Refusal(asker, why) : null;
-
-    private static bool ChangesEdge(ClusterState state, IMessage request)
-    {
-        var name = request switch
+        // A namespace does not see this label.
+        if (request is UpdateNodeRequest node && _permit.Namespace.Length > 0
+            && (state.Nodes.GetValueOrDefault(node.NodeId)?.Spec.Annotations).Label(FullName.Label) is { } label)
+            node.Spec.Annotations.Labels.TryAdd(FullName.Label, label);
+        if (Write.AsSent(state, request) is not { } write)
+            return [];
+        if (write.Wanted is ServiceSpec spec)
         {
-            CreateServiceRequest create => create.Spec.Annotations.Name,
-            UpdateServiceRequest update => state.Services.GetValueOrDefault(update.ServiceId)?.Spec.Annotations.Name,
-            RemoveServiceRequest remove => state.Services.GetValueOrDefault(remove.ServiceId)?.Spec.Annotations.Name,
-            _ => null,
-        };
-        return name is not null && FullName.Short(name) == NamespaceUse.EdgeService;
+            var present = request is UpdateServiceRequest update ? state.Services.GetValueOrDefault(update.ServiceId) : null;
+            RegistryAccess.Authorize(state, _permit, present, spec);
+        }
+        return Prepare(write);
     }
 
-    private static string? OfNode(ClusterState state, UpdateNodeRequest update, string space)
+    /// <inheritdoc cref="Prepare(IMessage)"/>
+    public List<string> Prepare(Write write)
+    {
+        // In a namespace that shares the common nodes, an admin means their ingress network.
+        var space = write.Wanted is NetworkSpec { Ingress: true } && _permit.Role == Role.Admin
+            ? state.NodeOwnerFor(_permit.Namespace)
+            : _permit.Namespace;
+        write.After?.Name = FullName.Of(write.After.Name, space);
+        if (write.Wanted is ServiceSpec spec)
+            InnerNames.Widen(spec);
+        return Project?.Confine(write) ?? [];
+    }
+
+    /// <returns>Null if the request is allowed.</returns>
+    public ApiException? RefusalOf(IMessage request) => request switch
+    {
+        _ when _permit.Role == Role.Admin => null,
+        UpdateNodeRequest update => Refusal(OfNode(update)),
+        _ => Write.Of(state, request) is { } write ? RefusalOf(write) : Refusal("only admins can do that"),
+    };
+
+    /// <returns>Null if the write is allowed.</returns>
+    public ApiException? RefusalOf(Write write)
+    {
+        if (_permit.Role == Role.Admin)
+            return null;
+        if (Refusal(OwnData.RefusalOf(state, write, _permit)) is { } refusal)
+            return refusal;
+        if (!_permit.IsConfined)
+            return Refusal(OperatorGuard.RefusalOf(state, write) ?? OfTable(write)?.Text);
+        var denial = Project?.OfOwner(write) ?? OfNamespace(write) ?? OfTable(write) ?? OfShared(write);
+        return denial is null ? null : new DeniedException(asker, denial);
+    }
+
+    /// <summary>For a preview: checks the following writes as if this one of a service had been made.</summary>
+    public void Assume(Write write)
+    {
+        _tenant.Services.RemoveAll(spec => spec.Annotations.Name == write.Name);
+        if (write.Wanted is ServiceSpec wanted)
+            _tenant.Services.Add(wanted);
+    }
+
+    private ApiException? Refusal(string? why) => why is null ? null : Rights.Refusal(asker, why);
+
+    private Denial? OfTable(Write write)
+    {
+        if (write.Wanted is not { } wanted)
+            return null;
+        // An operator may return to what has run before, unless an admin has taken some of its access away.
+        var claims = write.IsRollback && _permit.Role == Role.Operator
+            ? Claims.Of(state, wanted).Except(Claims.Of(state, write.Present))
+            : Claims.OfWrite(state, write.Present, wanted);
+        bool IsDenied(Claim claim) => PermissionTable.RowOf(claim.Impact).For(_permit) switch
+        {
+            Permission.IfGranted =>
+                wanted is not ServiceSpec spec
+                    || !_tenant.GrantsFor(spec).Exists(grant => Claims.Of(state, grant).Contains(claim)),
+            var permission => permission == Permission.No,
+        };
+        var space = state.Namespaces.GetValueOrDefault(_permit.Namespace);
+        var verb = write.IsRollback
+            ? "roll a service back to"
+            : wanted is ServiceSpec ? "create or change a service with" : "use";
+        return (
+            from claim in claims
+            let text = (space is null ? null : Admission.RefusalOf(space, claim))
+                ?? (IsDenied(claim) ? $"only admins can {verb} {claim.What}" : null)
+            where text is not null
+            select new Denial(AccessRule.Table, text)).FirstOrDefault();
+    }
+
+    private Denial? OfShared(Write write)
+    {
+        if (!write.IsOf<ServiceSpec>())
+            return null;
+        var denials = Project?.OfService(write) ?? [];
+        if (write.Wanted is not ServiceSpec spec)
+            return denials.FirstOrDefault();
+        var nodes = new NodeRules(_tenant);
+        denials = denials.Concat(nodes.DenialsOf(spec).Except(_tenant.GrantsFor(spec).SelectMany(nodes.DenialsOf)));
+        return denials.FirstOrDefault() is { } denial
+            ? denial with { Text = $"{denial.Text}. An admin must make the first deployment that does this" }
+            : null;
+    }
+
+    private Denial? OfNamespace(Write write) => write switch
+    {
+        { Present: NetworkSpec { Ingress: true } network } when network.Annotations.Namespace != _permit.Namespace =>
+            new(AccessRule.Ownership, "the ingress network belongs to the common nodes"),
+        _ when write.IsOf<ServiceSpec>() && FullName.Short(write.Name) == NamespaceUse.EdgeService =>
+            new(AccessRule.Ownership, "only admins can change or remove a namespace's reverse proxy"),
+        _ => null,
+    };
+
+    private string? OfNode(UpdateNodeRequest update)
     {
         if (!state.Nodes.TryGetValue(update.NodeId, out var node))
             return null;
-        if (space.Length > 0 && node.Owner != space)
+        if (_permit.Namespace.Length > 0 && node.Owner != _permit.Namespace)
             return "users of a namespace cannot change the common nodes";
-        if (state.Managers.Values.Any(manager => manager.IsMember && manager.HostNodeId == node.Id) != (update.Spec.DesiredRole == NodeRole.Manager))
+        var isManager = state.Managers.Values.Any(manager => manager.IsMember && manager.HostNodeId == node.Id);
+        if (isManager != (update.Spec.DesiredRole == NodeRole.Manager))
             return "only admins can promote and demote nodes";
-        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host], name => node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name)) is { } label
+        bool Changes(string name) =>
+            node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name);
+        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host], Changes) is { } label
             ? $"only admins can change the label {label}"
             : null;
     }
-
-    /// <summary>An operator of the whole cluster gets no further secrets, and no way to the hosts, which have all of them.</summary>
-    private static string? OfOperator(ClusterState state, IMessage request) => request switch
-    {
-        CreateServiceRequest create => OfService(state, null, create.Spec),
-        UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } back => OfRollback(state, state.Services.GetValueOrDefault(back.ServiceId)),
-        UpdateServiceRequest update => OfService(state, state.Services.GetValueOrDefault(update.ServiceId)?.Spec, update.Spec),
-        UpdateSecretRequest update when OwnData.OnlyPauses(state, update) => null,
-        UpdateSecretRequest update when state.Secrets.TryGetValue(update.SecretId, out var secret) && StackOf(secret.Spec.Annotations) != StackOf(update.Spec.Annotations) =>
-            "only admins can move a secret to another stack",
-        _ => AnnotationsOf(request) is { } annotations && IsSkeps(annotations)
-            ? "only admins can change or use Skep's own objects" : null,
-    };
-
-    /// <summary>A rollback leads to what has run before, but gives back nothing that only an admin could give.</summary>
-    private static string? OfRollback(ClusterState state, Service? service) => service?.PreviousSpec is not { } previous ? null
-        : Reaches.Of(state, previous).Except(Reaches.Of(state, service.Spec)).FirstOrDefault() is { What: { } what }
-            ? $"only admins can roll a service back to {what}"
-        : IsSkeps(previous.Annotations) ? null : OfSecrets(state, service.Spec, previous);
-
-    private static string? OfService(ClusterState state, ServiceSpec? present, ServiceSpec spec)
-    {
-        if (Reaches.RunsTheSame(present, spec))
-            return null;
-        if (IsSkeps(spec.Annotations) || UsesSkeps(state, spec.Task?.Container))
-            return "only admins can change or use Skep's own objects";
-        return Reaches.Of(state, spec).FirstOrDefault() is { What: { } what }
-            ? $"only admins can create or change a service with {what}" : OfSecrets(state, present, spec);
-    }
-
-    private static string? OfSecrets(ClusterState state, ServiceSpec? present, ServiceSpec spec)
-    {
-        return SecretsOf(spec).Except(SecretsOf(present)).Select(state.Secrets.GetValueOrDefault).FirstOrDefault(secret => secret is not null && !IsFor(secret)) is { } foreign
-            ? $"only admins can use the secret {foreign.Spec.Annotations.Name} in this service"
-            : null;
-
-        bool IsFor(Secret secret) => !IsSkeps(secret.Spec.Annotations) && secret.Spec.Annotations.Namespace == spec.Annotations.Namespace
-            && (StackOf(secret.Spec.Annotations) is { } stack ? stack == StackOf(spec.Annotations)
-                : state.Services.Values.Where(other => SecretsOf(other.Spec).Contains(secret.Id)).All(other => IsSibling(other.Spec)));
-
-        // The operator could read the secret through such a service anyway.
-        bool IsSibling(ServiceSpec other) =>
-            StackOf(other.Annotations) is { } stack && stack == StackOf(spec.Annotations) && !Reaches.Of(state, other).Any();
-    }
-
-    /// <remarks>A template at the beginning of a volume's name could make any name of it.</remarks>
-    private static bool UsesSkeps(ClusterState state, ContainerSpec? container) => container is not null
-        && (container.Configs.Any(use => state.Configs.TryGetValue(use.ConfigId, out var config) && IsSkeps(config.Spec.Annotations))
-            || container.Mounts.Any(mount => mount.Source.StartsWith(OwnStacks, StringComparison.Ordinal) || (mount.Source.Split("{{") is [var beginning, _, ..] && OwnStacks.StartsWith(beginning.TrimEnd(), StringComparison.Ordinal))));
-
-    /// <summary>The labels by which skep volume, in the hands of an admin, knows what it has begun and where backups are.</summary>
-    private static IEnumerable<KeyValuePair<string, string>> NotesIn(Annotations? annotations) =>
-        (annotations?.Labels ?? []).Where(label => label.Key is VolumeLabels.Pause or VolumeLabels.Restoring or VolumeLabels.Backup);
-
-    private static IEnumerable<string> SecretsOf(ServiceSpec? spec) => (spec?.Task?.Container?.Secrets ?? []).Select(secret => secret.SecretId);
-
-    private static string? StackOf(Annotations annotations) => annotations.Labels.GetValueOrDefault(DockerLabels.Stack);
-
-    public static bool IsSkeps(Annotations annotations) =>
-        annotations.Name.StartsWith(OwnStacks, StringComparison.OrdinalIgnoreCase) || StackOf(annotations)?.StartsWith(OwnStacks, StringComparison.Ordinal) == true;
-
-    private static Annotations? AnnotationsOf(IMessage request) => request switch
-    {
-        CreateServiceRequest create => create.Spec.Annotations,
-        UpdateServiceRequest update => update.Spec.Annotations,
-        CreateNetworkRequest create => create.Spec.Annotations,
-        CreateSecretRequest create => create.Spec.Annotations,
-        UpdateSecretRequest update => update.Spec.Annotations,
-        CreateConfigRequest create => create.Spec.Annotations,
-        UpdateConfigRequest update => update.Spec.Annotations,
-        _ => null,
-    };
 }

@@ -1,71 +1,76 @@
-using Google.Protobuf;
+using Skep.Api.Access;
 using Skep.Api.Swarm.Access;
 using Skep.Api.Swarm.Conversion;
-using Skep.Leader.Namespaces;
-using Skep.State.Namespaces;
 
 namespace Skep.Api.Swarm.Endpoints;
 
-/// <summary>/skep/admission: whether the caller's role and namespace allow a deployment's services. It changes nothing.</summary>
-internal sealed class AdmissionEndpoints(SwarmAccess swarm)
+/// <summary>
+/// /skep/admission: what roles and namespaces would refuse. POST asks that of a deployment, and GET of what is deployed.
+/// </summary>
+/// <param name="servesRoles">Whether a client can log in with a role other than admin.</param>
+internal sealed class AdmissionEndpoints(SwarmAccess swarm, bool servesRoles)
 {
-    /// <summary>The preview runs under the store's lock.</summary>
     private const int MaxServices = 500;
+    private const int MaxObjects = 5000;
 
-    public void Map(ApiRoutes routes) => routes.Map("POST", "/skep/admission", PreviewAsync);
+    public void Map(ApiRoutes routes) => routes
+        .Map("POST", "/skep/admission", PreviewAsync)
+        .Map("GET", "/skep/admission", AuditAsync);
+
+    /// <summary>The checks must not hold the store's lock.</summary>
+    private ClusterState Snapshot() => swarm.Read(space: "", state => state.Clone());
+
+    private Task AuditAsync(ApiContext context) => context.Asker.Permit == Permit.All
+        ? context.WriteAsync(new Types.AdmissionResult { Refusals = AccessAudit.Of(Snapshot(), servesRoles) })
+        : throw Rights.Refusal(context.Asker, "this needs an admin of the whole cluster");
 
     private async Task PreviewAsync(ApiContext context)
     {
-        var (request, space) = (await context.ReadAsync<Types.AdmissionRequest>(), context.Namespace);
-        if ((request.Services?.Count ?? 0) + (request.Removed?.Count ?? 0) > MaxServices)
-            throw new ApiException(413, $"a preview can have at most {MaxServices} services");
+        var request = await context.ReadAsync<Types.AdmissionRequest>();
+        if (request.Services.Count + request.Removed.Count > MaxServices
+            || request.RemovedFirst.Values.Sum(names => names?.Count) > MaxServices
+            || request.Networks.Count + request.Configs.Count + request.Secrets.Count > MaxObjects)
+            throw new ApiException(413, $"a preview can have at most {MaxServices} services, and {MaxObjects} other objects");
         var result = new Types.AdmissionResult();
-        var writes = new List<(string Name, string? Id, Wire.ServiceSpec? Spec)>();
-        swarm.Read(context, visible =>
+        var services = swarm.Read(context, visible =>
         {
-            var ids = visible.Services.Values.DistinctBy(service => service.Spec.Annotations.Name)
-                .ToDictionary(service => service.Spec.Annotations.Name, service => service.Id);
             var known = new KnownObjects(
                 visible.Networks.Values.ToLookup(network => network.Spec.Annotations.Name, network => network.Id),
                 visible.Configs.Values.ToLookup(config => config.Spec.Annotations.Name, config => config.Id),
                 visible.Secrets.Values.ToLookup(secret => secret.Spec.Annotations.Name, secret => secret.Id));
-            writes.AddRange((request.Removed ?? [])
-                .Select(name => (name, ids.GetValueOrDefault(name ?? ""), default(Wire.ServiceSpec)))!);
-            foreach (var spec in (request.Services ?? []).Where(spec => spec is not null))
+            var specs = new List<Wire.ServiceSpec>();
+            foreach (var spec in request.Services)
             {
                 try
                 {
-                    writes.Add((spec.Name, ids.GetValueOrDefault(spec.Name), WithIds(spec, visible, known).ToWire()));
+                    specs.Add(WithIds(spec, visible, known).ToWire());
                 }
                 catch (ApiException invalid)
                 {
                     result.Refusals[spec.Name] = invalid.Message;
                 }
             }
-            return writes;
+            return specs;
         });
-
-        var preview = swarm.Manager.Store.Read(state =>
+        var state = Snapshot();
+        if (context.Asker.Permit.Project.Length == 0 && DeployerOf(state, request.Release, context.Namespace) is { } deployer)
         {
-            foreach (var (name, id, spec) in writes.Where(write => write.Spec is not null))
-            {
-                IMessage write = id is null
-                    ? new Wire.CreateServiceRequest { Spec = spec }
-                    : new Wire.UpdateServiceRequest { ServiceId = id, Spec = spec };
-                if (space.Length > 0)
-                    WriteGuard.Widen(state, write, context.Asker.Permit);
-                if (WriteGuard.RefusalOf(state, write, context.Asker) is { } refusal)
-                    result.Refusals[name] = refusal.Message;
-            }
-            return AdmissionPreview.Of(state, space,
-                [.. writes.Select(write => (state.Services.GetValueOrDefault(write.Id ?? "")?.Spec, write.Spec))]);
-        });
-        string Narrow(string text) => space.Length > 0 ? InnerNames.Narrow(text, space) : text;
-        foreach (var (name, why) in preview.Refusals)
-            result.Refusals.TryAdd(Narrow(name), Narrow(why));
-        (result.NeedsRoom, result.Shrinking) = (preview.NeedsRoom, [.. preview.Shrinking.Select(Narrow)]);
+            var theirs = new Types.AdmissionResult();
+            new DeploymentPreview(state, context.Asker with { By = "its writer", Permit = deployer }, theirs)
+                .Run(request, services.ConvertAll(spec => spec.Clone()));
+            foreach (var (name, why) in theirs.Refusals.Concat(theirs.ObjectRefusals))
+                result.Warnings[name] = $"check this release before you approve it: {why}";
+        }
+        new DeploymentPreview(state, context.Asker, result).Run(request, services);
         await context.WriteAsync(result);
     }
+
+    /// <returns>Null unless a deployer has written the release.</returns>
+    private static Permit? DeployerOf(ClusterState state, string release, string space) =>
+        state.Configs.ByName(Wire.FullName.Of(release, space))?.Spec.Annotations.Labels is { } labels
+        && labels.ContainsKey(RecordLabels.ByDeployer)
+            ? Permit.OfDeployer(labels.GetValueOrDefault(RecordLabels.Project), space)
+            : null;
 
     /// <summary>Gives networks, configs and secrets their IDs, and drops those that the deployment has yet to create.</summary>
     private static Types.ServiceSpec WithIds(Types.ServiceSpec spec, ClusterState state, KnownObjects known)

@@ -31,7 +31,8 @@ internal sealed class ConfigEndpoints(SwarmAccess swarm)
     private static Types.Config Shown(ApiContext context, Wire.Config config)
     {
         var (shown, role) = (config.ToApi(), context.Asker.Permit.Role);
-        if (role < Role.Developer || (role < Role.Admin && context.Namespace.Length == 0 && WriteGuard.IsSkeps(config.Spec.Annotations)))
+        if (role < Role.Developer
+            || (role < Role.Admin && context.Namespace.Length == 0 && OperatorGuard.IsSkeps(config.Spec.Annotations)))
             shown.Spec.Data = null;
         return shown;
     }

@@ -62,8 +62,10 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
         var auth = RegistryAuth(context);
         if (auth.Length > 0)
             spec.Task.Container.PullOptions = new Wire.ContainerSpec.Types.PullOptions { RegistryAuth = auth };
-        var created = await swarm.CallAsync<Wire.CreateServiceResponse>(new Wire.CreateServiceRequest { Spec = spec }, context);
-        await context.WriteAsync(new Types.ServiceCreateResponse { ID = created.Service.Id, Warnings = warnings }, 201);
+        var created = await swarm.CallAsync<Wire.CreateServiceResponse>(new Wire.CreateServiceRequest { Spec = spec },
+            context, warnings);
+        await context.WriteAsync(
+            new Types.ServiceCreateResponse { ID = created.Service.Id, Warnings = warnings is [] ? null : warnings }, 201);
     }
 
     private async Task UpdateAsync(ApiContext context)
@@ -86,8 +88,8 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
             KeepAutoscaledReplicas(service.Spec, spec);
         await swarm.CallAsync<Wire.UpdateServiceResponse>(
             new Wire.UpdateServiceRequest { ServiceId = service.Id, ServiceVersion = new Wire.Version { Index = version }, Spec = spec, Rollback = rollback },
-            context);
-        await context.WriteAsync(new Types.ServiceUpdateResponse { Warnings = warnings });
+            context, warnings);
+        await context.WriteAsync(new Types.ServiceUpdateResponse { Warnings = warnings is [] ? null : warnings });
     }
 
     private async Task RemoveAsync(ApiContext context)
@@ -99,7 +101,7 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
 
     /// <param name="context">The request.</param>
     /// <param name="present">What the service has already. It is needed only where the client's version of the API lacks fields.</param>
-    private async Task<(Wire.ServiceSpec Spec, List<string>? Warnings, bool HasReplicas)> ReadSpecAsync(
+    private async Task<(Wire.ServiceSpec Spec, List<string> Warnings, bool HasReplicas)> ReadSpecAsync(
         ApiContext context, Types.ServiceSpec? present)
     {
         _ = swarm.Manager;
@@ -109,7 +111,7 @@ internal sealed class ServiceEndpoints(SwarmAccess swarm)
         await ServiceNetworks.ResolveAsync(swarm, context, spec);
         var wire = spec.ToWire();
         List<string> warnings = [.. UnknownFields.WarningsOf<Types.ServiceSpec>(body.Bytes), .. ServiceWarnings.Of(context.Version, wire)];
-        return (wire, warnings.Count > 0 ? warnings : null, spec.Mode.Replicated?.Replicas is not null);
+        return (wire, warnings, spec.Mode.Replicated?.Replicas is not null);
     }
 
     /// <summary>

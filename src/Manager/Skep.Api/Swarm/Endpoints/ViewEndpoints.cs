@@ -32,6 +32,7 @@ internal sealed class ViewEndpoints : IDisposable
     private readonly LastWords _words;
     private readonly FailureStreaks _streaks;
     private readonly ConcurrentDictionary<(string Space, bool ReadsLogs), PictureCache> _pictures = [];
+    private readonly ConcurrentDictionary<string, FreshPictures> _fresh = [];
     private AddressCount? _addresses;
 
     /// <param name="logs">Null when there are none.</param>
@@ -61,26 +62,36 @@ internal sealed class ViewEndpoints : IDisposable
         routes.Map("GET", "/skep/view/networks", async context => await context.WriteJsonAsync((await PictureAsync(context)).NetworksOf(QueryOf(context)), ViewJson.Default.RowPageNetworkRow));
         routes.Map("GET", "/skep/view/map", async context => await context.WriteJsonAsync((await PictureAsync(context)).MapBy(context.Query("label") ?? ""), ViewJson.Default.IReadOnlyListNodeGroup));
         routes.Map("GET", "/skep/view/why/{id}", async context =>
-        {
-            // Who asks why has often just changed something, so this does not wait until the next picture is due.
-            var id = _swarm.Read(context, state => Lookup.Service(state, context["id"]).Id);
-            var decided = _swarm.Read(context, state => Automation.AutomationWords.Of(state, id, context.Query("task") ?? "", _time.GetUtcNow()));
-            var problems = Advice.For(context.Asker.Permit,
-                [.. Take(context.Namespace).Why(id, context.Query("task") ?? ""), .. decided]);
-            await context.WriteJsonAsync(ReadsLogs(context)
-                ? await _words.AddToAsync(problems, Listening, context.Aborted)
-                : problems, ViewJson.Default.IReadOnlyListProblem);
-        });
+            await context.WriteJsonAsync(await WhyAsync(context), ViewJson.Default.IReadOnlyListProblem));
     }
 
     public void Dispose()
     {
         _streaks.Dispose();
-        foreach (var pictures in _pictures.Values)
+        foreach (var pictures in _pictures.Values.Concat<IDisposable>(_fresh.Values))
             pictures.Dispose();
     }
 
     private static bool ReadsLogs(ApiContext context) => context.Asker.Permit.Role >= Role.LogViewer;
+
+    private async Task<IReadOnlyList<Problem>> WhyAsync(ApiContext context)
+    {
+        var (permit, task) = (context.Asker.Permit, context.Query("task") ?? "");
+        var service = _swarm.Read(context, state => Lookup.Service(state, context["id"]));
+        if (permit.Project.Length > 0 && Access.ProjectScope.ProjectOf(service.Spec.Annotations) != permit.Project)
+            throw Rights.Refusal(context.Asker, "that role sees only that project");
+        // Who asks why has often just changed something.
+        var picture = await FreshAsync(context);
+        var decided =
+            _swarm.Read(context, state => Automation.AutomationWords.Of(state, service.Id, task, _time.GetUtcNow()));
+        var problems = Advice.For(permit, [.. picture.Why(service.Id, task).Concat(decided).Select(problem =>
+            permit.Project.Length == 0 || problem.Subject.Id == service.Id ? problem : problem with { LogOf = null })]);
+        return ReadsLogs(context) ? await _words.AddToAsync(problems, Listening, context.Aborted) : problems;
+    }
+
+    private Task<ClusterPicture> FreshAsync(ApiContext context) => _fresh
+        .GetOrAdd(context.Namespace, space => new(() => Take(space), () => _swarm.Read(space, StatePicture.VersionOf), _time))
+        .GetAsync(context.Aborted);
 
     private async Task<ApplicationDetails> ApplicationAsync(ApiContext context)
     {
@@ -96,12 +107,14 @@ internal sealed class ViewEndpoints : IDisposable
     }
 
     /// <summary>A command that has just changed something asks for a fresh one. All others who may see the same share their pictures.</summary>
-    private Task<ClusterPicture> PictureAsync(ApiContext context) => context.QueryFlag("fresh") ? Task.FromResult<ClusterPicture>(Take(context.Namespace)) : _pictures.GetOrAdd((context.Namespace, ReadsLogs(context)), sight => new PictureCache(
-        async cancellation => Take(sight.Space, await _swarm.Lifecycle.ProgressAsync(cancellation)),
-        () => _swarm.Manager.Store.Read(StatePicture.VersionOf),
-        sight.ReadsLogs ? _words : null,
-        Age,
-        _time)).GetAsync(context.Aborted);
+    private Task<ClusterPicture> PictureAsync(ApiContext context) => context.QueryFlag("fresh")
+        ? FreshAsync(context)
+        : _pictures.GetOrAdd((context.Namespace, ReadsLogs(context)), sight => new PictureCache(
+            async cancellation => Take(sight.Space, await _swarm.Lifecycle.ProgressAsync(cancellation)),
+            () => _swarm.Manager.Store.Read(StatePicture.VersionOf),
+            sight.ReadsLogs ? _words : null,
+            Age,
+            _time)).GetAsync(context.Aborted);
 
     private StatePicture Take(string space, IReadOnlyDictionary<ulong, ManagerProgress>? managers = null) =>
         new(_swarm.Read(space, state => state.IsPart ? state : state.Clone()), _swarm.Lifecycle.Status, _time.GetUtcNow(), managers)

@@ -21,10 +21,9 @@ internal static class StateAddresses
                 {
                     Version = service.Meta?.Version?.Index ?? 0,
                 },
-                (service.Spec.Task?.Networks ?? []).Select(network => (network.Target, (IReadOnlyList<string>)network.Aliases)),
-                service.Spec.Task?.Container?.DnsConfig?.Search ?? []);
+                (service.Spec.Task?.Networks ?? []).Select(network => network.Target));
         var configs = state.Configs.Values.Select(config => config.Spec.Annotations)
             .Where(config => config.Namespace == space && config.Name.StartsWith(EdgeNames.Stack, StringComparison.Ordinal));
-        return AttachedService.AddressesOf([.. services], networks, configs.Select(config => config.Labels), now, space.Length == 0);
+        return AttachedService.AddressesOf([.. services], networks, configs.Select(config => config.Labels), now);
     }
 }

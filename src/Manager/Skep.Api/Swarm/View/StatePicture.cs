@@ -140,6 +140,18 @@ internal sealed class StatePicture : ClusterPicture
 
     protected override Addresses ReadAddresses(string suffix) => StateAddresses.Of(_state, suffix.TrimStart('@'), Services, Time);
 
+    protected override IEnumerable<Routes.NetworkUse> NetworkUses =>
+        from service in _state.Services.Values
+        from use in service.Spec.Task?.Networks ?? []
+        let network = _state.Networks.GetValueOrDefault(use.Target)?.Spec.Annotations?.Name
+        where network is not null
+        select new Routes.NetworkUse(service.Id, service.Spec.Annotations.Name,
+            service.Spec.Annotations.Labels.GetValueOrDefault(DockerLabels.Stack), network, use.Aliases)
+        {
+            Hostname = service.Spec.Task!.Container?.Hostname ?? "",
+            Search = service.Spec.Task.Container?.DnsConfig?.Search ?? [],
+        };
+
     protected override IReadOnlyList<string> UsersOf(string networkId) =>
         [.. _state.Services.Values.Where(service => service.Spec.Task?.Networks.Any(network => network.Target == networkId) == true).Select(service => service.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
 

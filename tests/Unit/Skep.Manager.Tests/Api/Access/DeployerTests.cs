@@ -10,7 +10,7 @@ using Xunit;
 namespace Skep.UnitTests.Api.Access;
 
 /// <summary>The deployer of the project shop, beside the projects bank and shop_v2, the reverse proxy and the registry.</summary>
-public sealed class DeployerTests : IAsyncLifetime
+public sealed partial class DeployerTests : IAsyncLifetime
 {
     private const string Deployer = "deployer:shop";
     private const string ReadOnly = """ "ReadOnly":true """;
@@ -274,7 +274,8 @@ public sealed class DeployerTests : IAsyncLifetime
         Assert.Contains(BuiltInRegistry.PasswordOf("key"u8, BuiltInRegistry.Reading), await AuthAfterAsync($"{BuiltInRegistry.Address}/shop/web:1"));
         Assert.Equal("", await AuthAfterAsync("registry.example.com/web:1"));
         Assert.NotEqual("", await AuthAfterAsync($"{BuiltInRegistry.Address}/shop/web:2"));
-        Assert.Equal("", await AuthAfterAsync($"{BuiltInRegistry.Address}/bank/web:1"));
+        await ExpectAsync("bank/web does not belong", await UpdatePathAsync("shop_web"),
+            WithImage($"{BuiltInRegistry.Address}/bank/web:1"));
 
         async Task<string> AuthAfterAsync(string image)
         {

@@ -37,6 +37,9 @@ public sealed class RouteTableTests
         GET /skep/rebalance                 A  A  A  A     N  N  N  N
         GET /skep/rebalance/plan            A  A  A  A     N  N  N  N
         POST /skep/admission                A  A  -  -     A  A  -  -
+        GET /skep/admission                 A  -  -  -     -  -  -  -
+        GET /skep/nodes/{id}/volumes        A  -  -  -     N  N  -  -
+        DELETE /skep/nodes/{id}/volumes/{name}  A  -  -  - N  N  -  -
         GET /skep/registry                  A  -  -  -     A  A  -  -
         HEAD /skep/registry                 A  -  -  -     A  A  -  -
         POST /skep/registry                 A  -  -  -     A  A  -  -
@@ -149,7 +152,7 @@ public sealed class RouteTableTests
             if (!route.Contains("{id}", StringComparison.Ordinal))
                 continue;
             Assert.True(code != HttpStatusCode.NotFound, seen);
-            foreach (var other in route.StartsWith("/nodes", StringComparison.Ordinal) ? strangers : others)
+            foreach (var other in route.Contains("/nodes/", StringComparison.Ordinal) ? strangers : others)
                 Assert.Equal((route, other, HttpStatusCode.NotFound), (route, other, (await CallAsync(other)).Code));
 
             Task<(HttpStatusCode Code, string Body)> CallAsync(string owner)

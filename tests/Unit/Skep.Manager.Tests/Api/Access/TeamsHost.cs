@@ -59,7 +59,7 @@ internal sealed class TeamsHost : IAsyncDisposable
         var name = Wire.FullName.Of(NameIn(space), space);
         return route.Split('/', StringSplitOptions.RemoveEmptyEntries) switch
         {
-            ["nodes", ..] => NodeOf(space).Id,
+            ["nodes", ..] or ["skep", "nodes", ..] => NodeOf(space).Id,
             ["skep", "namespaces", ..] => space.Length == 0 ? "none" : space,
             ["skep", "view", "applications", ..] => NameIn(space),
             ["tasks", ..] => state.Tasks.OfService(state.ServiceByName(name)!.Id).First().Id,

@@ -99,6 +99,43 @@ public sealed class WriteGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_operator_pauses_GitOps_but_does_not_end_it()
+    {
+        await _teams.As("admin").PostAsync("/secrets/create",
+            """{"Name":"skep-follow-app","Data":"eA==","Labels":{"skep.follow":"https://git.test/app"}}""",
+                HttpStatusCode.Created);
+        Assert.Contains("skep deploy --pause app",
+            await _teams.As("operator").RefusedAsync(HttpStatusCode.Forbidden, "DELETE", "/secrets/skep-follow-app"));
+        Assert.Equal("", await UpdateAsync("operator", "/secrets/skep-follow-app",
+            spec => spec["Labels"]!["skep.follow.paused"] = "true"));
+    }
+
+    [Theory]
+    [InlineData("operator", "of-nobody")]
+    [InlineData("developer@red", "of-red")]
+    public async Task No_role_below_admin_has_the_managers_fetch_a_URL(string permit, string service) => Assert.Contains(
+        "fetch a URL", await UpdateAsync(permit, $"/services/{service}", spec =>
+            spec["Labels"]!["skep.scale.queue"] = "http://queue.test"));
+
+    [Fact]
+    public async Task A_namespaces_preview_refuses_a_URL_and_a_port_that_it_cannot_see()
+    {
+        const string Port = """ "EndpointSpec":{"Ports":[{"PublishedPort":80,"TargetPort":80,"PublishMode":"host"}]},""";
+        static string Service(string name, string more) =>
+            $$"""{ {{more}} "Name":"{{name}}","TaskTemplate":{"ContainerSpec":{"Image":"app"} } }""";
+        await _teams.As("admin").PostAsync("/services/create", Service("proxy", Port), HttpStatusCode.Created);
+        string[] services =
+            [Service("a", Port), Service("b", Port.Replace("host", "ingress")),
+                Service("c", """ "Labels":{"skep.scale.queue":"x"},""")];
+
+        var answer = await _teams.As("developer@green").PostAsync("/skep/admission",
+            $$"""{"Services":[{{string.Join(',', services)}}]}""");
+
+        Assert.Equal(["a", "b", "c"], answer!["Refusals"]!.AsObject().Select(refusal => refusal.Key).Order());
+        Assert.DoesNotContain("proxy", answer.ToJsonString());
+    }
+
+    [Fact]
     public async Task New_content_of_a_secret_stays_in_its_namespace()
     {
         Assert.Equal("", await UpdateAsync("developer@red", "/services/of-red", spec => Use(spec, "red")));

@@ -42,7 +42,9 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
         Manager = _manager;
         _history = new(Path.Combine(_directory, "history"), TimeProvider.System, NullLogger<ClusterHistory>.Instance);
         _history.Follow(Store);
-        _api = new SwarmApi(this, Routes, logs, backups: this, history: _history, exchange: this, registry: new StandInRegistry());
+        _api = new SwarmApi(this, Routes, logs, backups: this, history: _history,
+            exchange: this, registry: new StandInRegistry(),
+            volumes: Volumes);
         _host = new ApiHost(new ApiHostOptions
         {
             Listen = [new ListenAddress.Unix(SocketPath)],
@@ -67,6 +69,8 @@ internal sealed class SwarmHost : ISwarmLifecycle, IProposer, IProposalSequence,
     public event Action? Changed;
 
     public string SocketPath => Path.Combine(_directory, "api.sock");
+
+    public StandInVolumes Volumes { get; } = new();
 
     public ApiRoutes Routes { get; } = new();
 

@@ -80,6 +80,17 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void A_sysctl_of_the_host_needs_to_be_allowed_unless_it_is_unchanged()
+    {
+        static void Set(ServiceSpec spec) => spec.Task.Container.Sysctls["vm.swappiness"] = "1";
+        Assert.EndsWith("--allow privileged", Refusal(() => Create(Set)));
+        _cluster.PutNamespace("a", rules => rules.Allow.Add(Reach.Privileged));
+        var id = Create(Set);
+        _cluster.PutNamespace("a", rules => rules.Allow.Clear());
+        _cluster.SetImage(id, "other:1");
+    }
+
+    [Fact]
     public void A_service_may_ask_for_backups_but_not_say_where_they_are()
     {
         foreach (var label in (string[])["skep.backup.volume", "skep.backup.repository", "skep.backup.sources", "skep.backups"])

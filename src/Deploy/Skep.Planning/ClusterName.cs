@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Skep.Compose;
+namespace Skep.Planning;
 
 /// <summary>Names of services and networks. A cluster takes letters, digits, - and _ only, and fewer of them than docker compose.</summary>
 public static class ClusterName
