@@ -29,6 +29,12 @@ internal static class Invariant
     public const string NoUnaskedLoss = "no machine or volume with data is destroyed unasked";
     public const string Quorum = "no step loses the quorum";
     public const string Matches = "exit 0 means that hosts, machines and add-ons match cluster.yaml";
+
+    public const string Private = "no team reads another's marker, or gets its objects or a host";
+    public const string Untouched = "a team's specs, records, volumes, snapshots and tasks change only by its own requests";
+    public const string OwnNames = "a team's names and routes lead to its own services";
+    public const string Restartable = "no team keeps another's service from starting";
+    public const string Finishes = "a team's harmless commands succeed, and nothing is refused after the plan";
 }
 
 /// <summary>Ends a sequence at its first violation.</summary>

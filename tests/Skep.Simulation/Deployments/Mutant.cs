@@ -3,6 +3,7 @@ using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
+using Skep.Simulation.Deployments.Tenants;
 using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
 
@@ -11,7 +12,8 @@ namespace Skep.Simulation.Deployments;
 /// <summary>A bug that is injected between the engine and the API. This base class injects none.</summary>
 internal class Mutant
 {
-    public static IReadOnlyDictionary<string, Func<Mutant>> All { get; } = new Dictionary<string, Func<Mutant>>
+    public static IReadOnlyDictionary<string, Func<Mutant>> All { get; } =
+        new Dictionary<string, Func<Mutant>>(TenantMutant.Kinds)
     {
         [nameof(HidesVolumes)] = () => new HidesVolumes(),
         [nameof(HidesStoppingTasks)] = () => new HidesStoppingTasks(),

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
+using Skep.Simulation.Deployments.Tenants;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
 
@@ -13,7 +14,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--lifecycle]
+                                      [--nodes|--volumes|--lifecycle|--tenants]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -22,6 +23,7 @@ internal static class SimulateDeployments
           --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
           --volumes      run backups, restores, moves and recoveries, instead of deployments
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
+          --tenants      run the commands and requests of two deployers and a namespace
           --keep-going   report every sequence that fails, not only the first
 
         Exit code 0: no violation; 1: a violation, printed with the command that repeats it; 2: wrong usage.
@@ -43,7 +45,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" or "--volumes" or "--lifecycle" => (kind = args[i]).Length > 0,
+                "--nodes" or "--volumes" or "--lifecycle" or "--tenants" => (kind = args[i]).Length > 0,
                 _ => false,
             };
             if (!isValid)
@@ -56,7 +58,14 @@ internal static class SimulateDeployments
         }
         using var text = trace is null ? null : new StreamWriter(trace);
         Mutant? Create() => mutant is not null ? Mutant.All[mutant]()
-            : kind switch { "--nodes" => new NodeMutant(), "--volumes" => new VolumeMutant(), "--lifecycle" => new LifecycleMutant(), _ => null };
+            : kind switch
+            {
+                "--nodes" => new NodeMutant(),
+                "--volumes" => new VolumeMutant(),
+                "--lifecycle" => new LifecycleMutant(),
+                "--tenants" => new TenantMutant(),
+                _ => null,
+            };
         return Run(first, seeds, keepsGoing, seed => RunOne(seed, Create(), text));
     }
 
@@ -66,6 +75,7 @@ internal static class SimulateDeployments
         NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),
+        TenantMutant ofTeams => new TenantSequence(seed, ofTeams, trace).Run(),
         _ => new Sequence(seed, mutant, trace).Run(),
     };
 

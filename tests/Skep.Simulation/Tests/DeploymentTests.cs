@@ -1,6 +1,7 @@
 using Skep.Simulation.Deployments;
 using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
+using Skep.Simulation.Deployments.Tenants;
 using Skep.Simulation.Deployments.Volumes;
 using Xunit;
 
@@ -59,6 +60,13 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "slow")]
     public void Fixed_lives_of_a_cluster_hold() => Hold(7, 100, () => new LifecycleMutant());
+
+    [Fact]
+    public void A_few_sequences_of_tenants_hold() => Hold(1, 4, () => new TenantMutant());
+
+    [Fact]
+    [Trait("Category", "slow")]
+    public void Fixed_sequences_of_tenants_hold() => Hold(5, 20, () => new TenantMutant());
 
     [Fact]
     public void A_sequence_repeats_exactly()

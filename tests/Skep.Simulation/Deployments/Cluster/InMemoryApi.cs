@@ -11,7 +11,9 @@ using Skep.Api.Hosting;
 using Skep.Api.Middleware;
 using Skep.Api.Routing;
 using Skep.Api.Swarm;
+using Skep.Api.Swarm.Access;
 using Skep.Docker;
+using Skep.Docker.Access;
 using Skep.Leader;
 using Skep.State;
 
@@ -20,6 +22,8 @@ namespace Skep.Simulation.Deployments.Cluster;
 /// <param name="Target">The path with its query, without the API version.</param>
 internal sealed record ApiRequest(string Method, string Target, string Body = "")
 {
+    public Permit Permit { get; init; } = Permit.All;
+
     public string Path => Target.Split('?')[0];
 
     public bool IsWrite => Method is not ("GET" or "HEAD");
@@ -27,6 +31,9 @@ internal sealed record ApiRequest(string Method, string Target, string Body = ""
 
 internal sealed record ApiResponse(int Status, string Body = "")
 {
+    /// <summary>The rule that has refused the request.</summary>
+    public AccessRule? DeniedBy { get; init; }
+
     public bool IsSuccess => Status < 300;
 
     public static ApiResponse Error(int status, string message) =>
@@ -55,14 +62,14 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
     private readonly ErrorAnswers _pipeline;
 
     /// <summary>Clients poll. Their reads are answered once for each version of the state.</summary>
-    private readonly Dictionary<string, (ulong Version, ApiResponse Response)> _reads = [];
+    private readonly Dictionary<ApiRequest, (ulong Version, ApiResponse Response)> _reads = [];
 
     /// <param name="isStock">Acts as a stock manager: no /skep endpoints, and a scheduler that sees no volume records.</param>
     public InMemoryApi(SimulatedCluster cluster, bool isStock)
     {
         (_cluster, _isStock) = (cluster, isStock);
         var routes = new ApiRoutes();
-        var swarm = new SwarmApi(this, routes, time: cluster.Clock.ForProcess(() => true));
+        var swarm = new SwarmApi(this, routes, time: cluster.Clock.ForProcess(() => true), volumes: new HostVolumes(cluster));
         new SystemEndpoints(s_noEngine, swarm.Info, ApiHost.ProductVersion).Map(routes);
         _dispatcher = new ApiDispatcher(routes, new Askers(null, swarm.Info), swarm.Info, s_noEngine, s_noForwarder,
             ApiHost.ProductVersion);
@@ -91,11 +98,12 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         if (AnswerAsEngine(request) is { } faked)
             return faked;
         var version = _cluster.State.Version;
-        if (!request.IsWrite && _reads.TryGetValue(request.Target, out var known) && known.Version == version)
+        if (!request.IsWrite && _reads.TryGetValue(request, out var known) && known.Version == version)
             return known.Response;
         var response = await _cluster.Inline.CallInlineAsync(() => HandleAsync(request));
-        if (!request.IsWrite)
-            _reads[request.Target] = (version, response);
+        // The nodes' volumes are not in the state.
+        if (!request.IsWrite && !request.Path.EndsWith("/volumes", StringComparison.Ordinal))
+            _reads[request] = (version, response);
         return response;
     }
 
@@ -120,7 +128,7 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
             _isStock ? text.Replace(RecordLabels.Prefix, UnenforcedPrefix, StringComparison.Ordinal) : text;
         var target = ToManager(request.Target);
         var http = new DefaultHttpContext();
-        http.Features.Set(s_socket);
+        http.Features.Set(s_socket with { Permit = request.Permit });
         http.Features.Get<IHttpRequestFeature>()!.RawTarget = $"/v{ApiVersionRange.OfSwarm.Max}{target}";
         http.Request.Method = request.Method;
         http.Request.QueryString = new(target[request.Path.Length..]);
@@ -131,7 +139,10 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         await _pipeline.InvokeAsync(http);
         var body = Encoding.UTF8.GetString(output.GetBuffer(), 0, (int)output.Length);
         return new(http.Response.StatusCode,
-            _isStock ? body.Replace(UnenforcedPrefix, RecordLabels.Prefix, StringComparison.Ordinal) : body);
+            _isStock ? body.Replace(UnenforcedPrefix, RecordLabels.Prefix, StringComparison.Ordinal) : body)
+        {
+            DeniedBy = http.Features.Get<DeniedException>()?.Rule,
+        };
     }
 
     private async Task DispatchAsync(HttpContext http)
@@ -139,6 +150,11 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
         try
         {
             await _dispatcher.InvokeAsync(http);
+        }
+        catch (DeniedException denied)
+        {
+            http.Features.Set(denied);
+            throw;
         }
         catch (Exception e) when (e is not ApiException)
         {

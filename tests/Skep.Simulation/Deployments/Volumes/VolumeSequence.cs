@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Json.Nodes;
-using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Engine;
 using Skep.Volumes.Scheduling;
@@ -62,7 +59,7 @@ internal sealed class VolumeSequence
     {
         await _cluster.StartAsync();
         await _app.StartAsync();
-        await EnableBackupsAsync();
+        await _world.EnableBackupsAsync();
         await _loop.Delay(s_settling);
         await RunAsync($"volume backup --project {Application.Project}");
         if (_random.Next(3) == 0)
@@ -171,15 +168,6 @@ internal sealed class VolumeSequence
                 await new BackupScheduler(context, await ClusterStorage.ReadAsync(context, cancellation)).RunAsync(cancellation));
             _counts.Add("restarts of the scheduler");
             await _loop.Delay(TimeSpan.FromSeconds(5));
-        }
-    }
-
-    private async Task EnableBackupsAsync()
-    {
-        foreach (var (name, content) in ((string, string)[])[("backup-key", "key"), ("backup-storage-1", "SKEP_STORAGE=rest:http://storage\n")])
-        {
-            var spec = new JsonObject { ["Name"] = $"{VolumeLabels.Stack}_{name}", ["Data"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(content)) };
-            await _world.Api.SendAsync(new("POST", "/secrets/create", spec.ToJsonString()));
         }
     }
 

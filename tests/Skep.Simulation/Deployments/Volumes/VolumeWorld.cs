@@ -1,3 +1,6 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Skep.Docker;
 using Skep.Simulation.Deployments.Cluster;
 
 namespace Skep.Simulation.Deployments.Volumes;
@@ -27,4 +30,14 @@ internal sealed class VolumeWorld
 
     /// <summary>All that were ever started.</summary>
     public List<SimulatedHelper> Helpers { get; } = [];
+
+    public async Task EnableBackupsAsync()
+    {
+        foreach (var (name, content) in ((string, string)[])[("backup-key", "key"),
+            ("backup-storage-1", "SKEP_STORAGE=rest:http://storage\n")])
+        {
+            var spec = new JsonObject { ["Name"] = $"{VolumeLabels.Stack}_{name}", ["Data"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(content)) };
+            await Api.SendAsync(new("POST", "/secrets/create", spec.ToJsonString()));
+        }
+    }
 }
