@@ -175,8 +175,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
             await _shell.RunAsync("skep down --yes --volumes");
             Assert.Equal(["day_web@team-a"], (await Cluster.Docker("service ls --format {{.Name}}")).Lines);
             Assert.Contains("running", await _shell.RunAsync($"{team}; skep ps"), StringComparison.Ordinal);
-            await _shell.RefusesAsync($"{team}; skep down --yes --volumes", "from within a namespace");
-            await _shell.RunAsync($"{team}; skep down --yes");
+            await _shell.RunAsync($"{team}; skep down --yes --volumes");
             Assert.Empty((await Cluster.Docker("service ls -q")).Lines);
         }
         finally

@@ -7,6 +7,9 @@ internal static partial class CaddyLabels
 {
     private const int DeepestImport = 10;
 
+    /// <summary>Nested imports multiply, and every manager and proxy expands them.</summary>
+    private const int MaxImported = 1000;
+
     /// <param name="fault">Takes the name of a service, and what is wrong with it.</param>
     public static IEnumerable<Route> Read(
         IReadOnlyList<RoutedService> services, ServiceNames names, Action<string, string> fault, Action<string, string> note)
@@ -46,15 +49,21 @@ internal static partial class CaddyLabels
         static string TextOf(IEnumerable<CaddyBlock> blocks) => string.Concat(blocks.Select(one =>
             $"{one.Name} {string.Concat(one.Arguments.Select(argument => $"{argument.Length}:{argument}"))}{{{TextOf(one.Inner)}}}"));
 
-        var imported = Import(block, snippets, 0).ToList();
+        var imported = Import(block, snippets, 0).Take(MaxImported + 1).ToList();
+        if (imported.Count > MaxImported)
+            throw new CaddyFault(block, $"an import expands to more than {MaxImported} directives");
+        imported.RemoveAll(one => one.Name == "import");
         foreach (var owner in imported.Select(one => one.Owner).Except([block.Owner]))
             names.Links.Add(new(block.Owner, owner, $"the Caddy snippet {block.Arguments[0]}", TextOf(imported)));
         return imported;
     }
 
+    /// <returns>The imports themselves too, so that those of empty snippets count.</returns>
     private static IEnumerable<CaddyBlock> Import(CaddyBlock block, ILookup<string, CaddyBlock> snippets, int depth) =>
         block.Name != "import" ? [block]
-        : depth < DeepestImport && block.Arguments is [var name] && snippets.Contains(name) ? Nearest(block, snippets[name]).SelectMany(snippet => snippet.Inner).SelectMany(inner => Import(inner, snippets, depth + 1))
+        : depth < DeepestImport && block.Arguments is [var name] && snippets.Contains(name)
+            ? Nearest(block, snippets[name]).SelectMany(snippet => snippet.Inner)
+                .SelectMany(inner => Import(inner, snippets, depth + 1)).Prepend(block)
         : throw new CaddyFault(block, "import names a snippet that no label defines");
 
     /// <summary>Snippets of one name are merged only within a project, and the importer's own come first.</summary>

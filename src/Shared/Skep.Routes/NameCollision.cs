@@ -53,22 +53,25 @@ public sealed record NameCollision(string Name, NetworkUse Client, NetworkUse Ow
     public static IEnumerable<NameCollision> Of(IReadOnlyList<NetworkUse> uses)
     {
         var shared = uses.GroupBy(use => use.Network, use => use.Project)
-            .Where(projects => projects.Distinct().Skip(1).Any()).Select(network => network.Key).ToHashSet();
-        var owners = uses.Where(use => shared.Contains(use.Network)).SelectMany(use => use.Names, (use, name) => (use, name))
-            .ToLookup(one => (one.use.Network, one.name.ToUpperInvariant()), one => one.use);
-        var peers = uses.ToLookup(use => (use.Network, use.Project));
+            .Where(network => network.Distinct().Skip(1).Any()).Select(network => network.Key).ToHashSet();
+        var names = shared.Count == 0 ? [] : uses.SelectMany(use => use.Names, (use, name) => (use, name)).ToList();
+        var owners = names.Where(one => shared.Contains(one.use.Network))
+            .ToLookup(one => (one.use.Network, Name: one.name.ToUpperInvariant()), one => one.use);
+        var projects = owners.SelectMany(same => same, (same, use) => (same.Key.Name, use.Project)).Distinct()
+            .ToLookup(one => one.Name, one => one.Project);
+        var contested = names.Where(one => projects[one.name.ToUpperInvariant()].Any(project => project != one.use.Project))
+            .ToLookup(one => (one.use.Network, one.use.Project));
         NetworkUse? OtherOn(NetworkUse client, string name) =>
             owners[(client.Network, name.ToUpperInvariant())].FirstOrDefault(owner => owner.Project != client.Project);
 
         return
             from networks in uses.Where(use => use.Project is not null).GroupBy(use => use.ServiceId)
-            where networks.Any(use => shared.Contains(use.Network))
             from client in networks
-            from own in peers[(client.Network, client.Project)]
-            where own.ServiceId != client.ServiceId
-            from name in own.Names
+            from own in contested[(client.Network, client.Project)]
+            where own.use.ServiceId != client.ServiceId
+            let name = own.name
             from other in networks.Prepend(client).Select(use => OtherOn(use, name)).OfType<NetworkUse>().Take(1)
-            group new NameCollision(name, client, own, other) by (client.ServiceId, name) into ways
+            group new NameCollision(name, client, own.use, other) by (client.ServiceId, name) into ways
             select ways.MaxBy(way => (way.IsAvoided, way.IsAvoidable));
     }
 }

@@ -16,6 +16,11 @@ internal sealed class TraefikMiddlewares(
 
     private const string Known = "addprefix, basicauth, buffering, chain, compress, forwardauth, headers, inflightreq, ipallowlist, ratelimit, redirectregex, redirectscheme, replacepath, replacepathregex, retry, stripprefix and stripprefixregex";
 
+    /// <summary>Of one router. Nested chains multiply, and every manager and proxy expands them.</summary>
+    private const int MaxCount = 100;
+
+    private int _count;
+
     /// <exception cref="FormatException">It is not understood.</exception>
     public IEnumerable<RouteStep> Read(string service, string name) => Read(service, name, 0);
 
@@ -23,6 +28,8 @@ internal sealed class TraefikMiddlewares(
     {
         if (depth > DeepestChain)
             throw new FormatException($"the middleware {name} is a chain that contains itself");
+        if (++_count > MaxCount)
+            throw new FormatException($"it has more than {MaxCount} middlewares, with those of its chains");
         var plain = name.Split('@')[0];
         var (owner, labels) = find("middlewares", service, name)
             ?? (s_toHttps.Contains(plain) ? (service, [new("redirectscheme.scheme", "https")]) : throw new FormatException(

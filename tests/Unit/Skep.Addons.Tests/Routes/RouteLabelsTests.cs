@@ -17,6 +17,33 @@ public sealed class RouteLabelsTests
     }
 
     [Fact]
+    public void Nested_chains_and_imports_are_bounded()
+    {
+        var labels = new Dictionary<string, string>
+        {
+            ["traefik.http.routers.r.rule"] = "Host(`a.test`)",
+            ["traefik.http.routers.r.service"] = "noop@internal",
+            ["traefik.http.routers.r.middlewares"] = "m0",
+            ["traefik.http.middlewares.m5.compress"] = "true",
+            ["caddy"] = "b.test",
+            ["caddy.import"] = "m0",
+            ["caddy_5"] = "(m5)",
+        };
+        for (var level = 0; level < 5; level++)
+        {
+            var next = $"m{level + 1}";
+            labels[$"traefik.http.middlewares.m{level}.chain.middlewares"] = string.Join(',', Enumerable.Repeat(next, 10));
+            labels[$"caddy_{level}"] = $"(m{level})";
+            for (var copy = 0; copy < 10; copy++)
+                labels[$"caddy_{level}.import_{copy}"] = next;
+        }
+
+        Assert.Collection(new RouteTable([new("web", labels)]).Faults,
+            fault => Assert.Contains("more than 100 middlewares", fault.Text),
+            fault => Assert.Contains("more than 1000 directives", fault.Text));
+    }
+
+    [Fact]
     public void Settings_hold_for_all_addresses_of_a_service()
     {
         var routes = Read("skep.ports", "a.example/api:80 b.example:80/http", "skep.edge.strip-path", "true", "skep.edge.timeout", "1m", "skep.edge.sticky", "true", "skep.edge.max-body", "10m", "skep.edge.response-header.X-Frame-Options", "DENY", "skep.edge.login", $"ann:{Hash}");

@@ -66,7 +66,8 @@ internal sealed class Tenant(ClusterState state, Permit permit)
             return DeclaredVolumes.Contains(volume) ? DeclaredVolumes[volume].Contains(Project) : OwnsName(volume);
         var foreign = DeclaredVolumes.Where(declared => !declared.Contains(Project)).Select(declared => declared.Key)
             .Concat(LongerProjects.Select(other => $"{other}_"));
-        return OwnsName(beginning) && !foreign.Any(name => name.StartsWith(beginning, StringComparison.Ordinal));
+        // {{- removes the spaces before it.
+        return OwnsName(beginning) && !foreign.Any(name => name.StartsWith(beginning.TrimEnd(), StringComparison.Ordinal));
     }
 
     /// <summary>The named volumes of a service, as its namespace calls them.</summary>

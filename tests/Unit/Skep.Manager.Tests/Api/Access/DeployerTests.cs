@@ -47,6 +47,7 @@ public sealed partial class DeployerTests : IAsyncLifetime
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"bank_data","Target":"/d"}] """), "the volume bank_data" },
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_v2_data","Target":"/d"}] """), "the volume shop_v2_data" },
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"volume","Source":"shop_{{\"v2\"}}_data","Target":"/d"}] """), "does not belong" },
+        { "services", Service("shop", "db", Mounts(Writable, "shop_v {{- 2}}_data")), "does not belong" },
         { "services", Service("shop", "db", """ "Mounts":[{"Type":"bind","Source":"/","Target":"/d"}] """), "only admins" },
         { "services", Service("shop", "db", """ "CapabilityAdd":["SYS_ADMIN"] """), "only admins" },
         { "services", Service("shop", "db").Replace("\"Labels\":{", "\"Labels\":{\"skep.everywhere\":\"true\","), "affects the whole cluster" },
