@@ -84,6 +84,9 @@ public sealed class DeployWithoutRootTests
         Assert.Contains("only admins can read its key", (await AsAsync("sam", "skep doctor")).Out);
 
         await BackUpAndRemoveAsync("ci", "m1", "shop_data");
+        (await AsAsync("ci", "skep deploy --yes && skep run web busybox touch /data/new </dev/null")).OrFail();
+        Assert.Contains("add --force", (await AsAsync("ci", "skep volume backup --yes")).Err);
+        (await AsAsync("ci", "skep volume backup --yes --force shop_data")).OrFail();
         await BackUpAndRemoveAsync("bob", "m2", "ns.team-a.shop_data");
     }
 

@@ -9,6 +9,9 @@ public sealed record BackupOrder(string Project, IReadOnlyList<string> Volumes)
 {
     private const string Prefix = $"{RecordLabels.Prefix}{RecordLabels.Backup}.";
 
+    /// <summary>Whether a volume that was created again, or is empty, is backed up too.</summary>
+    public bool IsForced { get; init; }
+
     public BackupOrderState State { get; init; }
 
     /// <summary>The IDs of the snapshots, in the order of the volumes.</summary>
@@ -28,6 +31,7 @@ public sealed record BackupOrder(string Project, IReadOnlyList<string> Volumes)
             State = Enum.TryParse<BackupOrderState>(labels.GetValueOrDefault($"{Prefix}state"), out var state)
                 ? state
                 : default,
+            IsForced = List("force") is ["true"],
             Snapshots = List("snapshots"),
         };
     }
@@ -37,6 +41,7 @@ public sealed record BackupOrder(string Project, IReadOnlyList<string> Volumes)
         [RecordLabels.Kind] = RecordLabels.Backup,
         [RecordLabels.Project] = Project,
         [$"{Prefix}volumes"] = string.Join(' ', Volumes),
+        [$"{Prefix}force"] = IsForced ? "true" : "false",
         [$"{Prefix}state"] = $"{State}",
         [$"{Prefix}snapshots"] = string.Join(' ', Snapshots),
     };

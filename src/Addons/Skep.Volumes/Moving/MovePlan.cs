@@ -30,6 +30,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>Those of the volumes that had one when the plan was made.</summary>
     internal IReadOnlyDictionary<string, VolumeRecord> Records { get; init; } = new Dictionary<string, VolumeRecord>();
 
+    /// <summary>See <see cref="VolumeMap.WithoutBorrowers"/>.</summary>
+    internal bool IsBackup { get; init; }
+
     public IEnumerable<string> Names => Volumes.Select(volume => volume.Source);
 
     public bool Stays => From.ID == To.ID;
@@ -55,6 +58,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     {
         var records = await MoveRecords.ReadAsync(api, cancellation);
         var services = await api.Services.ListAsync(cancellation);
+        if (IsBackup)
+            services = VolumeMap.WithoutBorrowers(services);
         var users = Names.SelectMany(volume => VolumeUse.Together(volume, services)).Distinct().ToDictionary(service => service.ID);
         if (!users.Keys.ToHashSet().SetEquals(Users.Select(service => service.ID))
             || (Users.Count > 0 && !users.Values.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source).ToHashSet().SetEquals(Names)))

@@ -1,3 +1,4 @@
+using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 
 namespace Skep.Volumes.Moving;
@@ -21,6 +22,25 @@ public sealed record VolumeMap(
 
     /// <inheritdoc cref="MovePlan.Of"/>
     public MovePlan Plan(string volume, string? to, bool isSaved) => MovePlan.Of(volume, to, Services, Tasks, Nodes, isSaved, Records);
+
+    /// <inheritdoc cref="MovePlan.Of"/>
+    public MovePlan PlanBackup(string volume) =>
+        (this with { Services = WithoutBorrowers(Services) }).Plan(volume, to: null, isSaved: false) with { IsBackup = true };
+
+    /// <summary>
+    /// A backup neither stops nor waits for a service that only reads another project's volume. One with further volumes
+    /// stays, because those are restored together with it.
+    /// </summary>
+    internal static List<Types.Service> WithoutBorrowers(IReadOnlyList<Types.Service> services)
+    {
+        var writers = services.Where(service => !VolumeLabels.IsSkeps(service.Spec.Labels) && !service.Spec.IsOneOff())
+            .SelectMany(VolumeUse.Volumes, (service, mount) => (Project: service.Spec.Stack(), Mount: mount))
+            .Where(use => !use.Mount.ReadOnly).ToLookup(use => use.Mount.Source, use => use.Project);
+        bool Borrows(Types.Service service) => VolumeUse.Volumes(service).ToList() is [{ ReadOnly: true } mount]
+            && writers.Contains(mount.Source) && !writers[mount.Source].Contains(service.Spec.Stack())
+            && service.Spec.Labels?.Keys.Any(VolumeLabels.IsPolicy) != true;
+        return [.. services.Where(service => !Borrows(service))];
+    }
 
     /// <summary>The named volumes of a project's services.</summary>
     public IReadOnlyList<string> VolumesOf(string project) =>

@@ -1,3 +1,4 @@
+using Skep.Planning.Specs;
 using Skep.Stacks.Records;
 using Skep.View;
 using Skep.Volumes.Moving;
@@ -125,7 +126,10 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
     private async Task FulfilAsync(OpenOrder order, List<BackupJob> jobs, CancellationToken cancellation)
     {
         await _orders.NoteAsync(order, BackupOrderState.Running, [], cancellation);
-        var saved = (await WorkAsync(jobs, isTest: false, cancellation))
+        // Nobody vouches for the data of another project that shares a volume.
+        var isForced = order.Order.IsForced
+            && jobs.TrueForAll(job => job.Plan.Users.DistinctBy(user => user.Spec.Stack()).Count() == 1);
+        var saved = (await WorkAsync(jobs, isTest: false, isForced, cancellation))
             .Where(result => result.Error is null).SelectMany(result => result.Snapshots).ToDictionary();
         await (order.Volumes.All(saved.ContainsKey)
             ? _orders.NoteAsync(order, BackupOrderState.Succeeded,
@@ -136,7 +140,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
     /// <exception cref="CommandException">The volume cannot be backed up, or has a wrong label.</exception>
     private BackupJob JobOf(string volume, VolumeMap map, IReadOnlyDictionary<string, BackupRecord> records)
     {
-        var plan = map.Plan(volume, to: null, isSaved: false);
+        var plan = map.PlanBackup(volume);
         BackupPolicy.Of(plan.Users);
         return new(plan, [.. plan.Names.Select(name => storage.LocationOf(name, records.GetValueOrDefault(name)))]);
     }
@@ -205,7 +209,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
     /// <exception cref="CommandException">The volume cannot be backed up where its services run.</exception>
     private async Task CheckPlaceAsync(string volume, CancellationToken cancellation)
     {
-        var plan = await MovePlan.ReadAsync(_api, volume, to: null, isSaved: false, cancellation);
+        var plan = (await VolumeMap.ReadAsync(_api, cancellation)).PlanBackup(volume);
         if (plan.Users.Any(IsChanging))
             return;
         BackupRun.CheckPlace(plan);
@@ -233,11 +237,11 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
         bool IsTest(BackupJob job) => jobs[job].IsTest && job.Locations.All(location => location.Record?.State.Saved is not null);
         var tests = jobs.Keys.Where(IsTest).Select(job => (IReadOnlyList<BackupJob>)[job]);
         foreach (var group in VolumeBackup.ByProject(jobs.Keys.Where(job => !IsTest(job))).Concat(tests).TakeWhile(_ => HasRoom))
-            Track(group, WorkAsync(group, IsTest(group[0]), cancellation));
+            Track(group, WorkAsync(group, IsTest(group[0]), isForced: false, cancellation));
     }
 
     private async Task<IReadOnlyList<BackupResult>> WorkAsync(
-        IReadOnlyList<BackupJob> jobs, bool isTest, CancellationToken cancellation)
+        IReadOnlyList<BackupJob> jobs, bool isTest, bool isForced, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(RunTimeout, context.Clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
@@ -250,7 +254,7 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
             }
             foreach (var job in jobs)
                 await new ServicePause(context).PinAsync(job.Plan, stop.Token);
-            var results = await new VolumeBackup(context).RunAsync(jobs, stop.Token);
+            var results = await new VolumeBackup(context) { IsForced = isForced }.RunAsync(jobs, stop.Token);
             foreach (var result in results)
                 context.Report($"{result}");
             return results;

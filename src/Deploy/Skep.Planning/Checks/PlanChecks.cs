@@ -83,16 +83,16 @@ internal static class PlanChecks
             .Except([.. cluster.NetworkNames.Keys, .. cluster.NetworkNames.Values, "host", "none", "bridge"])
             .Except(plan.Networks.Select(network => network.Name));
         var missing = changed.SelectMany(ServiceSpecs.ConfigNames).Except(cluster.Configs.Concat(restorable))
-            .Select(name => $"config {name}")
-            .Concat(changed.SelectMany(ServiceSpecs.SecretNames).Except(cluster.Secrets).Select(name => $"secret {name}"))
-            .Concat(networks.Select(name => $"network {name}"));
-        foreach (var what in missing)
+            .Select(name => ("config", name))
+            .Concat(changed.SelectMany(ServiceSpecs.SecretNames).Except(cluster.Secrets).Select(name => ("secret", name)))
+            .Concat(networks.Select(name => ("network", name)));
+        foreach (var (kind, name) in missing)
         {
-            var otherwise = cluster.Permit.Project.Length > 0
+            var otherwise = cluster.Permit.Project.Length > 0 && !name.StartsWith($"{plan.Project}_", StringComparison.Ordinal)
                 ? $". If it is external, it may only be hidden from a deployer. {RoleChecks.AdminCommand(plan, cluster)}"
                 : "";
             yield return new($"release {release.Number}",
-                $"its {what} has been removed. Deploy that release's Compose file instead{otherwise}", IsRefusal: true);
+                $"its {kind} {name} has been removed. Deploy that release's Compose file instead{otherwise}", IsRefusal: true);
         }
     }
 

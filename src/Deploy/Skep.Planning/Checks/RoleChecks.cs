@@ -60,6 +60,7 @@ public static class RoleChecks
         var command = plan.Restores is { } release
             ? $"skep rollback {plan.Project} --to {release.Number}"
             : $"skep deploy -p {plan.Project}";
-        return $"As an admin, run: {cluster.Permit.AsAdmin(command)}";
+        var files = plan.Restores is null ? " with the same files and options," : "";
+        return $"As an admin,{files} run: {cluster.Permit.AsAdmin(command)}";
     }
 }

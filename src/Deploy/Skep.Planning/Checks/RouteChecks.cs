@@ -6,7 +6,7 @@ namespace Skep.Planning.Checks;
 /// <summary>
 /// Finds invalid route labels, and routes that another project has. Those that are already deployed are only notes.
 /// </summary>
-internal static partial class RouteChecks
+public static partial class RouteChecks
 {
     private const string TraefikServices = "traefik.http.services.";
 
@@ -55,6 +55,13 @@ internal static partial class RouteChecks
         }
         foreach (var text in RouteClaims.SideEffects(before, table, foreign.Contains))
             yield return new("services", text, IsRefusal: false);
+    }
+
+    /// <summary>The faults that other projects' routes get when the project's middlewares and services are gone.</summary>
+    public static IEnumerable<RouteFault> ClosedByRemoval(ClusterFacts cluster)
+    {
+        List<ServiceSpec> others = [.. cluster.Others.Select(service => service.Spec)];
+        return TableOf([], others).Faults.Except(TableOf([.. cluster.Services.Select(service => service.Spec)], others).Faults);
     }
 
     /// <summary>Whether two services have a route in common.</summary>

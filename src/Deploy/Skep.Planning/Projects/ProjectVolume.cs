@@ -33,9 +33,12 @@ public sealed record ProjectVolume(string Name)
         var earlierFiles = cluster.Releases.All.SelectMany(SpecsOf).SelectMany(spec => MountsOf(spec, cluster))
             .Where(use => use.Mount.HasLabel(VolumeLabels.Files));
         var others = OtherUsers(project, cluster, releases);
+        var used = specs.SelectMany(spec => MountsOf(spec, cluster)).ToList();
+        var detached = cluster.Releases.All.SelectMany(SpecsOf).SelectMany(spec => spec.TaskTemplate.LocalVolumes())
+            .Except(used.Select(use => use.Name)).Where(cluster.VolumeRecords.ContainsKey);
         return
         [
-            .. specs.SelectMany(spec => MountsOf(spec, cluster)).Concat(earlierFiles)
+            .. used.Concat(earlierFiles)
                 .GroupBy(use => use.Name, use => use.Mount)
                 .OrderBy(volume => volume.Key, StringComparer.Ordinal)
                 .Select(volume => new ProjectVolume(volume.Key)
@@ -45,6 +48,7 @@ public sealed record ProjectVolume(string Name)
                     Unasked = UnaskedNodes(volume.Key, cluster),
                     IsShipped = volume.Any(mount => mount.HasLabel(VolumeLabels.Files)),
                 }),
+            .. detached.Select(name => new ProjectVolume(name) { KeptBecause = "only an earlier release uses it" }),
         ];
     }
 

@@ -72,10 +72,9 @@ public static class ShortNames
             var notes = suffered.Select(NoteOnOwnName);
             if (cluster.Admission?.Warnings.ContainsKey(service.Name) != true)
                 notes = notes.Concat(NotesOnNewNames(service.Spec, uses, collisions, cluster));
-            findings.AddRange(notes.Distinct()
-                .Select(text => new Finding($"services.{service.Key}", text, IsRefusal: false)));
+            findings.AddRange(notes.Select(text => new Finding($"services.{service.Key}", text, IsRefusal: false)));
         }
-        return findings;
+        return [.. findings.DistinctBy(finding => finding.Text)];
     }
 
     /// <summary>The managers add the project to a deployer's hostname if that would shadow another project's name.</summary>
@@ -91,11 +90,9 @@ public static class ShortNames
         var effect = found.IsAvoidable
             ? $"{found.Own.Title} comes first, but only while it has a task"
             : $"The name resolves to that service and to {found.Own.Title}";
-        var remedy = found.Other.Network == EdgeNames.Network
-            ? "add at the top level: x-isolate-routes: true"
-            : $"use the name {found.Own.Service}";
+        var isolation = found.Other.Network == EdgeNames.Network ? ", or have an admin deploy x-isolate-routes: true" : "";
         return $"{found.Other.Title} also has the name {found.Name} on the network {found.Other.Network}. {effect}. "
-            + $"To rule the other out, {remedy}";
+            + $"To rule the other out, use the name {found.Own.Service}{isolation}";
     }
 
     private static IEnumerable<string> NotesOnNewNames(
@@ -105,6 +102,8 @@ public static class ShortNames
         return
             from use in UsesOf(spec, cluster)
             from name in use.Names.Except(present.Where(old => old.Network == use.Network).SelectMany(old => old.Names))
+            // The project's own clients have a note on it already.
+            where !collisions.Exists(found => found.Own.Service == spec.Name && found.Name == name)
             let shadowed = collisions.Where(found => found.Other.Network == use.Network).Select(found => found.Own)
             from other in shadowed.Concat(uses.Where(other => other.Network == use.Network))
                 .Where(other => other.Project != use.Project

@@ -113,7 +113,8 @@ internal sealed class EngineTunnels : IEngineTunnels, IAsyncDisposable
         {
             await (connection?.DisposeAsync() ?? ValueTask.CompletedTask);
             throw new IOException(
-                $"this manager cannot reach port {ExecAgent.Port}/tcp of the node. An admin must open it to the managers", e);
+                $"this manager cannot reach port {ExecAgent.Port}/tcp of the node. "
+                + "If the node is up, an admin must open that port to the managers", e);
         }
     }
 }

@@ -20,8 +20,8 @@ public static class Claims
         Of(state, spec).Where(claim => claim.IsHostAccess);
 
     /// <summary>
-    /// What a write needs permission for. An unchanged value passes. But a service with host access can only be scaled
-    /// and restarted: any other change could run the writer's code with that access.
+    /// What a write needs permission for. An unchanged value passes. But host access counts again with any change
+    /// except scaling and restarting, because that change could run the writer's code.
     /// </summary>
     /// <param name="present">Null for a new object.</param>
     public static IEnumerable<Claim> OfWrite(ClusterState state, IMessage? present, IMessage wanted)

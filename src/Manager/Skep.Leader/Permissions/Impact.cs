@@ -16,6 +16,12 @@ public enum Impact
     HostNetwork,
     Privileged,
 
+    /// <summary>A host mount that gives no control of the host: its time zone, or a share of a file server.</summary>
+    PlainHostMount,
+
+    /// <summary>The engine sends logs from its host.</summary>
+    RemoteLogs,
+
     /// <summary>A kernel parameter outside the container's own namespaces.</summary>
     Kernel,
 
@@ -51,6 +57,7 @@ public enum Permission
 /// <param name="Value">Tells two such values apart. It may be secret.</param>
 public sealed record Claim(Impact Impact, string What, string Value = "")
 {
-    /// <summary>Whoever decides what runs in such a container controls its host.</summary>
-    public bool IsHostAccess => Impact is Impact.HostMounts or Impact.HostNetwork or Impact.Privileged;
+    /// <summary>Whoever decides what runs in such a container has that access too.</summary>
+    public bool IsHostAccess =>
+        Impact is Impact.HostMounts or Impact.HostNetwork or Impact.Privileged or Impact.PlainHostMount or Impact.RemoteLogs;
 }

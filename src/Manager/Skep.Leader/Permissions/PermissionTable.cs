@@ -17,6 +17,8 @@ public static partial class PermissionTable
         Impact.HostMounts => new(Deployer: No, Team: IfAllowed, Namespace: IfAllowed, Operator: No, Reach.HostMounts),
         Impact.HostNetwork => new(Deployer: No, Team: IfAllowed, Namespace: IfAllowed, Operator: No, Reach.HostNetwork),
         Impact.Privileged => new(Deployer: No, Team: IfAllowed, Namespace: IfAllowed, Operator: No, Reach.Privileged),
+        Impact.PlainHostMount => RowOf(Impact.HostMounts) with { Deployer = IfGranted },
+        Impact.RemoteLogs => RowOf(Impact.HostNetwork) with { Deployer = IfGranted },
         Impact.Kernel => new(Deployer: No, Team: IfAllowed, Namespace: IfAllowed, Operator: No, Reach.Privileged),
         Impact.ManagerNetwork => new(Deployer: IfGranted, Team: No, Namespace: No, Operator: No),
         Impact.AllProjects => new(Deployer: No, Team: Yes, Namespace: Yes, Operator: Yes),

@@ -27,7 +27,7 @@ internal static class ValueClaims
     /// <summary>The engine itself connects to the address that a remote driver names.</summary>
     public static Claim? OfLogDriver(Driver driver) => driver.Name is "" or "none" or "json-file" or "local" or "journald"
         ? null
-        : new(Impact.HostNetwork, $"the log driver {driver.Name}");
+        : new(Impact.RemoteLogs, $"the log driver {driver.Name}", TextOf(driver));
 
     public static Claim? OfNetwork(ClusterState state, string id) =>
         state.Networks.TryGetValue(id, out var network) && NetworkKinds.DriverOf(network) != NetworkKinds.Overlay
@@ -45,6 +45,12 @@ internal static class ValueClaims
 
     public static Claim? OfMount(Mount mount) => mount switch
     {
+        { Type: Mount.Types.Type.Bind, Source: "/etc/localtime" or "/etc/timezone", Readonly: true } =>
+            new(Impact.PlainHostMount, $"the mount of {mount.Source} from the host"),
+        { Type: Mount.Types.Type.Volume, VolumeOptions.DriverConfig: { Name: "" or "local" } driver }
+            when driver.Options.GetValueOrDefault("type") is "nfs" or "nfs4" or "cifs" =>
+            new(Impact.PlainHostMount, $"a driver or options for the volume at {mount.Target}",
+                $"{TextOf(driver)} {mount.Readonly} {mount.VolumeOptions.Nocopy} {mount.Source}/{mount.VolumeOptions.Subpath}"),
         { Type: not (Mount.Types.Type.Volume or Mount.Types.Type.Tmpfs) } =>
             new(Impact.HostMounts, $"the mount of {mount.Source} from the host"),
         { VolumeOptions.DriverConfig: { Name: not ("" or "local") } or { Options.Count: > 0 } } =>
@@ -63,4 +69,7 @@ internal static class ValueClaims
         : new(Impact.Privileged, $"the capability {name}");
 
     public static Claim? OfOomScore(long score) => score < 0 ? new(Impact.Privileged, "a negative OOM score") : null;
+
+    private static string TextOf(Driver driver) => string.Concat(driver.Options
+        .Select(option => $"{option.Key.Length}:{option.Key}={option.Value.Length}:{option.Value}").Order(StringComparer.Ordinal));
 }

@@ -14,7 +14,7 @@ internal static class OrderedBackups
     public static async Task RunAsync(
         VolumeSession session, BackupRequest request, Permit permit, CancellationToken cancellation)
     {
-        if (request is not { Storage: null, KeyFile: null, StopsServices: true, IsForced: false })
+        if (request is not { Storage: null, KeyFile: null, StopsServices: true })
             throw new CommandException(
                 $"a {permit.RoleName} backs up only as x-backup says. Leave out the options, or ask an admin");
         await ProjectContext.RequireAccessAsync(session.Api, request.Project, cancellation);
@@ -22,7 +22,10 @@ internal static class OrderedBackups
         // A namespace does not see the scheduler.
         if (permit.Namespace.Length == 0 && services.All(service => service.Spec.Name != VolumeLabels.Scheduler))
             throw new CommandException($"backups are not enabled. An admin can run: {VolumeLabels.UpCommand}");
-        var order = new BackupOrder(permit.Project is [_, ..] own ? own : permit.Namespace, VolumesOf(request, services));
+        var order = new BackupOrder(permit.Project is [_, ..] own ? own : permit.Namespace, VolumesOf(request, services))
+        {
+            IsForced = request.IsForced,
+        };
         var names = string.Join(", ", order.Volumes);
         session.Report($"back up  {names}  (services stop for the final sync, unless their x-backup has stop: false)");
         if (session.Proceed([]))
@@ -31,7 +34,8 @@ internal static class OrderedBackups
             // The reason may name the storage.
             if (order.State == BackupOrderState.Failed)
                 throw new CommandException(
-                    $"the backup of {names} failed. An admin can see why: skep logs {VolumeLabels.Scheduler}");
+                    $"the backup of {names} failed. If you have deleted a volume since its last backup, name it and add "
+                    + $"--force. Otherwise see skep status, or as an admin: skep logs {VolumeLabels.Scheduler}");
             foreach (var (volume, snapshot) in order.Volumes.Zip(order.Snapshots))
                 session.Report($"{volume}: saved as snapshot {snapshot[..Math.Min(8, snapshot.Length)]}");
         }

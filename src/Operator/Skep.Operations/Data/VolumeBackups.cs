@@ -34,14 +34,14 @@ public static class VolumeBackups
 {
     public static async Task BackUpAsync(VolumeSession session, BackupRequest request, CancellationToken cancellation)
     {
+        if (request is { IsForced: true, Volumes: [], Project: null })
+            throw new CommandException("--force needs the name of a volume or project");
         if (await session.Api.PermitAsync(cancellation) is { IsConfined: true } permit)
         {
             await OrderedBackups.RunAsync(session, request, permit, cancellation);
             return;
         }
         var storage = request.Storage is null ? null : await request.Storage.ReadAsync(session.Operation, session.Api, cancellation);
-        if (request is { IsForced: true, Volumes: [], Project: null })
-            throw new CommandException("--force needs the name of a volume or project");
         var plans = await PlansAsync(session, request.Volumes, request.Project, cancellation);
         if (plans.Count == 0 || (request.Project is not null && session.HasFailed))
             return;
@@ -184,7 +184,7 @@ public static class VolumeBackups
         var plans = new List<MovePlan>();
         await session.EachAsync(names.Where(name => !plans.Exists(plan => plan.Names.Contains(name))), name =>
         {
-            var plan = map.Plan(name, to: null, isSaved: false);
+            var plan = map.PlanBackup(name);
             // One wrong label leaves out one service.
             BackupPolicy.Of(plan.Users);
             plans.Add(plan);

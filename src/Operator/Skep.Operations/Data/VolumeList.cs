@@ -48,6 +48,9 @@ public sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    /// <summary>False in a namespace, which cannot read the backup records.</summary>
+    public bool HasBackups { get; private init; } = true;
+
     /// <param name="program">Null if the nodes do not have it, and so cannot be asked.</param>
     public static async Task<VolumeList> ReadAsync(DockerApi api, VolumeProgram? program, string? dockerRoot, CancellationToken cancellation)
     {
@@ -66,8 +69,11 @@ public sealed record VolumeList(IReadOnlyList<VolumeRow> Rows, string Unknown)
             names.TryAdd(record.NodeId, record.Hostname);
         var saved = (await BackupRecord.ListAsync(api, cancellation)).ToDictionary(record => record.Key, record => record.Value.State);
         if (permit != Docker.Access.Permit.All)
-            return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
-                "Only admins see sizes and unused volumes.", records);
+        {
+            var list = Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
+                "Only admins see sizes and unused volumes. For a project's backups: skep status PROJECT", records);
+            return list with { HasBackups = !permit.IsConfined };
+        }
         if (program is null)
             return Of(uses, new Dictionary<string, NodeVolumes>(), names, saved,
                 "Sizes and unused volumes are shown once the built-in registry is running: skep image up", records);

@@ -40,6 +40,9 @@ public static class VolumeRemovals
         async Task<VolumeRecord> ReadAsync() => (await store.ReadAllAsync(cancellation)).GetValueOrDefault(volume)
             ?? throw new CommandException($"the volume {volume} has no record. See: skep volume ls");
         var record = await ReadAsync();
+        if (await api.PreviewAsync(new() { Configs = [Planning.Checks.RoleChecks.RecordOf(volume)] }, cancellation)
+            is { NeedsAdmin: true })
+            throw new CommandException($"{volume} is not your project's. As an admin, run: skep volume forget {volume}");
         context.Report($"forget  {volume}  is on {record.Hostname}. Without the record, a service may start on another node "
             + "with an empty volume");
         if (!context.Proceed(isDryRun))

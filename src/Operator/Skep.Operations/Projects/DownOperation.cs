@@ -3,6 +3,7 @@ using Skep.Client;
 using Skep.Operations.Containers;
 using Skep.Operations.Deploy;
 using Skep.Operations.GitOps;
+using Skep.Planning.Checks;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Projects;
@@ -102,6 +103,8 @@ public static class DownOperation
             yield return $"remove  {service.Spec.Name}";
         foreach (var (service, required) in plan.Dependents)
             yield return $"note: {service} requires {required}. Its new tasks will wait until that is deployed again";
+        foreach (var fault in RouteChecks.ClosedByRemoval(plan.Cluster))
+            yield return $"note: this closes a route of {fault}";
         var counts = plan.Objects.CountBy(one => one.Kind).Select(kind => ((long)kind.Value, kind.Key));
         if (plan.Objects.Count > 0)
             yield return $"remove  {Amounts.Say(counts)}";

@@ -53,14 +53,14 @@ internal sealed class TenantReferee(VolumeWorld world, IReadOnlyList<Team> teams
         }
     }
 
-    /// <summary>A backup stops all services with the volume, and a service with an affinity rule moves to meet it.</summary>
-    private static bool IsIndependent(string service) => service != Team.Borrower && !service.Contains("_guest");
+    /// <summary>A guest's own affinity rule moves it when another service comes.</summary>
+    private static bool IsIndependent(string service) => !service.Contains("_guest");
 
     private HashSet<string> BelongingsOf(Team team)
     {
         IEnumerable<(Annotations Annotations, string Version)> objects =
         [
-            .. State.Services.Values.Where(service => service.Spec.Annotations.Name != Team.Borrower)
+            .. State.Services.Values
                 .Select(service => (service.Spec.Annotations, $"service {service.Id} {service.SpecVersion?.Index}")),
             .. State.Networks.Values.Select(network => (network.Spec.Annotations, $"network {network.Id}")),
             .. State.Secrets.Values.Select(secret => (secret.Spec.Annotations, $"secret {secret.Meta.Version.Index}")),

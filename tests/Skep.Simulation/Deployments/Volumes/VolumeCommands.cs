@@ -54,7 +54,7 @@ internal static class VolumeCommands
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
         var plans = (project is null ? [volume] : map.VolumesOf(project))
-            .Select(name => map.Plan(name, to: null, isSaved: false)).DistinctBy(plan => plan.VolumeNames).ToList();
+            .Select(name => map.PlanBackup(name)).DistinctBy(plan => plan.VolumeNames).ToList();
         var locations = await ClusterStorage.LocateAsync(context, [.. plans.SelectMany(plan => plan.Names)], cancellation);
         var backup = new VolumeBackup(context) { IsForced = isForced, IsAllOrNothing = project is not null };
         var results = await backup.RunAsync(

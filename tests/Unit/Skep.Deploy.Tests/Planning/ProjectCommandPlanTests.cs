@@ -117,6 +117,14 @@ public sealed class ProjectCommandPlanTests : PlanFixture
             ProjectVolume.Of("shop", Cluster, [.. Releases, blog]).Select(volume => volume.KeptBecause));
     }
 
+    [Fact]
+    public void Down_says_that_the_volume_of_a_removed_service_stays()
+    {
+        Deploy(Wanted("db", "data"), Wanted("web"));
+        Deploy(Wanted("web"));
+        Assert.Equal("only an earlier release uses it", Assert.Single(Volumes()).KeptBecause);
+    }
+
     private static WantedService Labelled(WantedService service, string label, string value) =>
         With(service, spec => spec.Labels![label] = value);
 

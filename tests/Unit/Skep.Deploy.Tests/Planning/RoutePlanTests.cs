@@ -252,6 +252,16 @@ public sealed class RoutePlanTests : PlanFixture
         Assert.Contains(AffinityRule.ScopeLabel, Assert.Single(Plan(Db("other")).Services).Spec.Labels!.Keys);
     }
 
+    [Fact]
+    public void A_removal_names_the_routes_that_lose_their_middleware()
+    {
+        Run(Labelled("web", ("traefik.http.middlewares.zip.compress", "true")).Spec);
+        RunOther("other", ("traefik.http.routers.o.rule", "Host(`o.test`)"), ("traefik.http.routers.o.middlewares", "zip"),
+            ("traefik.http.services.o.loadbalancer.server.port", "80"));
+
+        Assert.Equal("other", Assert.Single(Skep.Planning.Checks.RouteChecks.ClosedByRemoval(Cluster)).Service);
+    }
+
     private static WantedService On(string name, params string[] networks) =>
         With(Wanted(name), spec => spec.TaskTemplate.Networks =
         [.. networks.Select(network => new Docker.Types.NetworkAttachmentConfig { Target = network, Aliases = [name] })]);

@@ -97,7 +97,7 @@ internal sealed class ViewEndpoints : IDisposable
     {
         var (name, permit) = (context["id"], context.Asker.Permit);
         if (permit.Project.Length > 0 && permit.Project != name)
-            throw Rights.Refusal(context.Asker, "that role sees only that project");
+            throw Rights.Refusal(context.Asker, $"that role sees only that project. A service's name is {permit.Project}_NAME");
         var found = (await PictureAsync(context)).Application(name) ?? throw new ApiException(404, $"no such application: {name}");
         // A deployer may read only the logs of its own services.
         var problems = Advice.For(permit,

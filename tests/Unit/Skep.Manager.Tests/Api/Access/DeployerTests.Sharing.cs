@@ -43,6 +43,23 @@ public sealed partial class DeployerTests
     }
 
     [Theory]
+    [InlineData(""" "Mounts":[{"Type":"bind","Source":"/etc/localtime","Target":"/t","ReadOnly":true}] """, "{}", "true", "false")]
+    [InlineData("""
+        "Mounts":[{"Type":"volume","Source":"shop_a","Target":"/d",
+            "VolumeOptions":{"DriverConfig":{"Options":{"type":"nfs","device":":/ours"}}}}]
+        """, "{}", "/ours", "/")]
+    [InlineData(ReadOnly, """{"Name":"syslog","Options":{"syslog-address":"tcp://logs.test"}}""", "logs.test", "other.test")]
+    public async Task It_keeps_the_time_zone_file_share_and_log_server_that_an_admin_has_set(
+        string container, string logs, string granted, string changed)
+    {
+        var spec = Service("shop", "web", container, $"\"LogDriver\":{logs}");
+        await ExpectAsync("only admins", await UpdatePathAsync("shop_web"), spec);
+        await As("admin").PostAsync(await UpdatePathAsync("shop_web"), spec);
+        await ExpectAsync("", await UpdatePathAsync("shop_web"), spec.Replace("\"app\"", "\"app:2\""));
+        await ExpectAsync("only admins", await UpdatePathAsync("shop_web"), spec.Replace(granted, changed));
+    }
+
+    [Theory]
     [InlineData("127.0.0.1:9326/shop/web:1", "")]
     [InlineData("127.0.0.1:9326/skep:0.4.0", "")]
     [InlineData("registry.example.com/bank/web:1", "")]
