@@ -88,6 +88,19 @@ public sealed class DeployWithoutRootTests
         Assert.Contains("add --force", (await AsAsync("ci", "skep volume backup --yes")).Err);
         (await AsAsync("ci", "skep volume backup --yes --force shop_data")).OrFail();
         await BackUpAndRemoveAsync("bob", "m2", "ns.team-a.shop_data");
+        await FailWithOldAliasAsync();
+    }
+
+    /// <summary>Release 0.3.0 put aliases on the proxy's network, where a deployer cannot restore them.</summary>
+    private async Task FailWithOldAliasAsync()
+    {
+        await AdminAsync("""
+            docker network create -d overlay skep-edge_services
+            docker service update -q --network-add name=skep-edge_services,alias=front shop_web
+            """);
+        await File.AppendAllTextAsync($"{_machines.Home}/shop/Dockerfile", "CMD [\"busybox\", \"false\"]\n");
+        Assert.Contains("Rolled back", (await AsAsync("ci", "skep deploy --yes")).Err);
+        await AdminAsync("skep exec -p shop web busybox nslookup -type=a front.shop_skep-names");
     }
 
     private async Task BackUpAndRemoveAsync(string user, string node, string volume)

@@ -66,7 +66,7 @@ public static class Planner
         return plan with { Findings = [.. findings, .. placement.Findings, .. PlanChecks.Of(plan, cluster, options)] };
     }
 
-    /// <summary>Plans the way back from a failed deployment: the services that it wrote get their exact former specs.</summary>
+    /// <summary>Plans the way back from a failed deployment: the services that it wrote get their former specs.</summary>
     /// <param name="before">The cluster before the deployment.</param>
     /// <param name="written">The names of the services that it created, updated or removed.</param>
     public static DeployPlan PlanUndo(DeployPlan failed, ClusterFacts before, IReadOnlySet<string> written, ClusterFacts cluster)
@@ -75,9 +75,7 @@ public static class Planner
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(written);
         ArgumentNullException.ThrowIfNull(cluster);
-        var former = before.Services.Select(service => service.Spec).Where(spec => written.Contains(spec.Name));
-        var deployment =
-            Adoption.Snapshot(failed.Project, former, before, keepsPins: true) with { IsAddon = failed.Release.IsAddon };
+        var deployment = ToRestore(failed.Project, before, written) with { IsAddon = failed.Release.IsAddon };
         var steps = deployment.Services.Select(service => ServiceSteps.OfUndo(service, before, cluster)).ToList();
         var created = cluster.Services.Where(
             service => written.Contains(service.Spec.Name) && before.FindService(service.Spec.Name) is null).ToList();
@@ -87,7 +85,31 @@ public static class Planner
         // A migration is not stopped halfway, unless it keeps a former service from starting.
         bool MayFinish(Service service) => cluster.IsRunningJob(service) && before.Services.Count > 0
             && !steps.Exists(step => step.RemovesFirst.Contains(service));
-        return new() { Release = deployment, Services = steps, Removed = [.. created.Where(service => !MayFinish(service))] };
+        return new()
+        {
+            Release = deployment,
+            Networks = MissingNetworks(deployment, cluster),
+            Services = steps,
+            Removed = [.. created.Where(service => !MayFinish(service))],
+        };
+    }
+
+    /// <summary>
+    /// A deployer cannot put aliases back on the proxy's network. Once it has moved one, the rest of the project must
+    /// follow, or its services would not find each other.
+    /// </summary>
+    private static Deployment ToRestore(string project, ClusterFacts before, IReadOnlySet<string> written)
+    {
+        Deployment Snapshot(Func<ServiceSpec, bool> includes) =>
+            Adoption.Snapshot(project, before.Services.Select(service => service.Spec).Where(includes), before, keepsPins: true);
+        var exact = Snapshot(spec => written.Contains(spec.Name));
+        if (before.Permit.Project.Length == 0 || !exact.Services.Any(ShortNames.HasProxyAlias))
+            return exact;
+        var all = Snapshot(_ => true);
+        var moved = ShortNames.OffProxyNetwork(all);
+        var changed = moved.Services.Where((service, index) =>
+            written.Contains(service.Name) || SpecDiff.Of(all.Services[index].Spec, service.Spec, before).Count > 0);
+        return moved with { Services = [.. changed] };
     }
 
     private static List<Service> RemovedBy(Deployment deployment, ClusterFacts cluster) =>

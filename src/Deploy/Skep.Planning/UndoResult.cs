@@ -36,8 +36,10 @@ public sealed record UndoResult(string Text, IReadOnlyList<string> Differences)
             return cluster.Services.Select(service => service.Spec.Name);
         var back = Planner.Plan(content, cluster, new() { Restores = current });
         // What docker stack deploy made has no volume pin, and that is no difference.
+        // Nor is what a plan would add to the release, such as a search domain.
         bool Differs(ServiceStep step) => step.Present is not { } present
-            || (step.Changes.Count > 0 && SpecDiff.Of(present.Spec, step.Wanted.Spec, cluster).Count > 0);
+            || (step.Changes.Count > 0 && Array.TrueForAll([step.Wanted, current.FindService(step.Name) ?? step.Wanted],
+                wanted => SpecDiff.Of(present.Spec, wanted.Spec, cluster).Count > 0));
         return back.Services.Where(Differs).Select(step => step.Name).Concat(back.Removed.Select(service => service.Spec.Name));
     }
 

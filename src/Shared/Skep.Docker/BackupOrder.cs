@@ -26,7 +26,7 @@ public sealed record BackupOrder(string Project, IReadOnlyList<string> Volumes)
             return null;
         string[] List(string name) =>
             labels.GetValueOrDefault(Prefix + name, "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return new(labels.GetValueOrDefault(RecordLabels.Project, ""), List("volumes"))
+        return new(labels.GetValueOrDefault(RecordLabels.Project, ""), [.. List("volumes").Distinct()])
         {
             State = Enum.TryParse<BackupOrderState>(labels.GetValueOrDefault($"{Prefix}state"), out var state)
                 ? state

@@ -14,31 +14,31 @@ internal class Mutant
 {
     public static IReadOnlyDictionary<string, Func<Mutant>> All { get; } =
         new Dictionary<string, Func<Mutant>>(TenantMutant.Kinds)
-    {
-        [nameof(HidesVolumes)] = () => new HidesVolumes(),
-        [nameof(HidesStoppingTasks)] = () => new HidesStoppingTasks(),
-        [nameof(DropsRemovals)] = () => new DropsRemovals(),
-        [nameof(HidesDifferences)] = () => new HidesDifferences(),
-        [nameof(DropsVariables)] = () => new DropsVariables(),
-        [nameof(ForcesUpdates)] = () => new ForcesUpdates(),
-        [nameof(RefusesRemovals)] = () => new RefusesRemovals(),
-        [nameof(RestartsJobs)] = () => new RestartsJobs(),
-        [nameof(SplitsLeases)] = () => new SplitsLeases(),
-        [nameof(NodeMutant.DropsWaits)] = () => new NodeMutant.DropsWaits(),
-        [nameof(NodeMutant.HidesDisks)] = () => new NodeMutant.HidesDisks(),
-        [nameof(NodeMutant.HidesActiveManager)] = () => new NodeMutant.HidesActiveManager(),
-        [nameof(NodeMutant.HidesUpdateOrder)] = () => new NodeMutant.HidesUpdateOrder(),
-        [nameof(NodeMutant.KeepsConstraints)] = () => new NodeMutant.KeepsConstraints(),
-        [nameof(VolumeMutant.KeepsNothing)] = () => new VolumeMutant.KeepsNothing(),
-        [nameof(VolumeMutant.DropsSeries)] = () => new VolumeMutant.DropsSeries(),
-        [nameof(VolumeMutant.SkipsLastPass)] = () => new VolumeMutant.SkipsLastPass(),
-        [nameof(VolumeMutant.HidesRejoinedData)] = () => new VolumeMutant.HidesRejoinedData(),
-        [nameof(VolumeMutant.HidesPauses)] = () => new VolumeMutant.HidesPauses(),
-        [nameof(LifecycleMutant.HidesRecoveryMark)] = () => new LifecycleMutant.HidesRecoveryMark(),
-        [nameof(LifecycleMutant.HidesData)] = () => new LifecycleMutant.HidesData(),
-        [nameof(LifecycleMutant.HidesUnreachable)] = () => new LifecycleMutant.HidesUnreachable(),
-        [nameof(LifecycleMutant.IgnoresLeave)] = () => new LifecycleMutant.IgnoresLeave(),
-    };
+        {
+            [nameof(HidesVolumes)] = () => new HidesVolumes(),
+            [nameof(HidesStoppingTasks)] = () => new HidesStoppingTasks(),
+            [nameof(DropsRemovals)] = () => new DropsRemovals(),
+            [nameof(HidesDifferences)] = () => new HidesDifferences(),
+            [nameof(DropsVariables)] = () => new DropsVariables(),
+            [nameof(ForcesUpdates)] = () => new ForcesUpdates(),
+            [nameof(RefusesRemovals)] = () => new RefusesRemovals(),
+            [nameof(RestartsJobs)] = () => new RestartsJobs(),
+            [nameof(SplitsLeases)] = () => new SplitsLeases(),
+            [nameof(NodeMutant.DropsWaits)] = () => new NodeMutant.DropsWaits(),
+            [nameof(NodeMutant.HidesDisks)] = () => new NodeMutant.HidesDisks(),
+            [nameof(NodeMutant.HidesActiveManager)] = () => new NodeMutant.HidesActiveManager(),
+            [nameof(NodeMutant.HidesUpdateOrder)] = () => new NodeMutant.HidesUpdateOrder(),
+            [nameof(NodeMutant.KeepsConstraints)] = () => new NodeMutant.KeepsConstraints(),
+            [nameof(VolumeMutant.KeepsNothing)] = () => new VolumeMutant.KeepsNothing(),
+            [nameof(VolumeMutant.DropsSeries)] = () => new VolumeMutant.DropsSeries(),
+            [nameof(VolumeMutant.SkipsLastPass)] = () => new VolumeMutant.SkipsLastPass(),
+            [nameof(VolumeMutant.HidesRejoinedData)] = () => new VolumeMutant.HidesRejoinedData(),
+            [nameof(VolumeMutant.HidesPauses)] = () => new VolumeMutant.HidesPauses(),
+            [nameof(LifecycleMutant.HidesRecoveryMark)] = () => new LifecycleMutant.HidesRecoveryMark(),
+            [nameof(LifecycleMutant.HidesData)] = () => new LifecycleMutant.HidesData(),
+            [nameof(LifecycleMutant.HidesUnreachable)] = () => new LifecycleMutant.HidesUnreachable(),
+            [nameof(LifecycleMutant.IgnoresLeave)] = () => new LifecycleMutant.IgnoresLeave(),
+        };
 
     /// <summary>The invariant that must catch it; null for no mutant.</summary>
     public virtual string? Breaks => null;

@@ -44,20 +44,21 @@ public sealed class BackupOrders(DeployContext context)
         }
     }
 
-    /// <summary>The orders that have not ended, oldest first. It removes abandoned ones.</summary>
+    /// <summary>The oldest open order of each deployer and namespace. It removes abandoned ones.</summary>
     internal async Task<List<OpenOrder>> ListOpenAsync(CancellationToken cancellation)
     {
-        var open = new List<OpenOrder>();
+        var open = new OrderedDictionary<string, OpenOrder>();
         var configs = await _api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Backup));
         foreach (var config in configs.OrderBy(config => config.CreatedAt))
         {
             var prefix = config.Spec.Name.Split('@') is [_, var space] ? $"ns.{space}." : "";
             if (BackupOrder.Parse(config.Spec.Labels) is { HasEnded: false } order)
-                open.Add(new(config.ID, order, [.. order.Volumes.Select(volume => prefix + volume)]));
+                open.TryAdd(prefix.Length > 0 ? prefix : order.Project,
+                    new(config.ID, order, [.. order.Volumes.Select(volume => prefix + volume)]));
             else if (context.Clock.GetUtcNow() - config.UpdatedAt?.ToDateTimeOffset() > s_maxAge)
                 await _api.Configs.EnsureDeletedAsync(config.ID, cancellation);
         }
-        return open;
+        return [.. open.Values];
     }
 
     internal Task NoteAsync(

@@ -11,9 +11,7 @@ public static class RoleChecks
         RemovedFirst = plan.Services.Where(step => step.RemovesFirst.Count > 0)
             .ToDictionary(step => step.Name, List<string>? (step) =>
                 [.. step.RemovesFirst.Select(service => service.Spec.Name)]),
-        Release = plan.Restores is { } release
-            ? RecordLabels.NameOf(plan.Project, $"{RecordLabels.Release}-{release.Number}")
-            : "",
+        Release = plan.Restores?.ConfigName ?? "",
         Networks = [.. plan.Networks],
         Secrets = [.. plan.Secrets.Select(file => new SecretSpec { Name = file.Name, Labels = new(file.Labels) })],
         Configs =

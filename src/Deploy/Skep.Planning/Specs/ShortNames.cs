@@ -45,6 +45,9 @@ public static class ShortNames
         };
     }
 
+    internal static bool HasProxyAlias(WantedService service) =>
+        service.Spec.TaskTemplate.Networks?.Exists(use => EdgeNames.IsServiceNetwork(use.Target) && use.Aliases?.Count > 0) == true;
+
     /// <summary>
     /// Puts the project's own network first, as a DNS search domain, for each service that could reach a namesake.
     /// </summary>
@@ -102,7 +105,7 @@ public static class ShortNames
         return
             from use in UsesOf(spec, cluster)
             from name in use.Names.Except(present.Where(old => old.Network == use.Network).SelectMany(old => old.Names))
-            // The project's own clients have a note on it already.
+                // The project's own clients have a note on it already.
             where !collisions.Exists(found => found.Own.Service == spec.Name && found.Name == name)
             let shadowed = collisions.Where(found => found.Other.Network == use.Network).Select(found => found.Own)
             from other in shadowed.Concat(uses.Where(other => other.Network == use.Network))

@@ -218,7 +218,9 @@ internal sealed class VolumePlacement
                 + $"with an empty volume: {PlanOptions.AbandonOption} {volume}");
             return;
         }
-        Note(place, $"{names} could not be asked for the volume {volume}. If it has data there, do not continue");
+        Note(place, _cluster.Permit.Project.Length > 0
+            ? $"a deployer cannot search the nodes for the volume {volume}. If it already has data, let an admin deploy first"
+            : $"{names} could not be asked for the volume {volume}. If it has data there, do not continue");
     }
 
     private void NoteWriters(List<WantedService> group)

@@ -61,6 +61,7 @@ internal sealed class Rollout(
     /// <param name="waits">False if the user has interrupted the deployment, and wants the command to end.</param>
     public async Task UndoAsync(bool waits)
     {
+        await TryAsync(() => writer.CreateObjectsAsync(plan, CancellationToken.None));
         var restored = new List<ServiceStep>();
         foreach (var step in plan.Services)
         {

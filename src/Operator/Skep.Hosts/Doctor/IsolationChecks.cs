@@ -6,5 +6,5 @@ internal static class IsolationChecks
     public static IEnumerable<Finding> Find(Examination seen) =>
         seen.Refusals.OrderBy(service => service.Key, StringComparer.Ordinal).Select(service => new Finding(
             Severity.Advice, service.Key, $"a deployer or namespace could not add this now: {service.Value}",
-            "it keeps running. Unless an admin has approved it, remove it from the Compose file, and run: skep deploy"));
+            "it keeps running. Run skep deploy. If it is still listed and no admin has approved it, change the Compose file"));
 }

@@ -241,6 +241,23 @@ public sealed class RoutePlanTests : PlanFixture
         Assert.Equivalent(moved, Skep.Planning.Specs.ShortNames.OffProxyNetwork(moved), strict: true);
     }
 
+    [Theory]
+    [InlineData("admin", "api", EdgeNames.Network)]
+    [InlineData("deployer:shop", "api web", "shop_skep-names")]
+    public void An_undo_leaves_all_short_names_on_one_network(string role, string restored, string network)
+    {
+        WantedService[] services = [On("api", EdgeNames.Network), On("db", "shop_back"), On("web", EdgeNames.Network)];
+        Array.ForEach(services, service => Run(service.Spec));
+        var (before, failed) = (Cluster with { Permit = Docker.Access.Permit.Parse(role) }, Plan(services));
+        Run(On("api", "shop_back").Spec);
+
+        var undo = Planner.PlanUndo(failed, before, new HashSet<string> { "api" }, Cluster);
+        Assert.Equal(restored.Split(' '), undo.Services.Select(step => step.Name).Order(StringComparer.Ordinal));
+        Assert.All(undo.Services, step =>
+            Assert.Equal(network, step.Spec.TaskTemplate.Networks!.Single(use => use.Aliases?.Count > 0).Target));
+        Assert.Equal(role != "admin", undo.Networks.Any(created => created.Name == network));
+    }
+
     [Fact]
     public void What_the_managers_add_for_a_deployer_is_no_change()
     {

@@ -15,7 +15,7 @@ internal static class AccessAudit
     public static Dictionary<string, string> Of(ClusterState state, bool hasDeployers) => (
         from service in state.Services.Values
         let annotations = service.Spec.Annotations
-        where !OperatorGuard.IsSkeps(annotations) && annotations.Label(RecordLabels.RunProject) is null
+        where !OperatorGuard.IsSkeps(annotations)
         group service.Spec by PermitOf(annotations, hasDeployers) into services
         where services.Key is not null
         let tenant = new Tenant(state, services.Key)

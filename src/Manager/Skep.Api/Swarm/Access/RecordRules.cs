@@ -29,8 +29,11 @@ internal sealed partial class RecordRules(Tenant tenant)
         if (config.Label(RecordLabels.Kind) == RecordLabels.Release)
             config.Labels[RecordLabels.ByDeployer] = "true";
         // The skep of 0.3.0 also locks the volumes that it borrows. Nobody waits for a lease with this mark.
-        if (IsBorrowed(config))
-            config.Labels[RecordLabels.Borrower] = tenant.Project;
+        if (!IsBorrowed(config))
+            return;
+        config.Labels[RecordLabels.Borrower] = tenant.Project;
+        // The owner could not read a newer format, and so not take the lease.
+        config.Labels.Remove(RecordFormat.Label);
     }
 
     private string? MountedVolumeOf(Annotations lease) => tenant.Services.SelectMany(tenant.VolumesOf)

@@ -200,9 +200,10 @@ public sealed partial class DeployerTests
     [Fact]
     public async Task It_neither_holds_nor_breaks_the_lease_of_a_borrowed_volume()
     {
-        var lease = Record("bank_data.volume.lease", "lease");
+        var lease = Record("bank_data.volume.lease", "lease", """ "io.skep.format":"99" """);
         await CreateAsync("services", Service("shop", "db", Mounts(ReadOnly, "bank_data")));
         await ExpectAsync("", "configs/create", lease);
+        Assert.DoesNotContain(RecordFormat.Label, (await _host.GetAsync("configs/bank_data.volume.lease")).ToJsonString());
         Assert.Equal("shop",
             (string?)(await _host.GetAsync("configs/bank_data.volume.lease"))["Spec"]!["Labels"]![RecordLabels.Borrower]);
         Assert.Equal(HttpStatusCode.NoContent,
