@@ -14,6 +14,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string ImportingLabel = $"{VolumeLabel}.importing";
     private const string RestoringLabel = $"{VolumeLabel}.restoring";
     private const string LineageLabel = $"{VolumeLabel}.lineage";
+    private const string FirstStartLabel = $"{VolumeLabel}.first-start";
 
     /// <summary>Managers accept no empty config. The record itself is in the labels, because only those can change.</summary>
     public static ReadOnlySpan<byte> Content => "The labels say where a volume's data is. See: skep volume ls\n"u8;
@@ -33,6 +34,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// <summary>Lets a move recognise the copies that earlier moves have left behind; null if none is known.</summary>
     public string? Lineage { get; init; }
 
+    public FirstStart FirstStart { get; init; }
+
     public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
 
     /// <returns>Null if the labels are those of another config.</returns>
@@ -46,6 +49,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
                 IsImporting = labels.ContainsKey(ImportingLabel),
                 IsRestoring = labels.ContainsKey(RestoringLabel),
                 Lineage = labels.GetValueOrDefault(LineageLabel),
+                FirstStart = Enum.TryParse<FirstStart>(labels.GetValueOrDefault(FirstStartLabel), out var start) ? start : default,
             }
             : null;
 
@@ -76,6 +80,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             labels[RestoringLabel] = "true";
         if (Lineage is not null)
             labels[LineageLabel] = Lineage;
+        if (FirstStart != FirstStart.Passed)
+            labels[FirstStartLabel] = $"{FirstStart}";
         return labels;
     }
 }

@@ -197,6 +197,7 @@ internal sealed class VolumePlacement
         var record = new VolumeRecord(name, isAtHome ? old?.Id ?? "" : "", node.Id, node.Hostname)
         {
             Lineage = isAtHome ? old?.Lineage : null,
+            FirstStart = state == VolumeState.Existing ? old?.FirstStart ?? default : default,
         };
         return new(name, state, node.Hostname) { OldRecord = old, NewRecord = isKnown ? record : null };
     }
