@@ -54,7 +54,7 @@ public sealed class ProjectCareTests(SecondCluster second) : ThirdClusterTest(se
 
         await DeployAsync(Saved("before: echo nothing >/data/dump"));
         (await SkepAsync("volume", "backup", "--yes")).OrFail();
-        Assert.Contains("unhealthy", (await SkepAsync("volume", "verify")).Err, StringComparison.Ordinal);
+        Assert.Contains("unhealthy", (await SkepAsync("volume", "verify", "--timeout", "40s")).Err, StringComparison.Ordinal);
         await WhyAsync("The restore test of");
 
         await DeployAsync(Saved("before: 'echo no room >&2; exit 7'"));

@@ -27,6 +27,10 @@ public sealed record ProjectState
     internal ComposeData? FindFromCompose(string key, string target, DataKind kind) =>
         FromCompose.FirstOrDefault(data => data.Service == key && data.Target.TrimEnd('/') == target.TrimEnd('/') && data.Kind == kind);
 
+    /// <inheritdoc cref="WantedService.ImageCheck"/>
+    internal HealthConfig? CheckOf(string image) =>
+        Images.TryGetValue(image, out var settings) ? settings?.HealthCheck ?? new() : null;
+
     /// <summary>The service as it runs, or as it ran before docker stack rm.</summary>
     internal ServiceSpec? Last(string name) => Running.GetValueOrDefault(name) ?? Released.GetValueOrDefault(name);
 }
@@ -38,6 +42,9 @@ public sealed record ImageSettings(
     IReadOnlyList<string> Volumes, IReadOnlyList<string> Command, bool HasHealthCheck, bool RunsAsRoot)
 {
     public IReadOnlyList<string> Entrypoint { get; init; } = [];
+
+    /// <summary>Its HEALTHCHECK.</summary>
+    public HealthConfig HealthCheck { get; init; } = new() { Test = ["NONE"] };
 
     /// <summary>Such as 80/tcp.</summary>
     public IReadOnlyList<string> ExposedPorts { get; init; } = [];

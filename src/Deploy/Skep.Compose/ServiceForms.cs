@@ -1,5 +1,6 @@
 using System.Globalization;
 using Skep.Planning.Specs;
+using Skep.Planning.Starting;
 
 namespace Skep.Compose;
 
@@ -43,7 +44,7 @@ internal static class ServiceForms
     /// <summary>Without what the planner adds or removes: digests, search domains, and what an old API drops.</summary>
     private static ServiceSpec Comparable(ServiceSpec spec, bool hidesNames)
     {
-        var container = ServiceSpecs.Copy(spec.TaskTemplate.ContainerSpec ?? new());
+        var container = ServiceSpecs.Copy(StartPeriods.Declared(spec.TaskTemplate.ContainerSpec ?? new()));
         (container.Image, container.Privileges, container.OomScoreAdj) = (ServiceSpecs.WithoutDigest(container.Image), null, 0);
         container.DNSConfig = null;
         container.Healthcheck?.StartInterval = 0;

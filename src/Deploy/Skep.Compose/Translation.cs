@@ -37,7 +37,7 @@ public static class Translation
                     services.Add(FileService.Of(made, service.Spec.TaskTemplate.Placement));
                     service = service with { After = new Dictionary<string, Readiness>(service.After) { [services[^1].Key] = Readiness.Healthy } };
                 }
-                services.Add(service);
+                services.Add(service with { ImageCheck = state.CheckOf(made.Service.Image ?? "") });
                 findings.Add(made.Findings);
                 configs.AddRange(made.Configs);
                 secrets.AddRange(made.Secrets);

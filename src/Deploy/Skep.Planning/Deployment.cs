@@ -78,6 +78,9 @@ public sealed record WantedService(string Key, ServiceSpec Spec, IReadOnlyDictio
     /// <summary>In a release: the ID of the node with its bind mounts, which have no record of their own.</summary>
     public string? BindNode { get; init; }
 
+    /// <summary>Its image's health check: NONE if it has none, empty if it cannot be read, and null if nobody has tried.</summary>
+    public HealthConfig? ImageCheck { get; init; }
+
     public IReadOnlyList<VolumeSeed> Seeds { get; init; } = [];
 
     /// <summary>Its image, if that is yet to be pushed.</summary>

@@ -11,6 +11,9 @@ public sealed record PlanOptions
     /// <summary>See <see cref="AbandonOption"/>.</summary>
     public IReadOnlySet<string> AbandonedVolumes { get; init; } = new HashSet<string>();
 
+    /// <summary>How long a service may take to become ready.</summary>
+    public TimeSpan Timeout { get; init; }
+
     /// <summary>The commit that GitOps deploys; null if a user has asked.</summary>
     public string? GitOpsCommit { get; init; }
 

@@ -1,6 +1,7 @@
 using Skep.Planning.Checks;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
+using Skep.Planning.Starting;
 using Skep.Planning.Volumes;
 using Skep.Routes;
 
@@ -34,6 +35,8 @@ public static class Planner
 
         var placement = VolumePlacement.Of(deployment, cluster, options.AbandonedVolumes);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
+        if (!deployment.IsAddon)
+            steps = steps.ConvertAll(step => StartPeriods.Extend(step, options));
         List<Service> removed = [.. RemovedBy(deployment, cluster), .. ServersInPlaceOfJobs(steps)];
         steps = StepOrder.Arrange(AffinityOrder.Of(StepOrder.NewFirst(steps), deployment.Name, cluster), removed, cluster)
             .ConvertAll(step => step with { StaysOn = step.RestartsTasks ? UnprotectedHome.Of(step, cluster, cluster) : null });
@@ -41,6 +44,7 @@ public static class Planner
         var adopted = Adoption.ReleasesOf(deployment.Name, cluster);
         var last = adopted is [.., var running] ? running : cluster.Releases.Current;
         var record = release.IsPartial ? PartialRelease.Complete(release, last?.Content, cluster) : release;
+        var volumes = placement.Volumes.Select(volume => deployment.IsAddon ? volume : FirstStarts.Mark(volume, options));
         var plan = new DeployPlan
         {
             Release = release,
@@ -52,7 +56,7 @@ public static class Planner
             Services = steps,
             Removed = removed,
             RunningMigrations = RunningMigrations(deployment, steps, removed, cluster),
-            Volumes = [.. placement.Volumes, .. DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings)],
+            Volumes = [.. volumes, .. DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings)],
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
             IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),

@@ -69,7 +69,7 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     });
 
     /// <summary>The text without colours and other orders to a terminal.</summary>
-    internal static string Plain(string line)
+    public static string Plain(string line)
     {
         var text = new StringBuilder(Orders().Replace(line, "").TrimEnd());
         for (var i = 0; i < text.Length; i++)

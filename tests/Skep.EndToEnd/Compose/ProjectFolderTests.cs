@@ -173,23 +173,21 @@ public sealed class ProjectFolderTests : IAsyncLifetime
                 command: sh -c 'trap "exit 0" TERM; while :; do sleep 0.2; done'
                 healthcheck: { test: [CMD, curl, localhost], interval: 1s, retries: 1 }
                 deploy: { restart_policy: { delay: 100ms } }
-            """);
-        Assert.Contains("site_web did not become ready: ", broken.Err, StringComparison.Ordinal);
+            """, "--timeout", "20s");
+        Assert.Contains("site_web did not become ready", broken.Err, StringComparison.Ordinal);
         Assert.True(broken.Err.Contains("health check", StringComparison.Ordinal), broken.Err);
 
-        // The third task fails for another reason.
-        var mixed = await _folder.DeployAsync("""
-            name: mixed
+        // A check that needs longer than its retries allow.
+        (await _folder.DeployAsync("""
+            name: slow
             services:
               web:
                 image: box:1
-                command: sh -c 'echo >>/data/starts; [ `wc -l </data/starts` != 3 ] || exit 7; trap "exit 0" TERM; while :; do sleep 0.2; done'
-                volumes: ["data:/data"]
-                healthcheck: { test: [CMD, curl, localhost], interval: 1s, retries: 1 }
-                deploy: { restart_policy: { delay: 100ms } }
-            volumes: { data: {} }
-            """);
-        Assert.True(mixed.Err.Contains("health check", StringComparison.Ordinal), mixed.Err);
+                command: sh -c 'sleep 8; touch /ready; sleep 1d'
+                healthcheck: { test: "test -e /ready", interval: 1s, retries: 1, start_period: 1s }
+                stop_signal: SIGKILL
+                deploy: { update_config: { monitor: 1s } }
+            """)).OrFail();
     }
 
     /// <summary>Stock managers leave the containers of a removed job.</summary>

@@ -68,7 +68,7 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
             await backups.AddSourceAsync(_api, disk.Of(plan.Volume).DirectoryId, hasDiverged: true, cancellation);
 
         var store = new VolumeRecordStore(_api);
-        var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname);
+        var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname) { FirstStart = FirstStart.Pending };
         await store.WriteAsync(plan.Volume, record with { IsImporting = true }, cancellation);
         try
         {

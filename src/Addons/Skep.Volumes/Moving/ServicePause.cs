@@ -25,6 +25,11 @@ internal sealed class ServicePause(VolumeContext context)
     /// <inheritdoc cref="ServicePlaces.WaitUntilRunningAsync" path="/param[@name='monitor']"/>
     public TimeSpan Monitor { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>By volume: what is known of the data that the work puts there. A pending first start is watched and settled.</summary>
+    public IReadOnlyDictionary<string, FirstStart> NewData { get; init; } = new Dictionary<string, FirstStart>();
+
+    private List<string> Untried => [.. NewData.Where(data => data.Value == FirstStart.Pending).Select(data => data.Key)];
+
     /// <summary>Called when the work has proved valid, and the services have been told to start.</summary>
     public Action? OnStarted { get; init; }
 
@@ -56,7 +61,7 @@ internal sealed class ServicePause(VolumeContext context)
     public async Task SetRestoringAsync(MovePlan plan, bool isRestoring)
     {
         // skep why reads only the labels, so they come first and go last.
-        Task UpdateRecordsAsync() => _records.UpdateAsync(plan.Names, record => record with { IsRestoring = isRestoring });
+        Task UpdateRecordsAsync() => _records.UpdateAsync(plan.Names, record => WithNewData(record) with { IsRestoring = isRestoring });
         if (!isRestoring)
             await UpdateRecordsAsync();
         foreach (var service in plan.Services)
@@ -96,6 +101,7 @@ internal sealed class ServicePause(VolumeContext context)
         var began = context.Clock.GetTimestamp();
         long stopped, worked;
         ulong[] replicas;
+        RestoredStart? restored;
         try
         {
             foreach (var plan in plans)
@@ -105,6 +111,7 @@ internal sealed class ServicePause(VolumeContext context)
                     service, new(plan.Volumes[0].Source, service.Replicas, plan.Stays ? "" : plan.To.ID, service.Before), cancellation)));
             stopped = context.Clock.GetTimestamp();
             await CheckStoppedAsync(plans, cancellation);
+            restored = Untried is [] ? null : await RestoredStart.OfStoppedAsync(context, services, Untried, cancellation);
             await work(cancellation);
             await CheckStoppedAsync(plans, cancellation);
             await leases.KeepAsync(cancellation);
@@ -121,9 +128,9 @@ internal sealed class ServicePause(VolumeContext context)
         var ready = worked;
         try
         {
-            ready = await NodeWatch.DuringAsync(context, [.. plans.Select(plan => plan.To)], async stop =>
-                (await Task.WhenAll(services.Zip(replicas, (service, count) =>
-                    _places.WaitUntilRunningAsync(service.Service.ID, service.Name, count, Monitor, stop)))).Append(worked).Max(), cancellation);
+            var started = services.Zip(replicas, (service, count) => new StartedService(service.Service.ID, service.Name, count)).ToList();
+            ready = await NodeWatch.DuringAsync(context, [.. plans.Select(plan => plan.To)],
+                stop => restored?.WaitAsync(started, Monitor, stop) ?? WaitUntilRunningAsync(started, worked, stop), cancellation);
         }
         catch (CommandException e)
         {
@@ -133,6 +140,8 @@ internal sealed class ServicePause(VolumeContext context)
         {
             throw await RecoverAsync(plans, e, leases);
         }
+        if (restored is not null)
+            await _records.UpdateAsync(Untried, record => record with { FirstStart = restored.OutcomeOf(record.Volume, failure is null) });
         foreach (var service in services)
             await _places.FinishAsync(service.Service.ID, CancellationToken.None);
         if (services.Count > 0 && failure is null)
@@ -143,13 +152,25 @@ internal sealed class ServicePause(VolumeContext context)
         return new(context.Clock.GetElapsedTime(began, ready), wereRunning, failure);
     }
 
+    /// <returns>The timestamp since which all run.</returns>
+    private async Task<long> WaitUntilRunningAsync(List<StartedService> services, long began, CancellationToken cancellation)
+    {
+        var times = await Task.WhenAll(services.Select(
+            service => _places.WaitUntilRunningAsync(service.Id, service.Name, service.Replicas, Monitor, cancellation)));
+        return times.Append(began).Max();
+    }
+
+    private VolumeRecord WithNewData(VolumeRecord record) =>
+        record with { FirstStart = NewData.GetValueOrDefault(record.Volume, record.FirstStart) };
+
     /// <returns>The replicas of each service.</returns>
     private async Task<ulong[]> StartAsync(List<MovePlan> plans)
     {
         foreach (var plan in plans)
-            await _records.PlaceAsync(plan.Volumes, plan.To);
+            await _records.PlaceAsync(plan.Volumes, plan.To, WithNewData);
         var replicas = await Task.WhenAll(plans.SelectMany(plan => plan.Services)
-            .Select(service => _places.StartAsync(service.Service.ID, service.After, service.Replicas, CancellationToken.None)));
+            .Select(service => _places.StartAsync(
+                service.Service.ID, service.After, service.Replicas, CancellationToken.None, isFirstStart: Untried.Count > 0)));
         foreach (var plan in plans.Where(plan => !plan.Stays))
             await _places.PlaceJobsAsync(plan.Users, plan.To.ID);
         await _records.UpdateAsync(plans.SelectMany(plan => plan.Names), record => record with { IsHeld = false });

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Skep.Planning.Starting;
+using Skep.Stacks.Engine;
 
 namespace Skep.Volumes.Moving;
 
@@ -63,15 +65,18 @@ internal sealed class ServicePlaces(VolumeContext context)
     }
 
     /// <summary>Starts a service where the constraints let it run.</summary>
+    /// <param name="isFirstStart">Whether its data is new to it, so that it may need the whole timeout.</param>
     /// <returns>Its replicas. If somebody has scaled it up meanwhile, it keeps that number.</returns>
     public async Task<ulong> StartAsync(
-        string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation)
+        string service, IReadOnlyList<string> constraints, ulong replicas, CancellationToken cancellation, bool isFirstStart = false)
     {
         var started = replicas;
         await _api.Services.UpdateAsync(service, spec =>
         {
             started = spec.Mode.Replicated?.Replicas is ulong scaled and > 0 ? scaled : replicas;
             spec.Mode.Replicated!.Replicas = started;
+            if (isFirstStart && spec.TaskTemplate.ContainerSpec is { } container)
+                spec.TaskTemplate.ContainerSpec = StartPeriods.Extend(container, context.Timeout);
             (spec.TaskTemplate.Placement ??= new()).Constraints = [.. constraints];
         }, cancellation);
         return started;
@@ -124,20 +129,30 @@ internal sealed class ServicePlaces(VolumeContext context)
             var hasHealthChecks = running.TrueForAll(task => task.Spec.ContainerSpec?.Healthcheck?.Test is [not "NONE", ..]);
             if (running.Count >= (int)replicas && (hasHealthChecks || clock.GetElapsedTime(since) > monitor))
                 return since;
-
-            var failed = tasks.Where(task => !_former.ContainsKey(task.ID) && task.HasEnded() && task.Status.State != TaskState.Shutdown)
-                .OrderByDescending(task => task.CreatedAt).ToList();
-            if (failed.Count > 0 && failed.TrueForAll(task => TaskErrors.Classify(task.Status.Err) == TaskError.NoSuchImage))
-                throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
-            if (failed.Count >= MaxFailures || poller.HasTimedOut)
-            {
-                var error = failed.Concat(tasks.Where(task => task.IsWanted())).Select(task => task.Status.Err)
-                    .FirstOrDefault(text => text.Length > 0);
-                throw new CommandException(
-                    $"{name} does not run: {error ?? (failed.Count > 0 ? "it exits" : $"it is not ready after {context.Timeout.TotalSeconds:0} s")}");
-            }
+            var recent = tasks.Where(task => !(_former.ContainsKey(task.ID) && task.HasEnded()));
+            await CheckStartAsync(context, name, [.. recent], poller.HasTimedOut);
         }
         return began;
+    }
+
+    /// <param name="tasks">Those of a service that does not run yet, without failures that do not count.</param>
+    /// <exception cref="CommandException">There is no point in waiting any longer.</exception>
+    public static async Task CheckStartAsync(VolumeContext context, string name, IReadOnlyList<Types.Task> tasks, bool hasTimedOut)
+    {
+        var failed = tasks.Where(task => task.HasEnded() && task.Status.State != TaskState.Shutdown)
+            .OrderByDescending(task => task.CreatedAt).ToList();
+        if (failed.Count > 0 && failed.TrueForAll(task => TaskErrors.Classify(task.Status.Err) == TaskError.NoSuchImage))
+            throw new MissingImageException($"{name} does not run: {failed[0].Status.Err}");
+        if (failed.Count < MaxFailures && !hasTimedOut)
+            return;
+        List<Types.Task> suspects = [.. failed, .. tasks.Where(task => task.IsWanted())];
+        var state = suspects.Exists(task => task.Status.State == TaskState.Starting) ? "still unhealthy" : "not ready";
+        var error = suspects.Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0)
+            ?? (failed.Count > 0 ? "it exits" : $"it is {state} after {context.Timeout.TotalSeconds:0} s");
+        throw new CommandException($"{name} does not run: {error}")
+        {
+            Details = suspects.Find(task => task.HasStarted()) is { } last ? await TaskLog.TailAsync(context.Deploy, last.ID) : [],
+        };
     }
 
     private static bool IsRunning(Types.Task task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };

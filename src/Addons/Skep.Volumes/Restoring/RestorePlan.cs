@@ -38,6 +38,14 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
     /// <summary>The moment that the oldest snapshot shows; null if none is restored.</summary>
     public DateTimeOffset? Time => Sources.Values.OfType<RestoreSource.Backup>().Min(source => (DateTimeOffset?)source.Snapshot.Time);
 
+    /// <summary>If it undoes a failed restore: the records from before that restore.</summary>
+    internal IReadOnlyDictionary<string, VolumeRecord>? FormerRecords { get; init; }
+
+    /// <inheritdoc cref="ServicePause.NewData"/>
+    internal IEnumerable<(string Volume, FirstStart State)> NewData =>
+        from volume in Sources.Count > 0 ? Sources.Keys : Place.Stays && FormerRecords is not null ? [] : Place.Names
+        select (volume, FormerRecords is null ? FirstStart.Pending : FormerRecords.GetValueOrDefault(volume)?.FirstStart ?? default);
+
     /// <summary>Has the services run on the data that the node has.</summary>
     public static RestorePlan InPlace(MovePlan place) => new(place, new Dictionary<string, RestoreSource>());
 

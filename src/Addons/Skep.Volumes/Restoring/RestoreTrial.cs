@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Skep.Client.View;
 using Skep.Docker.Json;
+using Skep.Planning.Starting;
 using Skep.Stacks.Records;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
@@ -20,7 +20,7 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
     /// <summary>For the helper: the trial's volumes in the places of the real ones.</summary>
     public IEnumerable<Types.Mount> Mounts => plan.Volumes.Select(volume => new Types.Mount { Type = "volume", Source = StandIn(volume.Source), Target = $"{VolumeProgram.Folder}/{volume.Source}" });
 
-    /// <exception cref="CommandException">One does not get healthy.</exception>
+    /// <exception cref="CommandException">A task fails, or does not get healthy.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
         // All twins share one network, on which those of two projects could mistake each other.
@@ -42,18 +42,17 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
         var network = await VolumeProgram.Objects(api).NeedNetworkAsync(Name, new() { Internal = true }, cancellation);
         try
         {
+            var created = new List<Types.Service>();
             foreach (var service in plan.Services)
-                twins.Add((await api.Services.CreateAsync(TwinOf(service.Service, network), cancellation), service.Name));
-            await Task.WhenAll(twins.Select(twin =>
-                places.WaitUntilRunningAsync(twin.Id, $"with the restored data, {twin.Name}", 1, VolumeRestore.Monitor, cancellation)));
-        }
-        catch (CommandException e)
-        {
-            // Their logs go with them.
-            var (view, said) = (await ClusterViews.OpenAsync(api, cancellation), new List<string>());
-            foreach (var twin in twins)
-                said.AddRange((await view.WhyAsync(twin.Id, "", cancellation)).SelectMany(reason => reason.LastWords ?? []));
-            throw new CommandException(e.Message) { Details = said };
+            {
+                var spec = TwinOf(service.Service, network);
+                spec.TaskTemplate.ContainerSpec = StartPeriods.Extend(spec.TaskTemplate.ContainerSpec!, context.Timeout);
+                twins.Add((await api.Services.CreateAsync(spec, cancellation), service.Name));
+                created.Add(new() { ID = twins[^1].Id, Spec = spec });
+            }
+            var start = await RestoredStart.OfTwinsAsync(context, [.. plan.Services.Select(one => one.Service)], created, cancellation);
+            var awaited = twins.ConvertAll(twin => new StartedService(twin.Id, $"with the restored data, {twin.Name}", Replicas: 1));
+            await start.WaitAsync(awaited, VolumeRestore.Monitor, cancellation);
         }
         finally
         {
@@ -85,7 +84,7 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
                 mount.ReadOnly = true;
         }
         if (BackupPolicy.Of(service.Spec.Name, service.Spec.Labels)?.Check is { } check)
-            (container.Healthcheck ??= new() { Interval = 2 * Second, StartPeriod = 60 * Second }).Test = ["CMD", .. check];
+            (container.Healthcheck ??= new() { Interval = 2 * Second }).Test = ["CMD", .. check];
         task.Networks = [new() { Target = network, Aliases = [.. (task.Networks ?? []).SelectMany(attachment => attachment.Aliases ?? []).Append(service.Spec.Name.Split('@')[0]).Distinct()] }];
         task.Placement = new() { Constraints = [$"node.id=={plan.To.ID}"] };
         task.Resources = new() { Limits = task.Resources?.Limits };

@@ -15,7 +15,7 @@ public sealed record RestoreResult(TimeSpan Away, IReadOnlyDictionary<string, st
 /// </summary>
 public sealed class VolumeRestore(VolumeContext context)
 {
-    /// <summary>As long as a restore test watches a task without a health check.</summary>
+    /// <summary>How long tasks must run on restored data, also in a restore test.</summary>
     internal static readonly TimeSpan Monitor = TimeSpan.FromSeconds(10);
 
     /// <summary>Whether other data on another node may be replaced. It is kept all the same.</summary>
@@ -32,7 +32,7 @@ public sealed class VolumeRestore(VolumeContext context)
             var kept = runs.SelectMany(run => run.Kept).ToDictionary(copy => copy.Volume, copy => copy.Name);
             if (pause.Failure is null || (pause.Failure is MissingImageException && !pause.WereRunning))
                 return new RestoreResult(pause.Away, kept, pause.Failure?.Message);
-            throw await ReturnAsync(runs, pause, locked);
+            throw new CommandException((await ReturnAsync(runs, pause, locked)).Message) { Details = pause.Failure.Details };
         }, cancellation);
 
     /// <returns>The error for the user.</returns>
@@ -48,7 +48,10 @@ public sealed class VolumeRestore(VolumeContext context)
             var map = await VolumeMap.ReadAsync(context.Api, cancellation);
             var back = runs.ConvertAll(run => new RestorePlan(
                 map.Plan(run.Plan.Place.Volumes[0].Source, run.Plan.Place.From.ID, isSaved: true),
-                run.Kept.Where(_ => run.Plan.Place.Stays).ToDictionary(copy => copy.Volume, RestoreSource (copy) => new RestoreSource.Kept(copy))));
+                run.Kept.Where(_ => run.Plan.Place.Stays).ToDictionary(copy => copy.Volume, RestoreSource (copy) => new RestoreSource.Kept(copy)))
+            {
+                FormerRecords = run.Plan.Place.Records,
+            });
             var failure = (await RestoreAsync(back, isReturn: true, cancellation)).Pause.Failure;
             return new($"with the restored data, {reason}. The former data is back{(failure is null ? "" : $", but {failure.Message}")}");
         }
@@ -65,7 +68,7 @@ public sealed class VolumeRestore(VolumeContext context)
             await TryImagesAsync(place, cancellation);
         await using var helpers = await HelperGroup.StartAsync(context, plans.Select(RestoreRun.SpecOf), cancellation);
         var runs = plans.Select((plan, index) => new RestoreRun(context, plan, helpers[index])).ToList();
-        var pause = new ServicePause(context) { Monitor = Monitor };
+        var pause = new ServicePause(context) { Monitor = Monitor, NewData = plans.SelectMany(plan => plan.NewData).ToDictionary() };
         try
         {
             // Runs on one node share its disk.

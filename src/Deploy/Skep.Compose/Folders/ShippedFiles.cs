@@ -39,6 +39,12 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
             AddLegacy(shipped, mounted);
             return;
         }
+        if (!mounted.ReadOnly && shipped.Content is { IsFolder: false, Root.Content.Length: 0 } && !IsDeployed(target))
+        {
+            context.Refuse("volumes", $"{name} is an empty file that the service may write to, but single files are mounted "
+                + $"read-only. Mount a volume on the folder that holds {target}, or add :ro if the service only reads the file");
+            return;
+        }
         if (!mounted.ReadOnly)
         {
             context.Note("volumes", shipped.Content.IsFolder
@@ -61,6 +67,10 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         else if (!TryAddVolume(name, target, content, below, out var obstacle))
             AddInexact(name, target, content, fits, obstacle);
     }
+
+    private bool IsDeployed(string target) => context.State.Last(context.Name)?.TaskTemplate.ContainerSpec is { } last
+        && (last.Configs ?? []).Select(config => config.File).Concat((last.Secrets ?? []).Select(secret => secret.File))
+            .Any(file => file?.Name == target);
 
     private static string Listed(string name) => name is "." or ".." or ['.', '.', '/', ..] ? name : $"./{name}";
 

@@ -51,8 +51,13 @@ internal static class DataHints
     {
         if (cluster.Releases.Current is not null || !plan.Volumes.Any(volume => volume.State == VolumeState.New))
             yield break;
+        // Many projects have a db with the same image, but each has its own settings for it.
+        static string SettingsOf(ServiceSpec spec) =>
+            spec.TaskTemplate is { ContainerSpec: { } container } task && task.LocalVolumes().Any()
+                ? string.Join(' ', [.. (container.Env ?? []).Order(StringComparer.Ordinal), .. container.Args ?? []])
+                : "";
         static IEnumerable<string> Shapes(string project, IEnumerable<ServiceSpec> specs) => specs
-            .Select(spec => $"{spec.Name[Math.Min(project.Length, spec.Name.Length)..]} {spec.Repository()}")
+            .Select(spec => $"{spec.Name[Math.Min(project.Length, spec.Name.Length)..]} {spec.Repository()} {SettingsOf(spec)}")
             .Order(StringComparer.Ordinal);
         var own = Shapes(plan.Project, plan.Services.Select(step => step.Spec)).ToList();
         var twin = cluster.Others.Select(service => service.Spec).GroupBy(spec => spec.Stack() ?? "")
@@ -60,8 +65,8 @@ internal static class DataHints
         if (twin is not null)
         {
             yield return new("name",
-                $"{plan.Project} is a new project with empty volumes, and {twin.Key} has the same services. "
-                + $"To update that project instead, add: -p {twin.Key}", IsRefusal: false);
+                $"{plan.Project} is a new project, so its volumes start empty. "
+                + $"If it is the project {twin.Key} in a renamed or copied folder, add: -p {twin.Key}", IsRefusal: false);
         }
     }
 

@@ -1,5 +1,6 @@
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
+using Skep.Planning.Starting;
 
 namespace Skep.Planning.Checks;
 
@@ -28,6 +29,7 @@ internal static class PlanChecks
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
         .. AffinityChecks.Of(plan, cluster),
         .. MountChecks.Of(plan, cluster, options),
+        .. FirstStarts.Refusals(plan, cluster),
         .. DataHints.Of(plan, cluster, options),
         .. Size(plan),
         .. RoleChecks.Of(plan, cluster),
@@ -180,12 +182,19 @@ internal static class PlanChecks
                 IsRefusal: true);
         }
         // Constraints that contradict the volume pin have a refusal of their own.
-        var spec = step.Wanted.Spec;
-        if (!step.IsChange || spec.Constraints().Count == 0 || step.Spec.Replicas() == 0
+        var spec = step.Spec;
+        if (!step.IsChange || step.Node is not null || spec.Replicas() == 0
             || cluster.Nodes.Any(node => ClusterFacts.WhyUnavailable(node) is null && spec.Fits(node)))
         {
             return null;
         }
+        if (PausedHome(step, cluster) is { } paused)
+        {
+            return new(place, $"{step.Name} runs on {paused}, which is paused, and no available node can take its new task. "
+                + $"Activate the node: docker node update --availability active {paused}", IsRefusal: true);
+        }
+        if (spec.Constraints().Count == 0)
+            return null;
         // A project may wait for a node that is being added. Skep's own services would only stop.
         var hint = cluster.Nodes.FirstOrDefault(
             node => node.Status.State == NodeState.Ready && spec.Fits(node))?.Description.Hostname is { } inactive
@@ -193,6 +202,16 @@ internal static class PlanChecks
             : "See: docker node ls";
         return new(place, $"no available node meets the constraints {string.Join(", ", spec.Constraints())}. {hint}",
             plan.Release.IsAddon);
+    }
+
+    /// <summary>The paused node on which the step would stop a task, and its rollback could start none.</summary>
+    private static string? PausedHome(ServiceStep step, ClusterFacts cluster)
+    {
+        // Managers do not update the task of a global service on a paused node.
+        if (step is not { RestartsTasks: true, Present: { } present } || (step.Spec.IsGlobal() && step.Action != ServiceAction.Replace))
+            return null;
+        return cluster.Tasks[present.ID].Where(task => task.IsRunning()).Select(task => cluster.FindNode(task.NodeID))
+            .FirstOrDefault(node => node?.Spec.Availability == "pause")?.Description.Hostname;
     }
 
     private static int RecentFailures(ServiceStep step, ClusterFacts cluster) => cluster.Tasks[step.Present!.ID]

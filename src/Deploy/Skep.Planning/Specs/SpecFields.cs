@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Skep.Docker.Json;
+using Skep.Planning.Starting;
 
 namespace Skep.Planning.Specs;
 
@@ -62,7 +63,7 @@ internal sealed class SpecFields(
         AddPlacement(task.Placement ?? new());
         AddRestartPolicy(task.RestartPolicy ?? new(), spec.IsJob());
         AddResources(task.Resources ?? new());
-        AddContainer(task.ContainerSpec ?? new());
+        AddContainer(StartPeriods.Declared(task.ContainerSpec ?? new()));
         Hide("logging", Text(task.LogDriver));
         foreach (var network in task.Networks ?? [])
         {

@@ -1,3 +1,4 @@
+using Skep.Planning.Checks;
 using Skep.Planning.Specs;
 
 namespace Skep.Planning.Volumes;
@@ -40,11 +41,13 @@ internal static class DetachedVolumes
             if (uses.Select(use => Successor(use.Service, use.Mount, started, cluster))
                 .FirstOrDefault(found => found is not null) is var (service, target))
             {
-                var now = service.Spec.Mounts().FirstOrDefault(mount => mount.Target == target)?.Source;
-                var problem = now is { Length: > 0 }
-                    ? $"{target} would be {now} instead of the volume {name}. "
-                        + (options.Restores is null ? $"To keep the data, mount a volume with 'name: {name}' there. " : "")
-                    : $"{target} would no longer be the volume {name}. ";
+                var problem = service.Spec.Mounts().FirstOrDefault(mount => mount.Target == target) switch
+                {
+                    { } now when MountChecks.IsShipped(now) => $"{MountChecks.HiddenByFiles(target, name)}. ",
+                    { Source: [_, ..] other } => $"{target} would be {other} instead of the volume {name}. "
+                        + (options.Restores is null ? $"To keep the data, mount a volume with 'name: {name}' there. " : ""),
+                    _ => $"{target} would no longer be the volume {name}. ",
+                };
                 findings.Add(new($"services.{service.Key}.volumes", problem + remedy, IsRefusal: true));
             }
             else if (isOtherProject)

@@ -30,6 +30,9 @@ public sealed record VolumeStep(string Name, VolumeState State, string Hostname)
 
     public bool ChangesRecord => OldRecord != NewRecord;
 
+    /// <summary>Whether its services have not been seen to start on its data, so that the deployment forgives no crash.</summary>
+    public bool IsUntried => State != VolumeState.Detached && NewRecord?.FirstStart == FirstStart.Pending;
+
     /// <summary>Whether the record changes only when a service starts on the volume, and changes back if that fails.</summary>
     public bool IsAbandoned => State is VolumeState.Empty or VolumeState.OtherCopy;
 }

@@ -151,7 +151,7 @@ public sealed class DeployEngine(DeployContext context)
             await leases.ReleaseAsync();
         }
         var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.Data).ToHashSet();
-        var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || started.Contains(volume.Name))
+        var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || volume.IsUntried || started.Contains(volume.Name))
             .Select(volume => volume.Name);
         return await leases.LockProjectAsync(plan.Project, timeout, cancellation) | await leases.LockVolumesAsync(
             volumes, timeout, cancellation);

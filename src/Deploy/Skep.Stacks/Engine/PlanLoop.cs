@@ -26,6 +26,7 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         {
             AbandonedVolumes = options.AbandonedVolumes,
             Restores = restores,
+            Timeout = options.Timeout,
             GitOpsCommit = options.IsGitOps ? options.Commit : null,
         };
         var cluster = await ReadUnpausedAsync(deployment, cancellation);

@@ -20,6 +20,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     private readonly VolumeRecordStore _volumes = new(context.Api, context.NewId);
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly ProjectWriter _writer = new(context, plan.Project, leases, registries);
+    private readonly UntriedVolumes _untried = new(context, plan, before, leases, options.Timeout);
     private ReleaseHistory _releases = before.Releases;
 
     /// <returns>The number of the release that runs now.</returns>
@@ -32,13 +33,16 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         CommandException? unrelated;
         try
         {
+            await _untried.BeginAsync(cancellation);
             unrelated = await ApplyAsync(cancellation);
+            if (unrelated is null)
+                await _untried.PassAsync();
             if (release is not null)
                 await SaveAsync(release with { Outcome = Release.Succeeded }, CancellationToken.None);
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {
-            throw await UndoAsync(release, e);
+            throw await UndoAsync(release, e, cancellation);
         }
         await PruneAsync();
         var number = _releases.Current!.Number;
@@ -118,10 +122,10 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             await DrainedNodes.UseAgainAsync(context.Api, manager.Id, cancellation);
         }
         await _writer.CreateObjectsAsync(plan, cancellation);
-        return await new Rollout(context, plan, before, _writer, leases, options.Timeout).RunAsync(cancellation);
+        return await new Rollout(context, plan, before, _writer, leases, options.Timeout, _untried).RunAsync(cancellation);
     }
 
-    private async Task<DeployFailedException> UndoAsync(Release? release, Exception failure)
+    private async Task<DeployFailedException> UndoAsync(Release? release, Exception failure, CancellationToken cancellation)
     {
         var isInterrupted = failure is OperationCanceledException;
         var (reason, details) =
@@ -133,13 +137,14 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             var ended = release is null ? null : release with { Outcome = isInterrupted ? Release.Interrupted : Release.Failed };
             if (ended is not null)
                 await SaveAsync(ended with { IsMixed = true }, CancellationToken.None);
-            await RestoreAsync(waits: !isInterrupted);
+            var damaged = await _untried.FailAsync(cancellation);
+            await RestoreAsync(waits: !isInterrupted && !cancellation.IsCancellationRequested);
             // What ran before may itself have been half a release.
             if (ended is not null && before.Releases.Latest is not ({ Outcome: Release.Deploying } or { IsMixed: true }))
                 await SaveAsync(ended, CancellationToken.None);
             await PruneAsync();
             var state = UndoResult.Of(plan.Project, before, await ReadAsync(_releases.Current?.Content ?? plan.Release));
-            return new($"{reason}. {state.Text}") { Details = details, Differences = state.Differences };
+            return new(string.Join(". ", [reason, state.Text, .. damaged])) { Details = details, Differences = state.Differences };
         }
         catch (CommandException e)
         {

@@ -12,10 +12,11 @@ namespace Skep.Stacks.Engine;
 /// </summary>
 /// <param name="cluster">As the plan saw it, with the networks that have been created since.</param>
 internal sealed class Rollout(
-    DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout)
+    DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout,
+    UntriedVolumes? untried = null)
 {
     private readonly ClusterReader _reader = new(context, plan.Project);
-    private readonly ServiceWait _wait = new(context, plan, cluster, writer, leases, timeout);
+    private readonly ServiceWait _wait = new(context, plan, cluster, writer, leases, timeout, untried);
     private readonly VolumeSeeding _seeding = new(context, writer, leases, timeout);
     private readonly TaskHomes _homes = new(context, writer, cluster);
     private readonly HashSet<string> _removed = [];

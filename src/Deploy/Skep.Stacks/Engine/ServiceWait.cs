@@ -16,10 +16,13 @@ internal sealed class ServiceFailedException(ServiceStep step, string message) :
 /// <summary>Waits for the services of a plan, shows how far they are, and says why one does not become ready.</summary>
 /// <param name="timeout">How long each may take.</param>
 internal sealed class ServiceWait(
-    DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout)
+    DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout,
+    UntriedVolumes? untried)
 {
     private const string CleanExits = "its tasks exit with code 0, as servers do that are stopped for a failed health check. "
         + "Try the check's command in the container";
+
+    private const string NotHealthy = "its health check has not passed. If it needs more time to start, raise --timeout";
 
     /// <summary>Managers that elect a leader do not answer for a moment. That says nothing against a service.</summary>
     private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
@@ -120,7 +123,11 @@ internal sealed class ServiceWait(
         List<ServiceStep> steps, CancellationToken cancellation)
     {
         var names = steps.Concat(_fresh.Where(step => _specs.ContainsKey(step.Name))).Select(step => step.Name).ToHashSet();
+        if (untried?.IsWatching == true)
+            names.UnionWith(plan.Services.Select(step => step.Name));
         var (services, tasks) = await ReadAsync(names, cancellation);
+        if (untried is not null)
+            await untried.CheckAsync(services, tasks);
         var completed = Fresh(services).Where(fresh => OneShots.MayBeOne(fresh.Step)
             && ServiceProgress.Of(fresh.Service, tasks[fresh.Service.ID], cluster) is { Desired: > 0 } progress
             && progress.Completed >= progress.Desired).ToList();
@@ -171,6 +178,9 @@ internal sealed class ServiceWait(
     {
         var progress = _watches[step.Name].Progress;
         var what = $"{step.Name} did not {(step.Wanted.IsJob ? "complete" : "become ready")}{when}";
+        if (when.Length > 0 && progress.Failed.Count == 0
+            && tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is { } starting)
+            return new(step, $"{what}: {NotHealthy}") { Details = await TaskLog.TailAsync(context, starting.ID) };
         // The failures of earlier versions would explain nothing.
         if (when.Length > 0 && progress.Failed.Count == 0
             && !tasks.Any(task => task.IsWanted() && task.Status.State is TaskState.New or TaskState.Pending))

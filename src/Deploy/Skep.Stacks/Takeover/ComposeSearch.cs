@@ -46,6 +46,9 @@ internal sealed class ComposeSearch(DeployContext context, INodeEngines engines,
             || (!isDeployed && nodes.Count <= MaxGuessedNodes && node.Status.State == NodeState.Ready && engines.IsKnown(node));
         var answers = await Task.WhenAll(nodes.Where(IsWorthAsking).Select(node => AskAsync(node, cancellation)));
 
+        // A failed takeover also leaves a record, but with a release, and for data that was there before.
+        bool MayBeFromCompose(string volume) => records.GetValueOrDefault(volume) is not { } record
+            || (record.FirstStart == FirstStart.Passed && releases.Latest is not null);
         var (found, silent) = (new List<ComposeNode>(), new List<SilentNode>());
         foreach (var (node, engine, compose, failure) in answers)
         {
@@ -54,9 +57,9 @@ internal sealed class ComposeSearch(DeployContext context, INodeEngines engines,
                 found.Add(compose);
                 Engines[node.ID] = engine!;
             }
-            else if (compose is null && volumes.Contains(node.ID))
+            else if (compose is null && volumes[node.ID].Where(MayBeFromCompose).ToList() is [_, ..] doubtful)
             {
-                silent.Add(new(node.Description.Hostname, [.. volumes[node.ID]], failure));
+                silent.Add(new(node.Description.Hostname, doubtful, failure));
             }
         }
         return new(deployment.Name, found, silent) { IsDeployed = isDeployed };

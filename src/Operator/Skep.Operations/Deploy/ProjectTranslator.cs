@@ -104,9 +104,22 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
         RunsAsRoot: $"{config["User"]}".Split(':')[0] is "" or "0" or "root")
     {
         Entrypoint = Words(config["Entrypoint"]),
+        HealthCheck = CheckOf(config["Healthcheck"] as JsonObject ?? []),
         ExposedPorts = [.. (config["ExposedPorts"] as JsonObject ?? []).Select(port => port.Key)],
         SetsHostname = Words(config["Env"]).Exists(variable => variable.StartsWith("HOSTNAME=", StringComparison.Ordinal)),
     };
+
+    private static Types.HealthConfig CheckOf(JsonObject check)
+    {
+        long Duration(string name) => check[name] is JsonValue value && value.TryGetValue(out long nanoseconds) ? nanoseconds : 0;
+        return new()
+        {
+            Test = Words(check["Test"]) is [_, ..] test ? test : ["NONE"],
+            Interval = Duration("Interval"),
+            StartPeriod = Duration("StartPeriod"),
+            StartInterval = Duration("StartInterval"),
+        };
+    }
 
     private static List<string> Words(JsonNode? list) => [.. (list as JsonArray ?? []).Select(word => $"{word}")];
 

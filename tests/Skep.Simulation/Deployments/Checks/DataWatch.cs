@@ -17,6 +17,9 @@ internal sealed class DataWatch(SimulatedCluster cluster, Violated violated)
     /// <summary>Volumes of global services, of which each node has its own.</summary>
     private readonly HashSet<string> _perNode = [];
 
+    /// <summary>The copies on which a command has succeeded.</summary>
+    private readonly HashSet<VolumeCopy> _proven = [];
+
     /// <summary>The last successful deploy, and the commands since.</summary>
     private readonly List<Command> _commands = [];
 
@@ -28,6 +31,10 @@ internal sealed class DataWatch(SimulatedCluster cluster, Violated violated)
         _abandoned.Contains(volume) || _perNode.Contains(volume) ? null : _latest.GetValueOrDefault(volume).Copy;
 
     public bool HasNoSingleCopy(string volume) => _abandoned.Contains(volume) || _perNode.Contains(volume);
+
+    /// <summary>Whether a task has failed on a copy before any command succeeded on it.</summary>
+    public bool MayBeHalfInitialised(string volume) => cluster.Hosts.Any(
+        host => host.Volumes.GetValueOrDefault(volume) is { HasSeenCrash: true } copy && !_proven.Contains(copy));
 
     public void Began(Command command)
     {
@@ -49,6 +56,7 @@ internal sealed class DataWatch(SimulatedCluster cluster, Violated violated)
         foreach (var container in cluster.Containers.Where(container =>
             container is { IsRunning: true, IsWanted: true, IsGlobal: false }))
         {
+            _proven.UnionWith(container.Volumes);
             foreach (var copy in container.Volumes.Where(copy => HasNoSingleCopy(copy.Name)))
             {
                 _latest[copy.Name] = (copy.Writes[^1], copy);

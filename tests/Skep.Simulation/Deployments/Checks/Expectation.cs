@@ -17,6 +17,9 @@ internal sealed class Expectation
     /// <summary>The volumes whose data is, or may be, on a disk that no task can use.</summary>
     public HashSet<string> Unreachable { get; } = [];
 
+    /// <summary>The volumes whose first start has failed. If a killed command missed that, the next one fails for it.</summary>
+    public HashSet<string> HalfInitialised { get; } = [];
+
     /// <summary>Why it may be refused or fail although the file is right; null if nothing is in its way.</summary>
     public string? Obstacle { get; set; }
 
@@ -51,12 +54,15 @@ internal sealed class Expectation
     {
         AtRisk.UnionWith(other.AtRisk);
         Unreachable.UnionWith(other.Unreachable);
+        HalfInitialised.UnionWith(other.HalfInitialised);
         Obstacle ??= other.Obstacle;
     }
 
     private void AddMounted(ServiceShape service, DataWatch data, SimulatedCluster cluster, bool wasMounted)
     {
         var volume = service.Volume!;
+        if (data.MayBeHalfInitialised(volume) && HalfInitialised.Add(volume))
+            AtRisk.Add(volume);
         if (data.CurrentCopyOf(volume) is { } copy)
         {
             if (copy.IsDestroyed || copy.Host.NodeId.Length == 0 || !service.Fits(copy.Host.Name)

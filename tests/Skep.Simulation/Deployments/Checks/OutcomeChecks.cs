@@ -31,7 +31,8 @@ internal sealed class OutcomeChecks(SimulatedCluster cluster, ReleaseLog release
         var isExcused = expected.Obstacle is not null || command.IsDisturbed || command.Outcome switch
         {
             Outcome.Refused => FlagsAskedBy(command).Count > 0,
-            Outcome.Failed => expected.IsBroken,
+            Outcome.Failed => expected.IsBroken
+                || expected.HalfInitialised.Any(volume => command.Message.Contains($"first start on {volume}", StringComparison.Ordinal)),
             // It may give up waiting for the lease, if it names the holder.
             Outcome.Aborted =>
                 command.HasRival && command.Message.Contains("is locked: skep deploy by c", StringComparison.Ordinal),

@@ -77,6 +77,8 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
 
     public void Report()
     {
+        if (State == TaskState.Failed)
+            Volumes.ForEach(copy => copy.HasSeenCrash = true);
         var now = SwarmTime.ToWire(cluster.Clock.Wall);
         var status = new Wire.TaskStatus { State = State, Err = _error, Timestamp = now };
         cluster.Loop.Start(() => cluster.Manager.SubmitAsync(new TaskStatusReport(_nodeId, [new(task.Id, status)])));

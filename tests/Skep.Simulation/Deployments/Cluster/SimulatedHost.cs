@@ -13,6 +13,9 @@ internal sealed class VolumeCopy(string name, SimulatedHost host)
     /// <summary>The contents: the ID of each task that has written here.</summary>
     public List<string> Writes { get; } = [];
 
+    /// <summary>Whether a task has failed on it, also with its host.</summary>
+    public bool HasSeenCrash { get; set; }
+
     /// <summary>Whether it went with the host's disk.</summary>
     public bool IsDestroyed => host.Volumes.GetValueOrDefault(name) != this;
 }
