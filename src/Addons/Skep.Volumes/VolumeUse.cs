@@ -34,15 +34,24 @@ public sealed partial record VolumeUse(string Volume, string Node, IReadOnlyList
     public static IEnumerable<string> Scheduled(IEnumerable<Types.Service> services) =>
         services.Where(service => VolumeLabels.HasSchedule(service.Spec.Labels)).SelectMany(Volumes).Select(mount => mount.Source).Distinct();
 
+    /// <summary>By volume. Where its services disagree, a volume's storage is unknown.</summary>
+    internal static Dictionary<string, StorageKind> StorageOf(IEnumerable<Types.Service> services) => services
+        .SelectMany(Volumes).GroupBy(mount => mount.Source, mount => MountStorage.Of(mount))
+        .ToDictionary(kinds => kinds.Key, kinds => kinds.Distinct().ToList() is [var only] ? only : StorageKind.Unknown);
+
+    /// <summary>Whether a service that started on another node would certainly miss this volume's data.</summary>
+    internal static bool NeedsPin(Types.Mount mount) => MountStorage.Of(mount) == StorageKind.Local && !MountStorage.IsInMemory(mount);
+
     /// <summary>The services that use a volume, and those that share another volume with one of them.</summary>
-    internal static List<Types.Service> Together(string volume, IReadOnlyList<Types.Service> services)
+    /// <param name="links">Whether another volume counts; null if all do.</param>
+    internal static List<Types.Service> Together(string volume, IReadOnlyList<Types.Service> services, Func<string, bool>? links = null)
     {
         var (volumes, users) = (new HashSet<string> { volume }, new List<Types.Service>());
         for (var known = -1; known < users.Count;)
         {
             known = users.Count;
             users = [.. services.Where(service => Volumes(service).Any(mount => volumes.Contains(mount.Source)))];
-            volumes.UnionWith(users.SelectMany(Volumes).Select(mount => mount.Source));
+            volumes.UnionWith(users.SelectMany(Volumes).Select(mount => mount.Source).Where(links ?? (_ => true)));
         }
         return users;
     }

@@ -1,5 +1,6 @@
 using Skep.Compose.Folders;
 using Skep.Compose.Model;
+using Skep.Docker;
 using Skep.Planning.Specs;
 using Mount = Skep.Docker.Types.Mount;
 
@@ -17,6 +18,14 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
     private readonly List<Mount> _mounts = container.Mounts = [];
     private readonly List<string> _data = [];
     private readonly List<VolumeSeed> _seeds = [];
+    private readonly List<Mount> _unpinned = [];
+
+    /// <summary>The volumes and paths that it writes to, and that do not tie it to a node.</summary>
+    public IReadOnlyList<string> SharedWrites => [.. _unpinned.Where(mount => !mount.ReadOnly).Select(mount => mount.Source).Distinct()];
+
+    /// <summary>The paths of x-shared that it uses.</summary>
+    public IReadOnlyList<string> SharedPaths =>
+        [.. _unpinned.Select(mount => SharedDeclaration.FolderOf(context.Project, mount.Source)).OfType<string>().Distinct()];
 
     /// <summary>See <see cref="WantedService.Data"/>.</summary>
     public IReadOnlyList<string> Data => [.. _data.Distinct()];
@@ -131,22 +140,43 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         if (mounted.Source.Length > 0 && context.Project.Volumes?.GetValueOrDefault(mounted.Source) is { } volume)
         {
             mount.Source = volume.Name;
-            // A driver of its own, or a share on the network, is on every node.
-            var isShared = volume.Driver is { Length: > 0 } and not "local" || volume.DriverOpts?.GetValueOrDefault("type") is { } type && type.StartsWith("nfs", StringComparison.Ordinal) || volume.DriverOpts?.GetValueOrDefault("type") == "cifs";
             if (volume is { Name.Length: 1, Driver: null or "" or "local" })
                 context.Refuse("volumes", $"Docker needs at least two characters in a volume's name. Rename {volume.Name}");
-            if (!isShared)
-                _data.Add(volume.Name);
-            if (volume.External && !isShared)
-                context.Note("volumes", $"the volume {volume.Name} is that of the node which gets this service, and made empty there if it is missing");
             if (!volume.External)
                 mount.VolumeOptions = new() { Labels = Labels.Of(context.Project.Name, volume.Labels), DriverConfig = volume.Driver is null && volume.DriverOpts is null ? null : new() { Name = volume.Driver ?? "local", Options = volume.DriverOpts is null ? null : new(volume.DriverOpts) } };
+            if (SharedDeclaration.HasVolume(context.Project, mounted.Source))
+                ((mount.VolumeOptions ??= new()).Labels ??= [])[MountStorage.Label] = "true";
+            Classify(mount, mounted.Source, volume);
         }
         if (mounted.Volume is { } options && (options.Nocopy || options.Subpath is { Length: > 0 }))
             (mount.VolumeOptions ??= new()).NoCopy = options.Nocopy;
         if (mounted.Volume?.Subpath is { Length: > 0 } subpath)
             (mount.VolumeOptions ??= new()).Subpath = subpath;
         _mounts.Add(mount);
+    }
+
+    private void Classify(Mount mount, string key, Model.Volume volume)
+    {
+        var storage = MountStorage.Of(mount);
+        // Most plugins exist to let a task change nodes.
+        var isPinned = storage == StorageKind.Local || (storage == StorageKind.Unknown && !MountStorage.IsPlugin(volume.Driver));
+        if (isPinned)
+            _data.Add(volume.Name);
+        else
+            _unpinned.Add(mount);
+
+        if (storage == StorageKind.Unknown)
+        {
+            var effect = isPinned ? $"{context.Key} stays on one node, and waits if that node is lost" : "its node cannot be drained";
+            context.Note("volumes", $"{volume.Name} may be local, so {effect}. "
+                + $"If every node reaches the same data, add this at the top level: {MountStorage.ComposeKey}: [{key}]");
+        }
+        else if (volume.External)
+        {
+            context.Note("volumes", isPinned
+                ? $"the volume {volume.Name} is that of the node which gets this service, and made empty there if it is missing"
+                : $"a node that lacks the volume {volume.Name} creates an empty local one. To check all nodes: skep doctor");
+        }
     }
 
     private void AddData(DataFolder folder, Mounted mounted)
@@ -181,8 +211,14 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
     private void AddHostPath(Mounted mounted)
     {
         var isEverywhere = mounted.Source == "/" || s_everywhere.Any(path => mounted.Source == path || mounted.Source.StartsWith(path + "/", StringComparison.Ordinal));
-        var isMade = !isEverywhere && mounted.Bind?.CreateHostPath == true;
-        if (!isEverywhere)
+        var shared = SharedDeclaration.FolderOf(context.Project, mounted.Source);
+        // A node that has not mounted the shared file system must reject the task, and not write to its own disk.
+        var isMade = !isEverywhere && shared is null && mounted.Bind?.CreateHostPath == true;
+        if (shared is not null)
+        {
+            context.Note("volumes", $"{mounted.Source} is shared, and must exist. To check that all nodes mount {shared}: skep doctor");
+        }
+        else if (!isEverywhere)
         {
             _data.Add(mounted.Source);
             var label = mounted.Bind?.Selinux is { Length: > 0 } given ? $", without the SELinux label {given}" : "";
@@ -190,6 +226,8 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         }
         var propagation = mounted.Bind?.Propagation ?? "";
         _mounts.Add(new() { Type = "bind", Source = mounted.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly, BindOptions = isMade || propagation.Length > 0 ? new() { CreateMountpoint = isMade, Propagation = propagation } : null });
+        if (shared is not null)
+            _unpinned.Add(_mounts[^1]);
     }
 
     /// <param name="mounted">/run:size=16M,mode=1750,exec</param>

@@ -51,8 +51,10 @@ internal static class ServiceTranslation
         if (shipsFiles && !context.IsLegacy && context.Owner != default)
             labels[Labels.FilesOwner] = ServiceForms.Format(context.Owner);
         OwnNames.Add(context, container, spec.TaskTemplate.Networks, isExposed: ports.Count > 0 || RouteLabels.IsRouted(labels));
+        if (mounts.SharedPaths is [_, ..] paths)
+            labels[Docker.MountStorage.Label] = string.Join(Docker.MountStorage.PathSeparator, paths);
         if (!isJob)
-            AddUpdateOrder(context, spec, holdsData: mounts.Data.Count > 0 || ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 }));
+            AddUpdateOrder(context, spec, mounts, ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 }));
         if (container.Mounts is [])
             container.Mounts = null;
         return new WantedService(key, Versioned(spec), StartOrder.Before(project, service), mounts.Data)
@@ -72,8 +74,9 @@ internal static class ServiceTranslation
     }
 
     /// <summary>Where the old task holds what the new one needs, it must go first.</summary>
-    private static void AddUpdateOrder(ServiceContext context, ServiceSpec spec, bool holdsData)
+    private static void AddUpdateOrder(ServiceContext context, ServiceSpec spec, MountTranslation mounts, bool hasHostPort)
     {
+        var holdsData = mounts.Data.Count > 0 || hasHostPort;
         var (update, rollback) = (context.Service.Deploy?.UpdateConfig, context.Service.Deploy?.RollbackConfig);
         // A service that is deployed keeps its order, unless its file asks for another.
         var stopsFirst = update?.Order is { } asked
@@ -81,8 +84,23 @@ internal static class ServiceTranslation
             : holdsData || context.State.Last(context.Name)?.UpdateConfig?.Order != "start-first";
         var isSingle = spec.Mode.Replicated?.Replicas <= 1 && !Labels.HasAutomaticReplicas(spec.Labels);
         holdsData |= UnprotectedVolumes.Add(context, spec.TaskTemplate.ContainerSpec!, isSingle && stopsFirst && rollback?.Order != "start-first");
-        var order = holdsData ? "stop-first" : "start-first";
+        var isSoleWriter = isSingle && mounts.SharedWrites.Count > 0;
+        var order = holdsData || isSoleWriter ? "stop-first" : "start-first";
         (spec.UpdateConfig, spec.RollbackConfig) = (UpdateOf(update, order, "rollback"), UpdateOf(rollback, order, "pause"));
+        if (isSoleWriter)
+            NoteSecondWriter(context, spec, mounts);
+    }
+
+    /// <summary>Engines cannot fence a node that is cut off.</summary>
+    private static void NoteSecondWriter(ServiceContext context, ServiceSpec spec, MountTranslation mounts)
+    {
+        var sources = string.Join(", ", mounts.SharedWrites);
+        if (spec.UpdateConfig!.Order == "start-first")
+            context.Note("deploy.update_config", $"with start-first, the old and the new task write to {sources} at the same time");
+        context.Note("volumes", mounts.Data.Count > 0 || Docker.VolumeLabels.NodeIn(spec.TaskTemplate.Placement?.Constraints) is not null
+            ? $"if its node is lost, {context.Key} waits for that node, although other nodes can mount {sources}"
+            : $"if its node is lost, {context.Key} starts on another node. A node that is only cut off keeps its task, and then "
+                + $"two tasks write to {sources}. To wait for the node instead, add the constraint node.hostname==NODE");
     }
 
     private static ServiceMode ModeOf(Model.Service service, bool isJob)

@@ -33,6 +33,7 @@ internal static class UnusedKeys
     {
         foreach (var name in Said(project))
             findings.Note(name, NoEffect);
+        SharedDeclaration.Check(project, findings);
         foreach (var (key, service) in project.Services)
             FindIn($"services.{key}", service, findings);
         foreach (var (key, network) in project.Networks ?? new Dictionary<string, Model.Network?>())

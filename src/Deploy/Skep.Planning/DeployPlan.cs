@@ -147,6 +147,9 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
     /// <summary>Its node takes no tasks, so nothing waits for it.</summary>
     public bool IsStranded { get; init; }
 
+    /// <summary>Its node is down or removed, and it wants tasks.</summary>
+    public bool WaitsForLostNode { get; init; }
+
     /// <summary>It is a job that is left as it is, whatever the release says, and nothing waits for it.</summary>
     public bool IsSkipped { get; init; }
 

@@ -30,7 +30,16 @@ public static class PlanText
         foreach (var volume in plan.Volumes.Where(volume => volume.State != VolumeState.Existing && !plan.IsEmpty))
             yield return $"volume  {volume.Name}  {TextOf(volume)}";
         if (plan.IsEmpty)
-            yield return $"{plan.Project} is up to date: nothing to do";
+            yield return WhyNotRunning(plan) is null ? $"{plan.Project} is up to date: nothing to do" : $"{plan.Project} has no changes";
+    }
+
+    /// <returns>Null unless services wait for a lost node.</returns>
+    public static string? WhyNotRunning(DeployPlan plan)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        var reasons = plan.Services.Where(step => step.WaitsForLostNode).GroupBy(step => step.Node!.Value.Hostname, step => step.Name)
+            .Select(node => $"{string.Join(", ", node)} cannot run without {node.Key}. Bring it back, or run: skep node recover {node.Key}");
+        return string.Join(". ", reasons) is { Length: > 0 } text ? text : null;
     }
 
     internal static string Of(FieldChange change) => $"{(change.IsImage ? change with { Old = Short(change.Old), New = Short(change.New) } : change)}";

@@ -30,6 +30,8 @@ internal static class ServiceSteps
         {
             IsServer = wanted.RunsOnce && isServer,
             IsStranded = node is not null && ClusterFacts.WhyUnavailable(cluster.FindNode(node.Value.Id)) is not null,
+            WaitsForLostNode = node is not null && !wanted.RunsOnce && step.Spec.Replicas() > 0
+                && cluster.FindNode(node.Value.Id) is null or { Status.State: NodeState.Down },
         };
         if (wanted.RunsOnce && !step.IsServer && (options.Restores is not null || HasRun(step, cluster)))
             return LeaveJob(step);

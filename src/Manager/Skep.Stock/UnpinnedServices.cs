@@ -20,7 +20,8 @@ internal static class UnpinnedServices
 
     private static VolumeRecord? RecordOf(ClusterState state, Wire.Mount mount) =>
         mount.Type == Wire.Mount.Types.Type.Volume
-        && VolumeRecord.AppliesTo(mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options.Count ?? 0)
+        && VolumeRecord.AppliesTo(mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options,
+            mount.VolumeOptions?.Labels)
             ? VolumeRecord.Parse(state.Configs.ByName(RecordLabels.NameOf(mount.Source, RecordLabels.Volume))?.Spec.Annotations.Labels)
             : null;
 }

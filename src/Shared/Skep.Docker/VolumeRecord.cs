@@ -54,13 +54,16 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             : null;
 
     /// <summary>Whether a mount can have a record: a named volume on the node's own disk, shared by all tasks.</summary>
-    public static bool AppliesTo(string source, string? driver, int driverOptions) =>
+    public static bool AppliesTo(string source, string? driver,
+        IReadOnlyDictionary<string, string>? options, IReadOnlyDictionary<string, string>? labels) =>
         source is { Length: > 0 } && !source.Contains("{{", StringComparison.Ordinal) && !VolumeLabels.IsFiles(source)
-        && driver is null or "" or "local" && driverOptions == 0;
+        && !MountStorage.IsPlugin(driver) && options is not { Count: > 0 }
+        && MountStorage.OfVolume(driver, fileSystem: null, labels) == StorageKind.Local;
 
     public static bool AppliesTo(Types.Mount mount) => mount is { Type: "volume" } && !VolumeLabels.IsUnprotected(mount)
         && AppliesTo(
-            mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options?.Count ?? 0);
+            mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options,
+            mount.VolumeOptions?.Labels);
 
     public Dictionary<string, string> ToLabels()
     {

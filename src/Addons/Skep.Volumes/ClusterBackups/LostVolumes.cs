@@ -1,3 +1,4 @@
+using Skep.Planning.Specs;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Restoring;
 
@@ -15,9 +16,7 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
     {
         await new PauseRecovery(context).RunAsync(volumes: null, cancellation);
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
-        var uses = VolumeUse.Of([.. map.Services.Where(service => !VolumeLabels.IsSkeps(service.Spec.Labels))], map.Tasks, map.Nodes, map.Records);
-        foreach (var record in map.Records.Values.Where(record => successors.ContainsKey(record.NodeId) && uses.All(use => use.Volume != record.Volume)))
-            context.Report($"note: no service uses {record.Volume}. If it has a backup: skep volume restore {record.Volume} --to NODE");
+        var uses = NodePlan.UsesIn(map, withRecords: true);
         var faults = new List<string>();
         foreach (var lost in uses.Select(use => use.Node).Where(successors.ContainsKey).Distinct())
             await RecoverNodeAsync(lost, successors[lost], faults, cancellation);
@@ -33,18 +32,31 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
         {
             try
             {
+                NodeRecovery.RefuseUnknown(place);
                 var plan = all.Plans.FirstOrDefault(plan => plan.Place.Names.SequenceEqual(place.Names)) ?? await PlanRestAsync(place, cancellation);
                 foreach (var line in plan.Lines(context.Now))
                     context.Report(line);
                 // What an interrupted run has left there is replaced. Any data is kept all the same.
-                restored(plan, await new VolumeRestore(context) { Replaces = true }.RunAsync([plan], cancellation));
+                var replaces = !plan.Sources.Keys.Any(volume => MayHaveSurvived(volume, place));
+                restored(plan, await new VolumeRestore(context) { Replaces = replaces }.RunAsync([plan], cancellation));
+            }
+            catch (NodeRefusalException e) when (place.Names.FirstOrDefault(volume => MayHaveSurvived(volume, place)) is { } volume)
+            {
+                var node = place.To.Description.Hostname;
+                faults.Add($"{place.ServiceNames}: {e.Reason}. If {volume} is shared storage: skep volume use {volume} {node}. "
+                    + $"Otherwise: skep volume restore {volume} --to {node} --replace");
             }
             catch (CommandException e)
             {
-                faults.Add($"{place.ServiceNames}: {e.Message}");
+                faults.Add($"{NodeRecovery.WhoWaits(place)}: {e.Message}");
             }
         }
     }
+
+    /// <summary>An external volume, or a folder in a volume's options, may be shared storage that nobody has declared.</summary>
+    private static bool MayHaveSurvived(string volume, MovePlan place) => place.Users.Any(service => VolumeUse.Volumes(service)
+        .Where(mount => mount.Source == volume)
+        .Any(mount => MountStorage.HasDriver(mount) || (service.Spec.Stack() is not null && mount.VolumeOptions?.Labels is null)));
 
     /// <summary>For volumes of which not all have a backup.</summary>
     private async Task<RestorePlan> PlanRestAsync(MovePlan place, CancellationToken cancellation)
@@ -52,7 +64,7 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
         RestorePlan plan;
         try
         {
-            plan = (await new RestorePlanner(context).PlanAsync(new([.. place.Names], new()) { Node = place.To.ID }, cancellation))[0];
+            plan = (await new RestorePlanner(context).PlanAsync(new([.. place.Group.OnNode], new()) { Node = place.To.ID }, cancellation))[0];
         }
         catch (NoBackupException)
         {

@@ -10,7 +10,7 @@ internal static class DataLock
     public static async Task<T> RunAsync<T>(VolumeContext context, string activity, IReadOnlyList<MovePlan> plans,
         Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
-        var volumes = plans.SelectMany(plan => plan.Names).ToHashSet();
+        var volumes = plans.SelectMany(plan => plan.LockedNames).ToHashSet();
         await using var leases = new Leases(context.Deploy, activity);
         await leases.LockDataAsync(volumes, context.Timeout, cancellation);
         return await leases.KeepDuringAsync(async locked =>

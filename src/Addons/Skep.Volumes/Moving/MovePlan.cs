@@ -27,6 +27,11 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>The services, and the jobs with the same volumes. Jobs are not stopped, and must not run meanwhile.</summary>
     public required IReadOnlyList<Types.Service> Users { get; init; }
 
+    internal VolumeGroup Group { get; private init; } = null!;
+
+    /// <summary>With the other volumes of its services, so that no two commands stop one service.</summary>
+    internal IEnumerable<string> LockedNames => Names.Union(Users.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source));
+
     /// <summary>Those of the volumes that had one when the plan was made.</summary>
     internal IReadOnlyDictionary<string, VolumeRecord> Records { get; init; } = new Dictionary<string, VolumeRecord>();
 
@@ -60,12 +65,12 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         var services = await api.Services.ListAsync(cancellation);
         if (IsBackup)
             services = VolumeMap.WithoutBorrowers(services);
-        var users = Names.SelectMany(volume => VolumeUse.Together(volume, services)).Distinct().ToDictionary(service => service.ID);
-        if (!users.Keys.ToHashSet().SetEquals(Users.Select(service => service.ID))
-            || (Users.Count > 0 && !users.Values.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source).ToHashSet().SetEquals(Names)))
+        var group = new VolumeGroup(Group.Volume, services, Group.IsWide);
+        var users = group.Users.ToDictionary(service => service.ID);
+        if (!group.IsSameAs(Group))
             throw new CommandException($"the services of {VolumeNames} have changed meanwhile, so none was stopped: try again");
         bool IsAsPlanned(VolumeRecord now) => now.NodeId == From.ID || now.NodeId == Records.GetValueOrDefault(now.Volume)?.NodeId;
-        var present = Names.Select(records.GetValueOrDefault).OfType<VolumeRecord>().ToList();
+        var present = Group.OnNode.Select(records.GetValueOrDefault).OfType<VolumeRecord>().ToList();
         if (!present.TrueForAll(IsAsPlanned) || (!IsMixed && (present.Exists(record => record.IsRestoring) || users.Values.Any(PauseNote.IsMixed))))
             throw new CommandException($"another command has moved or restored {VolumeNames} meanwhile: try again");
         return this with { Users = [.. users.Values], Services = [.. Services.Select(service => service.Again(users[service.Service.ID]))] };
@@ -80,25 +85,14 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved = false,
         IReadOnlyDictionary<string, VolumeRecord>? records = null, bool activatesSource = false)
     {
-        var uses = VolumeUse.Of(services, tasks, nodes, records);
-        var (moved, record) = (VolumeUse.Together(volume, services), records?.GetValueOrDefault(volume));
-        // A record says where the volume of a removed project is.
-        var isPlaced = isSaved ? record is not null || to is not null : record is not null && to is not null;
-        if (moved.Count == 0 && !isPlaced)
-            throw new CommandException($"no service uses a volume {volume}. {(isSaved ? "Name the node for it with --to" : "See: skep volume ls")}");
-        var places = moved.SelectMany(service => uses.Where(use => use.Services.Contains(service))).Select(use => use.Node).Distinct().ToList();
-        // A restore can give a volume its first place.
-        if (isPlaced && (isSaved || moved.Count == 0) && places is [] or [""])
-            places = [record?.NodeId ?? Find(to!, nodes).ID];
-        Types.Node NodeOf(string id) => nodes.FirstOrDefault(node => node.ID == id) ?? Removed(id, record);
-        // A constraint on the hostname lets some services start on a host that has rejoined, while others wait.
-        places = [.. places.Except(places.Select(id => Rejoined(NodeOf(id), nodes)?.ID).OfType<string>())];
-        if (places.Count > 1)
-            throw new CommandException($"{volume} is on several nodes ({string.Join(", ", places.Select(id => NodeOf(id).Description.Hostname))}), each with data of its own, and cannot be moved or backed up as one");
-        if (places[0].Length == 0)
-            throw new CommandException($"no node is known to have {volume}: {moved[0].Spec.Name} runs nowhere. See: skep why {moved[0].Spec.Name}");
-        var source = NodeOf(places[0]);
+        var map = new VolumeMap(services, tasks, nodes, records ?? new Dictionary<string, VolumeRecord>());
+        var (group, wide) = (new VolumeGroup(volume, services), new VolumeGroup(volume, services, isWide: true));
+        var source = group.IsShared(volume) ? SharedSource(wide, map, to, isSaved) : LocalSource(group, map, to, isSaved);
         var target = to is null ? source : Find(to, nodes);
+        // Shared volumes never move. They join a backup or restore in place if one node reaches all the volumes.
+        if (source.ID == target.ID && wide.NodesIn(map).TrueForAll(node => node == source.ID))
+            group = wide;
+        var moved = group.Users;
         if (new[] { source, target }.FirstOrDefault(node => node.Status.State != NodeState.Ready && !(isSaved && node != target))
             is { } lost)
         {
@@ -115,13 +109,18 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         moved.ForEach(service => Refuse(service, source, stays: source.ID == target.ID));
         if (source.ID != target.ID)
             moved.ForEach(service => RefuseMisfit(service, target));
-        var mounts = moved.SelectMany(VolumeUse.Volumes).DefaultIfEmpty(VolumeUse.Plain(volume))
-            .DistinctBy(mount => mount.Source).OrderBy(mount => mount.Source, StringComparer.Ordinal).ToList();
-        var placed = moved.Where(service => service.Spec.Mode.Replicated is not null).Select(service => Place(service, source, target));
-        var plan = new MovePlan(source, target, mounts, [.. placed], [.. moved.SelectMany(service => NotesOf(service, source, target))])
+        if (source.ID != target.ID && !isSaved)
+            RefuseDrivers(group, source);
+        bool NeedsPin(Types.Service service) => group.MountsOf(service).Any(VolumeUse.NeedsPin);
+        var placed = moved.Where(service => service.Spec.Mode.Replicated is not null)
+            .Select(service => Place(service, source, target, NeedsPin(service)));
+        var notes = moved.SelectMany(service => NotesOf(service, source, target, NeedsPin(service)))
+            .Concat(GlobalUsers.Check(group, map, source, target, replacesData: isSaved || source.ID != target.ID));
+        var plan = new MovePlan(source, target, group.Mounts, [.. placed], [.. notes])
         {
             Users = moved,
-            Records = mounts.Select(mount => records?.GetValueOrDefault(mount.Source)).OfType<VolumeRecord>().ToDictionary(found => found.Volume),
+            Group = group,
+            Records = group.OnNode.Select(map.Records.GetValueOrDefault).OfType<VolumeRecord>().ToDictionary(found => found.Volume),
         };
         return isSaved || !plan.IsMixed ? plan : throw UnfinishedRestore(volume);
     }
@@ -158,13 +157,64 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         _ => throw new CommandException($"several nodes are called {name}: give the id instead. See: docker node ls"),
     };
 
+    private static Types.Node LocalSource(VolumeGroup group, VolumeMap map, string? to, bool isSaved)
+    {
+        var (volume, users, nodes) = (group.Volume, group.Users, map.Nodes);
+        var record = map.Records.GetValueOrDefault(volume);
+        if (record is null && group is { Users: [], Globals: [var global, ..] })
+            throw new CommandException($"{global.Spec.Name} is no service with replicas, so each node has its own {volume}");
+        // A record says where the volume of a removed project is. A restore can give a volume its first place.
+        var isPlaced = record is not null || (isSaved && to is not null);
+        if (users.Count == 0 && !isPlaced)
+        {
+            throw new CommandException(
+                $"no service uses a volume {volume}. {(isSaved ? "Name the node for it with --to" : "See: skep volume ls")}");
+        }
+        var places = group.NodesIn(map);
+        if (isPlaced && (isSaved || users.Count == 0) && places is [] or [""])
+            places = [record?.NodeId ?? Find(to!, nodes).ID];
+        Types.Node NodeOf(string id) => nodes.FirstOrDefault(node => node.ID == id) ?? Removed(id, record);
+        // A constraint on the hostname lets some services start on a host that has rejoined, while others wait.
+        places = [.. places.Except(places.Select(id => Rejoined(NodeOf(id), nodes)?.ID).OfType<string>())];
+        if (places.Count > 1)
+        {
+            var hostnames = string.Join(", ", places.Select(id => NodeOf(id).Description.Hostname));
+            throw new CommandException($"{volume} is on several nodes ({hostnames}), each with data of its own, and cannot be "
+                + $"moved or backed up as one. If they all reach the same data, list it under {MountStorage.ComposeKey}");
+        }
+        return places[0].Length > 0 ? NodeOf(places[0]) : throw new CommandException(
+            $"no node is known to have {volume}: {users[0].Spec.Name} runs nowhere. See: skep why {users[0].Spec.Name}");
+    }
+
+    /// <summary>Any node will do. The best is the one with the local volumes of the same services.</summary>
+    private static Types.Node SharedSource(VolumeGroup wide, VolumeMap map, string? to, bool isSaved)
+    {
+        if (to is not null)
+        {
+            return isSaved ? Find(to, map.Nodes)
+                : throw new CommandException($"{wide.Volume} is shared storage, which every node reaches: nothing needs to be copied");
+        }
+        return wide.NodesIn(map) switch
+        {
+            [] => wide.AnyNodeIn(map),
+            [var id] when map.Nodes.FirstOrDefault(node => node.ID == id && node.TakesTasks()) is { } home => home,
+            _ => new VolumeGroup(wide.Volume, map.Services).AnyNodeIn(map),
+        };
+    }
+
+    /// <summary>On the target, the same options could name the very folder that is being copied.</summary>
+    private static void RefuseDrivers(VolumeGroup group, Types.Node source)
+    {
+        if (group.Mounts.Find(mount => MountStorage.HasDriver(mount) || group.StorageOf(mount.Source) != StorageKind.Local) is not { } other)
+            return;
+        throw new CommandException($"{other.Source} is no plain volume, so Skep does not move it. If every node reaches its data, "
+            + $"list it under {MountStorage.ComposeKey}. If only {source.Description.Hostname} does, stop its services, back it up, "
+            + $"and run: skep volume restore {other.Source} --to NODE");
+    }
+
     private static void Refuse(Types.Service service, Types.Node source, bool stays)
     {
         var name = service.Spec.Name;
-        if (service.Spec.Mode is { Replicated: null, ReplicatedJob: null })
-            throw new CommandException($"{name} is no service with replicas, so it cannot be stopped and started again");
-        if (!stays && VolumeUse.Volumes(service).FirstOrDefault(IsElsewhere) is { } elsewhere)
-            throw new CommandException($"the data of {elsewhere.Source} is not on {source.Description.Hostname} itself, but where its driver keeps it: nothing needs to be copied");
         if (VolumeUse.Volumes(service).FirstOrDefault(mount => mount.Source.Contains("{{", StringComparison.Ordinal)) is { } template)
             throw new CommandException($"{name} has a volume for each task ({template.Source}), which cannot be moved or backed up");
         if (!stays && WrittenFolder(service) is { } folder)
@@ -178,25 +228,21 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             throw new NodeRefusalException($"{target.Description.Hostname} does not take {service.Spec.Name}: it does not meet the constraint {unmet}");
     }
 
-    private static bool IsElsewhere(Types.Mount volume) => volume.VolumeOptions?.DriverConfig is { } driver && (driver.Name is not ("local" or "") || driver.Options?.Count > 0);
+    private static Types.Mount? WrittenFolder(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Find(mount =>
+        mount is { Type: "bind", ReadOnly: false } && !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
+        && MountStorage.Of(mount, service.Spec.Labels) != StorageKind.Shared);
 
-    /// <summary>Whether it finds its data on every node: on a file server, say, and not in a folder of the host that only looks like a volume.</summary>
-    internal static bool IsFree(Types.Service service) => VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is null
-        && VolumeUse.Volumes(service).All(volume => volume.VolumeOptions?.DriverConfig?.Options?.GetValueOrDefault("type") is "nfs" or "nfs4" or "cifs" or "tmpfs");
-
-    private static Types.Mount? WrittenFolder(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Find(mount => mount.Type == "bind" && !mount.ReadOnly && !mount.Source.EndsWith(".sock", StringComparison.Ordinal));
-
-    private static MovedService Place(Types.Service service, Types.Node source, Types.Node target)
+    private static MovedService Place(Types.Service service, Types.Node source, Types.Node target, bool needsPin)
     {
         var before = service.Spec.TaskTemplate.Placement?.Constraints ?? [];
-        var here = before.Exists(IsOwn) || IsFree(service) ? before : ConstraintsOn(source.ID, before);
+        var here = before.Exists(IsOwn) || !needsPin ? before : ConstraintsOn(source.ID, before);
         return new(service, here, source.ID == target.ID ? here : ConstraintsOn(target.ID, before));
     }
 
     /// <summary>The same constraints, but for another node.</summary>
     internal static List<string> ConstraintsOn(string node, IEnumerable<string> constraints) => [.. constraints.Where(constraint => !IsOwn(constraint)), $"node.id=={node}"];
 
-    private static IEnumerable<string> NotesOf(Types.Service service, Types.Node source, Types.Node target)
+    private static IEnumerable<string> NotesOf(Types.Service service, Types.Node source, Types.Node target, bool needsPin)
     {
         var (name, here, there) = (service.Spec.Name, source.Description.Hostname, target.Description.Hostname);
         foreach (var mount in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "volume" && !mount.ReadOnly))
@@ -208,7 +254,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         }
         if (source.ID == target.ID)
         {
-            if (service.Spec.TaskTemplate.Placement?.Constraints?.Exists(IsOwn) != true && service.Spec.Mode.Replicated is not null && !IsFree(service))
+            if (service.Spec.TaskTemplate.Placement?.Constraints?.Exists(IsOwn) != true && service.Spec.Mode.Replicated is not null && needsPin)
                 yield return $"{name} is tied to {here} from now on, which has its data; until now it could have been started elsewhere, without";
             if (WrittenFolder(service) is { } written)
                 yield return $"{name} also writes to the folder {written.Source}, which is no volume and in no backup";

@@ -1,3 +1,5 @@
+using Skep.Planning.Specs;
+
 namespace Skep.Volumes.Moving;
 
 /// <summary>Other places for all the data of a node.</summary>
@@ -72,21 +74,27 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         IReadOnlyList<Types.Task> tasks, IReadOnlyList<Types.Node> nodes, bool isSaved,
         IReadOnlyDictionary<string, VolumeRecord>? records = null)
     {
-        // What has a task on each node has data of its own on each. Image stores copy from each other.
-        var uses = VolumeUse.Of(
-            [.. services.Where(service => service.Spec.Mode is { Global: null, GlobalJob: null } && !VolumeLabels.IsSkeps(service.Spec.Labels) && !MovePlan.IsFree(service))], tasks, nodes, records);
-        var removed = uses.Select(use => use.Node).Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();
+        var map = new VolumeMap(services, tasks, nodes, records ?? new Dictionary<string, VolumeRecord>());
+        var uses = UsesIn(map, withRecords: isSaved);
+        var pins = WaitingServices.Pinned(isSaved ? services : []).Select(pin => pin.Node).ToList();
+        var removed = uses.Select(use => use.Node).Concat(pins.Except(nodes.Select(node => node.Description.Hostname)))
+            .Where(node => node.Length > 0).Except(nodes.Select(node => node.ID)).ToList();
         // A host that has rejoined has two nodes, and a recovery is about the one for which services still wait.
         bool IsLost(string id) => nodes.All(node => node.ID != id || node.Status.State != NodeState.Ready);
         string? HostnameOf(VolumeUse use) =>
             nodes.FirstOrDefault(node => node.ID == use.Node)?.Description.Hostname ?? records?.GetValueOrDefault(use.Volume)?.Hostname;
         if (isSaved || !nodes.Any(node => node.Description.Hostname == from))
-            from = uses.FirstOrDefault(use => IsLost(use.Node) && HostnameOf(use) == from)?.Node ?? from;
+        {
+            from = uses.FirstOrDefault(use => IsLost(use.Node) && HostnameOf(use) == from)?.Node
+                ?? nodes.FirstOrDefault(node => pins.Contains(node.ID) && IsLost(node.ID) && node.Description.Hostname == from)?.ID
+                ?? from;
+        }
         if (removed.Count > 0 && !removed.Contains(from) && !nodes.Any(node => node.ID == from || node.Description.Hostname == from))
             throw new CommandException($"there is no node {from}. The name of a removed node is forgotten; services wait for {string.Join(", ", removed)}: give that instead");
         var source =
             MovePlan.Find(
                 from, [.. nodes, .. removed.Select(id => MovePlan.Removed(id, records?.Values.FirstOrDefault(record => record.NodeId == id)))]);
+        var rejoined = MovePlan.Rejoined(source, nodes);
         var load = tasks.Where(task => task.DesiredState == TaskState.Running).CountBy(task => task.NodeID).ToDictionary();
         var others = (to is null
             ? nodes.Where(node => node.TakesTasks() && DockerLabels.NamespaceOf(node) == DockerLabels.NamespaceOf(source))
@@ -101,14 +109,19 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
             || uses.Any(other => other.Node != use.Node && other.Services.Intersect(use.Services).Any())));
         foreach (var use in uses.Except(perReplica).Where(use => use.Node == source.ID && !plans.Exists(plan => plan.Volumes.Any(volume => volume.Source == use.Volume))))
         {
-            var first = plans.Count % liked;
+            // The volumes of removed services may belong together.
+            var first = use.Services.Count == 0 ? 0 : plans.Count % liked;
             var (plan, fault) = PlanFor(use.Volume, [.. others[first..liked], .. others[..first], .. others[liked..]]);
-            if (plan is not null)
+            if (plan is null)
+                faults.Add($"{use.Volume}: {fault}");
+            else if (plan.From.ID == source.ID || plan.From.ID == rejoined?.ID)
                 plans.Add(plan);
             else
-                faults.Add($"{use.Volume}: {fault}");
+                faults.Add(OnOtherCopy(use.Volume, plan));
         }
-        return new(source, others, plans, faults, HasBackups(source)) { Rejoined = MovePlan.Rejoined(source, nodes) };
+        if (isSaved)
+            faults.AddRange(WaitingServices.On(source, rejoined, services.Except(uses.SelectMany(use => use.Services))));
+        return new(source, others, plans, faults, HasBackups(source)) { Rejoined = rejoined };
 
         (MovePlan?, string) PlanFor(string volume, List<Types.Node> targets)
         {
@@ -134,4 +147,26 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         // Data there would be lost together with its backups.
         bool HasBackups(Types.Node node) => services.Any(service => service.Spec.Name == $"{VolumeProgram.Stack}_{Storage.NodeStorage.NameOn(node)}");
     }
+
+    /// <summary>The volumes that tie applications to nodes.</summary>
+    /// <param name="withRecords">Whether a record counts where no service uses its volume.</param>
+    internal static List<VolumeUse> UsesIn(VolumeMap map, bool withRecords)
+    {
+        // What has a task on each node has data of its own on each. Image stores copy from each other.
+        var tied = map.Services.Where(service => !service.Spec.IsGlobal() && !VolumeLabels.IsSkeps(service.Spec.Labels)
+            && (VolumeLabels.NodeIn(service.Spec.Constraints()) is not null || VolumeUse.Volumes(service).Any(VolumeUse.NeedsPin)));
+        var storage = VolumeUse.StorageOf(map.Services);
+        var uses = VolumeUse.Of([.. tied], map.Tasks, map.Nodes, map.Records).Where(use => storage[use.Volume] != StorageKind.Shared).ToList();
+        bool Counts(string volume) => storage.ContainsKey(volume)
+            ? uses.Exists(use => use.Volume == volume)
+            : !volume.StartsWith("skep-", StringComparison.Ordinal);
+        var recorded = map.Records.Values.Where(record => withRecords && Counts(record.Volume))
+            .OrderBy(record => record.Volume, StringComparer.Ordinal).Select(record => new VolumeUse(record.Volume, record.NodeId, []));
+        return [.. uses.UnionBy(recorded, use => (use.Volume, use.Node))];
+    }
+
+    /// <summary>Stock managers ignore records. A recovery must not replace what the service has written since.</summary>
+    private static string OnOtherCopy(string volume, MovePlan plan) =>
+        $"{plan.ServiceNames} runs on another copy of {volume}, on {plan.From.Description.Hostname}. To stay on that copy: "
+        + $"skep volume use {volume} {plan.From.Description.Hostname}. To restore the backup: skep volume restore {volume}";
 }

@@ -26,14 +26,23 @@ internal sealed record Pause(
         IReadOnlyList<Types.Service> services, IReadOnlyDictionary<string, VolumeRecord> records)
     {
         var held = records.Values.Where(record => record is { IsHeld: true, IsImporting: false }).Select(record => record.Volume);
-        var paused = services.Where(service => PauseNote.Of(service) is not null).SelectMany(VolumeUse.Volumes).Select(mount => mount.Source);
-        var pauses = new List<Pause>();
-        foreach (var volume in paused.Concat(held).Order(StringComparer.Ordinal)
+        var storage = VolumeUse.StorageOf(services);
+        bool IsShared(Types.Mount mount) => storage.GetValueOrDefault(mount.Source) == StorageKind.Shared;
+        Pause Of(List<Types.Service> users, IEnumerable<Types.Mount> first)
+        {
+            var mounts = first.Concat(users.SelectMany(VolumeUse.Volumes)).DistinctBy(mount => mount.Source).ToList();
+            return new(mounts, users, [.. mounts.Select(mount => records.GetValueOrDefault(mount.Source)).OfType<VolumeRecord>()]);
+        }
+
+        // A shared volume joins no services here, because their other volumes may be on different nodes.
+        var paused = services.Where(service => PauseNote.Of(service) is not null && VolumeUse.Volumes(service).Any()).ToList();
+        var pauses = paused.Where(service => VolumeUse.Volumes(service).All(IsShared)).Select(service => Of([service], [])).ToList();
+        var onNodes = paused.SelectMany(VolumeUse.Volumes).Where(mount => !IsShared(mount)).Select(mount => mount.Source);
+        foreach (var volume in onNodes.Concat(held).Order(StringComparer.Ordinal)
             .Where(volume => !pauses.Exists(pause => pause.Names.Contains(volume))))
         {
-            var users = VolumeUse.Together(volume, services);
-            List<Types.Mount> mounts = [.. users.SelectMany(VolumeUse.Volumes).Append(VolumeUse.Plain(volume)).DistinctBy(mount => mount.Source)];
-            pauses.Add(new(mounts, users, [.. mounts.Select(mount => records.GetValueOrDefault(mount.Source)).OfType<VolumeRecord>()]));
+            var group = new VolumeGroup(volume, services);
+            pauses.Add(Of(group.IsShared(volume) ? [] : group.Users, group.Mounts));
         }
         return pauses;
     }

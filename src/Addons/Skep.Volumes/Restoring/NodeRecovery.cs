@@ -38,6 +38,7 @@ public sealed class NodeRecovery(VolumeContext context)
                     plans.Add(RestorePlan.InPlace(intact) with { Notes = [$"{name} has rejoined the cluster with its data, so no backup is needed"] });
                     continue;
                 }
+                RefuseUnknown(place);
                 if (await FindOldCopyAsync(place, records, cancellation) is { } newer)
                 {
                     plans.Add(newer);
@@ -52,13 +53,14 @@ public sealed class NodeRecovery(VolumeContext context)
                 var without = place.Names.FirstOrDefault(volume =>
                     records.GetValueOrDefault(volume)?.State.Saved is not null && volume != e.Volume) is { } saved
                     ? $"To restore the other volumes without it: skep volume restore {saved} --to NODE"
+                    : place.Users.Count == 0 ? $"To give it up: skep volume forget {e.Volume}"
                     : $"To start empty: skep deploy {PlanOptions.AbandonOption} {e.Volume}";
-                faults.Add($"{place.ServiceNames} goes on waiting for {name}, since {e.Volume} has no backup. "
+                faults.Add($"{WhoWaits(place)} goes on waiting for {name}, since {e.Volume} has no backup. "
                     + $"If another node has an old copy: skep volume use {e.Volume} NODE. {without}");
             }
             catch (CommandException e)
             {
-                faults.Add($"{place.ServiceNames} goes on waiting for {name}: {e.Message}");
+                faults.Add($"{WhoWaits(place)} goes on waiting for {name}: {e.Message}");
             }
         }
         return new(all, plans, unsaved, faults);
@@ -79,6 +81,20 @@ public sealed class NodeRecovery(VolumeContext context)
             result = await new VolumeRestore(context) { Replaces = replaces, NeedsImages = !isLast }.RunAsync([plan], cancellation);
         }, cancellation);
         return (plan, result!);
+    }
+
+    internal static string WhoWaits(MovePlan place) => place.Users.Count > 0 ? place.ServiceNames : $"the unused volume {place.VolumeNames}";
+
+    /// <exception cref="CommandException">A volume may have outlived its node, so only the user can choose.</exception>
+    internal static void RefuseUnknown(MovePlan place)
+    {
+        string? First(StorageKind kind) => place.Names.FirstOrDefault(volume => place.Group.StorageOf(volume) == kind);
+        if (First(StorageKind.Unknown) is not { } unknown)
+            return;
+        var node = place.To.Description.Hostname;
+        var keep = First(StorageKind.Local) is { } local ? $"restore {local} --to {node}" : $"use {unknown} {node}";
+        throw new CommandException($"{unknown} may be shared storage, which a recovery does not overwrite. "
+            + $"If {node} reaches its data: skep volume {keep}. If its data is lost: skep volume restore {unknown} --to {node}");
     }
 
     /// <returns>Null unless the last move has left a copy that is newer than the backups.</returns>

@@ -17,6 +17,10 @@ public sealed record RestoreRequest(IReadOnlyList<string> Volumes, SnapshotChoic
 
     /// <summary>Whether it fails if a volume that is used together with the named ones has no backup.</summary>
     public bool NeedsAll { get; init; }
+
+    /// <summary>The volumes that get other data. Those that are shared, or may be, must be named.</summary>
+    internal IEnumerable<string> TargetsIn(MovePlan place) =>
+        place.Names.Where(volume => place.Group.StorageOf(volume) == StorageKind.Local || Volumes.Contains(volume));
 }
 
 /// <summary>Finds the snapshots or kept copies of a restore, from the node that will need them. It changes nothing.</summary>
@@ -30,8 +34,10 @@ public sealed class RestorePlanner(VolumeContext context)
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
         var places = PlacesOf(request, map);
         string SourceOf(string volume) => request.As is null ? volume : request.Volumes[0];
+        foreach (var volume in places.SelectMany(place => place.Names.Except(request.TargetsIn(place))))
+            context.Report($"note: other nodes may use {volume}, so it is restored only if you name it");
         return KeptCopy.IsName(request.Choice.Id)
-            ? await FromKeptAsync(places, SourceOf, request.Choice.Id!, cancellation)
+            ? await FromKeptAsync(places, SourceOf, request, cancellation)
             : await FromBackupsAsync(places, SourceOf, request, cancellation);
     }
 
@@ -72,18 +78,24 @@ public sealed class RestorePlanner(VolumeContext context)
             var isNew = !map.Records.ContainsKey(volume) && VolumeUse.Together(volume, map.Services).Count == 0;
             places.Add(map.Plan(volume, request.Node ?? (isNew ? only : null), isSaved: true));
         }
+        var moved = places.Where(place => !place.Stays).SelectMany(place => place.Users).ToList();
+        if (places.Find(place => place.Stays && place.Users.Intersect(moved).Any()) is { } shared)
+        {
+            throw new CommandException($"{shared.VolumeNames} is shared storage, and does not go to another node. Restore the other "
+                + $"volumes by name first. Then, if its data is lost too: skep volume restore {shared.Group.Volume}");
+        }
         return places;
     }
 
     private async Task<IReadOnlyList<RestorePlan>> FromKeptAsync(
-        List<MovePlan> places, Func<string, string> sourceOf, string name, CancellationToken cancellation)
+        List<MovePlan> places, Func<string, string> sourceOf, RestoreRequest request, CancellationToken cancellation)
     {
-        var plans = new List<RestorePlan>();
+        var (plans, name) = (new List<RestorePlan>(), request.Choice.Id);
         foreach (var place in places)
         {
             await using var browser = await BackupBrowser.OpenAsync(context, place.To, new Dictionary<string, BackupLocation>(), cancellation);
             var copies = (await browser.KeptAsync(cancellation)).Where(copy => copy.Name == name).ToDictionary(copy => copy.Volume);
-            var sources = place.Names.Where(volume => copies.ContainsKey(sourceOf(volume)))
+            var sources = request.TargetsIn(place).Where(volume => copies.ContainsKey(sourceOf(volume)))
                 .ToDictionary(volume => volume, RestoreSource (volume) => new RestoreSource.Kept(copies[sourceOf(volume)]));
             if (sources.Count == 0)
             {
@@ -98,15 +110,16 @@ public sealed class RestorePlanner(VolumeContext context)
     private async Task<IReadOnlyList<RestorePlan>> FromBackupsAsync(
         List<MovePlan> places, Func<string, string> sourceOf, RestoreRequest request, CancellationToken cancellation)
     {
-        var volumes = places.SelectMany(place => place.Names).Select(sourceOf).ToList();
+        IEnumerable<string> SourcesOf(MovePlan place) => request.TargetsIn(place).Select(sourceOf);
+        var volumes = places.SelectMany(SourcesOf).ToList();
         var locations = await ClusterStorage.LocateAsync(context, volumes, cancellation);
         var browsers = new Dictionary<string, BackupBrowser>();
         try
         {
             var repositories = new Dictionary<string, RepositoryReport>();
-            foreach (var place in places.Where(place => place.Names.Select(sourceOf).Any(locations.ContainsKey)))
+            foreach (var place in places.Where(place => SourcesOf(place).Any(locations.ContainsKey)))
             {
-                var own = place.Names.Select(sourceOf).Where(locations.ContainsKey).ToDictionary(volume => volume, volume => locations[volume]);
+                var own = SourcesOf(place).Where(locations.ContainsKey).ToDictionary(volume => volume, volume => locations[volume]);
                 var browser = await BackupBrowser.OpenAsync(context, place.To, own, cancellation);
                 own.Keys.ToList().ForEach(volume => browsers[volume] = browser);
                 foreach (var volume in own.Keys)
@@ -118,7 +131,7 @@ public sealed class RestorePlanner(VolumeContext context)
             // A volume that was added since the last backup must not block the others, unless its data would be left behind.
             bool IsNeeded(MovePlan place, string volume) =>
                 request.NeedsAll || repositories.Count == 0 || request.Volumes.SequenceEqual([volume]) || !(place.Stays || place.IsSourceLost);
-            foreach (var (place, volume) in places.SelectMany(place => place.Names.Select(sourceOf), (place, volume) => (place, volume)))
+            foreach (var (place, volume) in places.SelectMany(SourcesOf, (place, volume) => (place, volume)))
             {
                 if (repositories.ContainsKey(volume))
                     continue;
@@ -127,7 +140,7 @@ public sealed class RestorePlanner(VolumeContext context)
                 context.Report($"note: {volume} has no backup, and {(place.Stays ? "stays as it is" : "may start empty")}");
             }
 
-            var groups = places.ConvertAll(place => place.Names.Select(sourceOf).Where(repositories.ContainsKey).ToList());
+            var groups = places.ConvertAll(place => SourcesOf(place).Where(repositories.ContainsKey).ToList());
             var chosen = Choose(request.Choice, groups.Where(group => group.Count > 0), repositories);
             foreach (var volume in repositories.Keys)
                 chosen[volume] = await browsers[volume].MeasureAsync(volume, chosen[volume], cancellation);

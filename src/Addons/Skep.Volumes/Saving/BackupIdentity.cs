@@ -9,6 +9,9 @@ namespace Skep.Volumes.Saving;
 /// </summary>
 internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repository)
 {
+    /// <summary>Whether the volume is shared storage, whose directory each node may know by another ID.</summary>
+    public bool IsShared { get; init; }
+
     private string Volume => Record.Volume;
 
     private Snapshot? Newest => Repository.Newest;
@@ -38,6 +41,8 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
     /// <summary>Whether the data in this directory is that of the backups.</summary>
     public bool Knows(VolumeReport volume)
     {
+        if (IsShared && Record.Sources is [_, ..])
+            return true;
         // Release 0.2.0 remembered no directory.
         var isOfLegacyBackup = Record is { Sources: [], State.Saved: not null } && Newest?.Tags.Source == "";
         return Newest is null || isOfLegacyBackup || Newest.Tags.Source == volume.DirectoryId || Record.Sources.Contains(volume.DirectoryId);

@@ -89,7 +89,10 @@ internal sealed class BackupRun(
         foreach (var record in records)
         {
             var open = new OpenRepository(record.Volume, Writes: true, Creates: isForced || !record.IsOpened);
-            var volume = new BackupIdentity(record, await helper.AskAsync(open, cancellation, $"opening {record.State.Repository}"));
+            var volume = new BackupIdentity(record, await helper.AskAsync(open, cancellation, $"opening {record.State.Repository}"))
+            {
+                IsShared = plan.Group.IsShared(record.Volume),
+            };
             if (volume.RepositoryFault(isForced) is { } fault)
                 throw new CommandException(fault);
             if (record.RepositoryId != volume.Repository.Id)
@@ -103,7 +106,7 @@ internal sealed class BackupRun(
     /// <summary>Does all that can be done while the services run.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
-        foreach (var (service, policy) in Running)
+        foreach (var (service, policy) in Running.Where(one => plan.Group.HasAllOf(one.Service)))
         {
             var name = service.Spec.Name;
             if (policy.After is { } after)

@@ -65,7 +65,7 @@ public sealed class VolumeBackup(VolumeContext context)
 
     /// <summary>The jobs of each project, which are backed up at one moment.</summary>
     public static IEnumerable<IReadOnlyList<BackupJob>> ByProject(IEnumerable<BackupJob> jobs) => jobs
-        .GroupBy(job => job.Plan.Users[0].Spec.Stack() is { Length: > 0 } stack
+        .GroupBy(job => job.Plan.Users is [var user, ..] && user.Spec.Stack() is { Length: > 0 } stack
             ? (stack, DockerLabels.NamespaceOf(job.Plan.From)) : (job.Plan.VolumeNames, ""))
         .Select(project => (IReadOnlyList<BackupJob>)[.. project]);
 

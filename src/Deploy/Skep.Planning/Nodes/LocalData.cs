@@ -33,6 +33,9 @@ public sealed record LocalData(DataKind Kind, string Name, string Service, DataE
     /// <summary>Whether skep node empty takes it along.</summary>
     public bool IsMovable { get; init; }
 
+    /// <inheritdoc cref="MountStorage.HasDriver"/>
+    public bool HasDriver { get; init; }
+
     /// <summary>Whether skep node empty finds it only once its service, which has no task, is pinned to the node.</summary>
     public bool NeedsPin { get; init; }
 

@@ -12,6 +12,7 @@ public sealed class NodeAssessment
     private readonly HashSet<SwarmTask> _current;
     private readonly HashSet<string> _readyNodes;
     private readonly HashSet<string> _spread;
+    private readonly HashSet<string> _shared;
     private readonly List<(Service Service, Mount Mount)> _unlocated;
 
     public NodeAssessment(DataFacts facts)
@@ -20,6 +21,8 @@ public sealed class NodeAssessment
         Facts = facts;
         _services = facts.Services.ToDictionary(service => service.ID);
         _readyNodes = [.. facts.Nodes.Where(node => node.Status.State == NodeState.Ready).Select(node => node.ID)];
+        _shared = [.. facts.Services.SelectMany(service => service.Spec.Mounts())
+            .Where(mount => MountStorage.Of(mount) == StorageKind.Shared).Select(mount => mount.Source)];
         var placed = facts.Tasks.Where(task => task.NodeID.Length > 0).ToList();
         _tasksByNode = placed.ToLookup(task => task.NodeID);
         // The last task of a slot counts even if it has ended: a job or a crashed database needs its data again.
@@ -78,7 +81,8 @@ public sealed class NodeAssessment
                 {
                     var data = DataOf(kind, name, service, node, DataEvidence.Current);
                     var isPerReplica = DataMounts.IsTemplate(mount) || _spread.Contains(task.ServiceID);
-                    yield return data with { IsMovable = data.IsMovable && !isPerReplica };
+                    var hasDriver = MountStorage.HasDriver(mount);
+                    yield return data with { IsMovable = data.IsMovable && !isPerReplica && !hasDriver, HasDriver = hasDriver };
                 }
                 else if (kind != DataKind.AnonymousVolume && task.Status.State != TaskState.Rejected
                     && (Has(disk, kind, name) ?? !hasMoved))
@@ -113,7 +117,7 @@ public sealed class NodeAssessment
             var users = Facts.Services.Where(service => service.Spec.TaskTemplate.LocalVolumes().Contains(volume)).ToList();
             foreach (var service in users.Where(service => DataMounts.Of(service.Spec.TaskTemplate, service.Spec).Any()))
                 yield return DataOf(DataKind.Volume, volume, service, node, DataEvidence.Current);
-            if (users.Count == 0)
+            if (users.Count == 0 && !_shared.Contains(volume))
                 yield return DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.Current);
         }
     }
@@ -121,6 +125,7 @@ public sealed class NodeAssessment
     private IEnumerable<LocalData> UnusedVolumes(Node node, DiskContents? disk) =>
         from volume in disk?.Volumes.AsEnumerable() ?? []
         where volume is VolumeLabels.StorageVolume or VolumeLabels.KeptVolume || !volume.StartsWith(OwnVolumes, StringComparison.Ordinal)
+        where !_shared.Contains(volume)
         select DataOf(DataKind.Volume, volume, service: null, node, DataEvidence.LeftBehind);
 
     private IEnumerable<LocalData> LastImages(Node node, IReadOnlySet<string>? leaving)

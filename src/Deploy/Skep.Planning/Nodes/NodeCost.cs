@@ -91,6 +91,8 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     {
         { Kind: DataKind.Images } => "The registry copies its images once another node takes tasks. See: skep doctor",
         { Kind: DataKind.AnonymousVolume } => "An anonymous volume is empty in each new task. To keep its data, mount a named volume there",
+        { HasDriver: true } => $"If every node reaches the data of {data.Name}, list the volume under {MountStorage.ComposeKey}, and "
+            + $"deploy. Otherwise stop {data.Service}, back it up, and run: skep volume restore {data.Name} --to NODE",
         { NeedsPin: true } => $"{data.Service} has no task, so skep node empty cannot tell where {data.Name} is. First pin it to that node: "
             + Pin(data.Service, data.Evidence == DataEvidence.Current ? cost.Hostname : "NODE"),
         { Evidence: DataEvidence.LeftBehind, Service.Length: > 0 } =>

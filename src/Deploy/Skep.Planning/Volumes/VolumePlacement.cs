@@ -37,6 +37,7 @@ internal sealed class VolumePlacement
             placement.Place(group);
         foreach (var service in services[true])
             placement.CheckPerNode(service);
+        placement.Volumes.AddRange(SharedRecords.Of(deployment, cluster, placement.Findings));
         return placement;
     }
 

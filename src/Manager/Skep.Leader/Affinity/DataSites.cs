@@ -35,7 +35,8 @@ internal sealed record DataSites(IReadOnlySet<string> Sites, IReadOnlyList<strin
         (service.Spec.Task.Networks.Count > 0 ? service.Spec.Task.Networks : service.Spec.Networks).Select(network => network.Target);
 
     public static bool HasLocalData(Service service) =>
-        service.Spec is { Replicated: not null, Task.Container.Mounts: { Count: > 0 } mounts } && mounts.Any(IsLocalData);
+        service.Spec is { Replicated: not null, Task.Container.Mounts: { Count: > 0 } mounts }
+        && mounts.Any(mount => IsLocalData(mount, service));
 
     /// <summary>The node of its volume records; null if it has none.</summary>
     public static string? RecordedNodeOf(ClusterState state, Service service) => service.Spec is { Global: null, GlobalJob: null } spec
@@ -46,8 +47,8 @@ internal sealed record DataSites(IReadOnlySet<string> Sites, IReadOnlyList<strin
         index.HasSites && service.Spec.Task.Placement is not { Preferences.Count: > 0 } && AffinityRule.PrefersData(service.Spec.Annotations.Labels)
         && !VolumeLabels.IsSkeps(service.Spec.Annotations.Labels) && !IsPinned(state, service);
 
-    private static bool IsLocalData(Mount mount) => Movability.IsData(mount) && (mount.Type == Mount.Types.Type.Bind
-        ? !mount.Readonly
+    private static bool IsLocalData(Mount mount, Service service) => Movability.IsData(mount) && (mount.Type == Mount.Types.Type.Bind
+        ? !mount.Readonly && MountStorage.OfPath(mount.Source, service.Spec.Annotations.Labels) == StorageKind.Local
         : VolumePin.CanHaveRecord(mount) && mount.VolumeOptions?.Labels.ContainsKey(VolumeLabels.Unprotected) != true);
 
     private static bool IsPinned(ClusterState state, Service service) => HasLocalData(service)

@@ -45,7 +45,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     {
         var driver = mount.VolumeOptions?.DriverConfig;
         return mount.Type == Mount.Types.Type.Volume
-            && VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options.Count ?? 0);
+            && VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options, mount.VolumeOptions?.Labels);
     }
 
     /// <summary>The helpers of skep volume must run beside both copies of a volume.</summary>

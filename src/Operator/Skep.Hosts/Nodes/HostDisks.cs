@@ -55,7 +55,8 @@ public static partial class HostDisks
         var lines = output.Split('\n').Select(line => line.Split(' ', 2)).Where(line => line.Length == 2).ToLookup(line => line[0], line => line[1]);
         var volumes = lines["volume"].Select(line => line.Split(' '))
             .Where(words => !Anonymous().IsMatch(words[0]) && !Docker.VolumeLabels.IsFiles(words[0]))
-            .Where(words => !DataMounts.IsSharedFileSystem(words.ElementAtOrDefault(1)));
+            .Where(words => words.ElementAtOrDefault(1) is var type and not "tmpfs"
+                && MountStorage.OfVolume(driver: null, type, labels: null) != StorageKind.Shared);
         return new(volumes.Select(words => words[0]).ToHashSet(), lines["path"].ToHashSet());
     }
 

@@ -78,7 +78,9 @@ public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode 
             return;
         var before = service.Spec.Constraints();
         var after = Redirected(service, successors);
-        if (after.SequenceEqual(before) || (!service.Spec.IsGlobal() && !VolumeLabels.IsSkeps(service.Spec.Labels) && service.Spec.Mounts().Any(VolumeLabels.IsNamed)))
+        var shared = service.Spec.Mounts().Where(mount => MountStorage.Of(mount, service.Spec.Labels) == StorageKind.Shared).ToList();
+        var hasVolumes = service.Spec.Mounts().Except(shared).Any(VolumeLabels.IsNamed);
+        if (after.SequenceEqual(before) || (!service.Spec.IsGlobal() && !VolumeLabels.IsSkeps(service.Spec.Labels) && hasVolumes))
             return;
         // Twice, or a first task that fails would roll the service back to the lost node.
         for (var time = 0; time < 2; time++)
@@ -87,7 +89,7 @@ public sealed class LostNodes(DockerApi api, ISsh ssh, IReadOnlyList<(SavedNode 
             return;
         foreach (var constraint in after.Except(before).Where(constraint => !constraint.StartsWith(ServiceSpecs.PinPrefix, StringComparison.Ordinal)))
             report($"note: {service.Spec.Name} has the constraint {constraint} now. Write that into its Compose file too");
-        if (service.Spec.TaskTemplate.WrittenSources().ToList() is { Count: > 0 } unsaved)
+        if (service.Spec.TaskTemplate.WrittenSources().Except(shared.Select(mount => mount.Source)).ToList() is { Count: > 0 } unsaved)
             report($"warning: {service.Spec.Name} starts without {string.Join(", ", unsaved)}, which no backup has");
     }
 }

@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Planning;
+using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Volumes;
 using Skep.Volumes.ClusterBackups;
@@ -79,7 +80,7 @@ public static class VolumeBackups
             IsAllOrNothing = request.Project is not null,
         };
         var jobs = plans.Select(plan => new BackupJob(plan, [.. plan.Names.Select(name => locations[name])]));
-        await session.EachAsync(VolumeBackup.ByProject(jobs), async together =>
+        await session.EachAsync(request.Project is null ? VolumeBackup.ByProject(jobs) : [[.. jobs]], async together =>
         {
             foreach (var result in await backup.RunAsync(together, cancellation))
                 Record(session, result);
@@ -167,6 +168,8 @@ public static class VolumeBackups
         {
             names = names is [_, ..] ? throw new CommandException("name either volumes or a project") : [.. map.VolumesOf(project)];
             if (names.Count == 0)
+                names = await ReleasedVolumesAsync(session, project, map, cancellation);
+            if (names.Count == 0)
                 throw new CommandException($"no service of a project {project} has a named volume. See: skep volume ls");
         }
         else if (names.Count == 0)
@@ -191,6 +194,18 @@ public static class VolumeBackups
             return Task.CompletedTask;
         });
         return plans;
+    }
+
+    /// <summary>After skep down, the last release says which volumes a project has, and their records where they are.</summary>
+    private static async Task<List<string>> ReleasedVolumesAsync(
+        VolumeSession session, string project, VolumeMap map, CancellationToken cancellation)
+    {
+        var history = await new DeployEngine(session.Context.Deploy).ReleasesAsync(project, cancellation);
+        var volumes = ((history.Current ?? history.Latest)?.Content?.Services ?? []).SelectMany(service => service.Spec.Mounts())
+            .Where(Docker.VolumeLabels.IsNamed).Select(mount => mount.Source).Distinct().ToLookup(map.Records.ContainsKey);
+        foreach (var volume in volumes[false])
+            session.Report($"warning: {volume} is left out. It has no record, so it can be backed up only while {project} is deployed");
+        return [.. volumes[true].Order(StringComparer.Ordinal)];
     }
 
     /// <summary>The scheduler's log has what was done, and no progress.</summary>

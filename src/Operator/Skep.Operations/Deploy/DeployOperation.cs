@@ -74,6 +74,8 @@ public static class DeployOperation
             var printer = new PlanPrinter(context);
             var engine = await ProjectContext.EngineOfAsync(context, api, printer, cancellation);
             var plan = takeover.Finish(await engine.DeployAsync(deployment, options, cancellation));
+            if (plan.IsEmpty && options is { IsDryRun: false, IsGitOps: false } && PlanText.WhyNotRunning(plan) is { } reason)
+                throw new CommandException(reason);
             if (options.IsDryRun || plan.IsEmpty)
                 return plan;
             await images.SweepAsync(cancellation);

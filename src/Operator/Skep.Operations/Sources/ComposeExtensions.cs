@@ -23,7 +23,8 @@ internal static class ComposeExtensions
         {
             if (stream.Documents[0].RootNode["services"][name] is not YamlMappingNode { Children: var settings })
                 continue;
-            if (Array.Find([Translation.DataFoldersKey, Translation.IsolationKey], key => settings.ContainsKey(key)) is { } misplaced)
+            string[] topLevel = [Translation.DataFoldersKey, Translation.IsolationKey, Docker.MountStorage.ComposeKey];
+            if (Array.Find(topLevel, key => settings.ContainsKey(key)) is { } misplaced)
                 throw new FormatException(
                     $"services.{name}.{misplaced} belongs at the top level of the file, beside services");
             RefuseMistakes($"services.{name}", settings);

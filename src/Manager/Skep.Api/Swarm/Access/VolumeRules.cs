@@ -63,6 +63,8 @@ internal sealed class VolumeRules(Tenant tenant)
             && (old.Subpath.Length == 0 || old.Subpath == now.Subpath)
             // Without nocopy, the engine fills an empty volume from the image, also for a read-only mount.
             && (!granted.Readonly || !old.Nocopy || now.Nocopy)
+            // Volume records neither place nor hold a mount that is declared shared, and backups ask every mount.
+            && MountStorage.IsDeclared(old.Labels) == MountStorage.IsDeclared(now.Labels)
             && !owners.Except(old.Labels).Any();
     }
 }

@@ -109,7 +109,7 @@ internal sealed class StatePicture : ClusterPicture
             Written = from mount in service.Spec.Task.Container.Mounts
                       let driver = mount.VolumeOptions?.DriverConfig
                       where mount is { Type: Wire.Mount.Types.Type.Volume, Readonly: false }
-                          && Docker.VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options.Count ?? 0)
+                          && Docker.VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options, mount.VolumeOptions?.Labels)
                       select mount.Source,
             StartsFirst = service.Spec.Update?.Order == Wire.UpdateConfig.Types.UpdateOrder.StartFirst,
         };

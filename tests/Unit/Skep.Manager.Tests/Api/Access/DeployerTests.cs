@@ -90,6 +90,8 @@ public sealed partial class DeployerTests : IAsyncLifetime
     [InlineData(Writable, Subpath, "")]
     [InlineData(Subpath, Subpath, "")]
     [InlineData(ReadOnly, Writable, "gives more access")]
+    [InlineData(Writable, """ "VolumeOptions":{"Labels":{"skep.shared":"true"}} """, "gives more access")]
+    [InlineData(""" "VolumeOptions":{"Labels":{"skep.shared":"true"}} """, Writable, "gives more access")]
     [InlineData(Subpath, Writable, "gives more access")]
     [InlineData(Subpath, """ "VolumeOptions":{"Subpath":"private"} """, "gives more access")]
     [InlineData(""" "ReadOnly":true,"VolumeOptions":{"NoCopy":true} """, ReadOnly, "gives more access")]

@@ -174,6 +174,7 @@ public sealed class VolumeRecordTests
     [InlineData("no record")]
     [InlineData("driver")]
     [InlineData("nfs")]
+    [InlineData("declared")]
     [InlineData("bind")]
     [InlineData("template")]
     [InlineData("helper")]
@@ -192,6 +193,7 @@ public sealed class VolumeRecordTests
         {
             case "driver": mount.VolumeOptions = new() { DriverConfig = new() { Name = "shared" } }; break;
             case "nfs": mount.VolumeOptions = new() { DriverConfig = new() { Options = { ["type"] = "nfs" } } }; break;
+            case "declared": mount.VolumeOptions = new() { Labels = { [MountStorage.Label] = "true" } }; break;
             case "bind": mount.Type = Wire.Mount.Types.Type.Bind; break;
             case "helper": spec.Annotations.Labels[DockerLabels.Stack] = VolumeLabels.Stack; break;
         }
