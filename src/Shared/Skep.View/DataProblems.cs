@@ -13,6 +13,12 @@ public sealed record DataService(string Id, string Name, IReadOnlyDictionary<str
 
     /// <summary>Whether an update starts the new task before it stops the old one.</summary>
     public bool StartsFirst { get; init; }
+
+    /// <summary>Those of its <see cref="Volumes"/> that every node reaches.</summary>
+    public IEnumerable<string> Shared { get; init; } = [];
+
+    /// <summary>Of its present and former tasks.</summary>
+    public IEnumerable<UnprotectedUse> Unprotected { get; init; } = [];
 }
 
 /// <summary>Says in words whether the data of services is safe, and within their reach.</summary>
@@ -40,10 +46,14 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
             .OrderBy(volume => !volume.IsScheduled).DistinctBy(volume => volume.Name),
     ];
 
-    /// <summary>All about the backups of one service.</summary>
-    public IEnumerable<Problem> Of(string serviceId) => _services.GetValueOrDefault(serviceId) is { } service
-        ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume)))
-        : [];
+    internal IReadOnlyList<Problem> LeftBehind { get; } =
+        [.. services.Select(LeftBehindData.Of).OfType<Problem>().OrderBy(problem => problem.Subject.Name, StringComparer.Ordinal)];
+
+    /// <summary>All about the backups of one service, and the data that it has left behind.</summary>
+    public IEnumerable<Problem> Of(string serviceId) => LeftBehind.Where(problem => problem.Subject.Id == serviceId).Concat(
+        _services.GetValueOrDefault(serviceId) is { } service
+            ? Faults(service).Concat(service.Volumes.Select(volume => Standing(service, volume)))
+            : []);
 
     internal bool HasVolumes(string serviceId) => _services.ContainsKey(serviceId);
 
@@ -87,9 +97,10 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     {
         if (_services.GetValueOrDefault(serviceId) is not { } service || VolumeLabels.NodeIn(service.Constraints) is not { } tie)
             return null;
-        var (node, saved) = (NodeOf(service), service.Volumes.Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());
+        var (node, saved) = (NodeOf(service),
+            service.Volumes.Except(service.Shared).Select(volume => backups.GetValueOrDefault(volume)?.Saved).ToList());
         // A node that nobody knows may be a slip of the pen.
-        if (node is null ? saved.Contains(null) : node.State != "down")
+        if (saved.Count == 0 || (node is null ? saved.Contains(null) : node.State != "down"))
             return null;
         if (node is not null && _nodes.Value[node.Name].Any(other => other.State == "ready"))
         {
@@ -170,7 +181,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                 $"{volume} has no backup yet. The first one is due at {due.UtcDateTime:yyyy-MM-dd HH:mm} UTC."),
             $"{Run.AsAdmin($"skep volume backup {volume}")} makes one now"),
         _ => About(service, Cause.NoBackup, Severity.Warning,
-            $"{volume} has no backup: if its node is lost, so is the data.",
+            $"{volume} has no backup: if its {(service.Shared.Contains(volume) ? "storage" : "node")} is lost, so is the data.",
             Remedy.If(!VolumeLabels.HasSchedule(service.Labels),
                 $"{Run.AsDeveloper("x-backup: daily")} in the Compose file, "
                 + $"or {Run.Update(service.Name, "--label-add skep.backup=daily")}")),

@@ -53,6 +53,11 @@ public static class StateArchive
         var services = (await api.Services.ListAsync(cancellation)).Select(service => service.Spec)
             .Where(spec => !VolumeLabels.IsSkeps(spec.Labels) && !spec.IsFileService()).ToList();
         var backups = await Saving.BackupRecord.ListAsync(api, cancellation);
+        var records = await Moving.MoveRecords.ReadAsync(api, cancellation);
+        var shared = services.SelectMany(spec => spec.Mounts().Where(mount => MountStorage.Of(mount, spec.Labels) == StorageKind.Shared));
+        var local = services.SelectMany(spec => spec.TaskTemplate.WrittenSources())
+            .Concat(records.Keys.Where(volume => !volume.StartsWith("skep-", StringComparison.Ordinal)))
+            .Except(shared.Select(mount => mount.Source)).ToList();
         return new(
             swarm.ID,
             (await api.FindSkepdAsync(cancellation))!.Version,
@@ -60,7 +65,9 @@ public static class StateArchive
                 node.ID, node.Description.Hostname, node.Spec.Role == "manager", node.Spec.Availability == "drain", node.Spec.Labels ?? []))],
             [.. services.Select(spec => spec.Name).Order(StringComparer.Ordinal)])
         {
-            Unsaved = [.. services.SelectMany(spec => spec.TaskTemplate.WrittenSources()).Except(backups.Keys).Order(StringComparer.Ordinal)],
+            Unsaved = [.. local.Except(backups.Keys).Order(StringComparer.Ordinal)],
+            Saved = backups.Values.Where(backup => local.Contains(backup.Volume) && backup.State.Saved is not null)
+                .ToDictionary(backup => backup.Volume, backup => backup.State.Saved!.Value),
             HasMesh = swarm.Spec.Labels?.ContainsKey(DockerLabels.NetworkMtu) == true,
             HasUsers = await api.Configs.FindAsync(Docker.Access.UserList.ConfigName, cancellation) is not null,
             IsLocked = swarm.Spec.EncryptionConfig.AutoLockManagers,

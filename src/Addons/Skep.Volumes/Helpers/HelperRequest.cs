@@ -139,7 +139,8 @@ internal abstract record HelperRequest
 
     /// <summary>Has the node's engine remove a volume, and its staging copy.</summary>
     /// <returns>False if there was none.</returns>
-    public sealed record RemoveVolume(string Volume) : HelperRequest<bool>;
+    /// <param name="Project">The project that must have created it; null for any.</param>
+    public sealed record RemoveVolume(string Volume, string? Project = null) : HelperRequest<bool>;
 }
 
 internal abstract record HelperRequest<TReply> : HelperRequest;

@@ -48,12 +48,14 @@ internal static class NodeEngine
 
     /// <returns>False if there is no such volume.</returns>
     /// <exception cref="CommandException">A container uses it.</exception>
-    public static async Task<bool> RemoveVolumeAsync(string volume)
+    public static async Task<bool> RemoveVolumeAsync(string volume, string? project = null)
     {
         using var engine = Connect();
         var path = $"/volumes/{Uri.EscapeDataString(volume)}";
-        if (await engine.FindAsync<JsonNode>(path, CancellationToken.None) is null)
+        if (await engine.FindAsync<Types.VolumeSummary>(path, CancellationToken.None) is not { } found)
             return false;
+        if (project is not null && !Planning.Projects.ProjectVolume.IsCreatedBy(project, found.Labels))
+            throw new CommandException($"that copy was not created by {project}. If nothing needs it: skep volume rm {volume} --node NODE");
         // Swarm leaves the containers of its last tasks, and they hold the volume.
         var users = await engine.Containers.ListAsync(CancellationToken.None, Filter.Volume(volume));
         bool IsEndedTask(Types.ContainerSummary container) =>

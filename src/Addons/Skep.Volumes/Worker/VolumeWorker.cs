@@ -76,7 +76,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 return File.ReadAllText($"/run/secrets/{Path.GetFileName(secret.Name)}");
             case RemoveVolume remove:
                 NodeEngine.RemoveVolumeAsync(VolumeLabels.StagingPrefix + remove.Volume).GetAwaiter().GetResult();
-                return NodeEngine.RemoveVolumeAsync(remove.Volume).GetAwaiter().GetResult();
+                return NodeEngine.RemoveVolumeAsync(remove.Volume, remove.Project).GetAwaiter().GetResult();
             default:
                 throw new IOException($"unknown request {request.GetType().Name}");
         }

@@ -9,6 +9,9 @@ public sealed record ClusterSummary(string ClusterId, string SkepVersion, IReadO
     /// <summary>The volumes and writable bind mounts of its services that had no backup.</summary>
     public IReadOnlyList<string>? Unsaved { get; init; }
 
+    /// <summary>By volume: its last backup when the cluster was saved. Shared volumes are left out.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset>? Saved { get; init; }
+
     public bool HasMesh { get; init; }
 
     /// <summary>Whether it has users, for whom the managers serve TLS.</summary>

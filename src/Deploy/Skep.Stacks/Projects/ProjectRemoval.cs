@@ -45,6 +45,8 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
     private readonly DockerApi _api = context.Api;
     private readonly ProjectReader _reader = new(context.Api, project);
 
+    public IVolumeRemover? WithoutSsh { get; init; }
+
     public async Task<RemovalPlan> PlanAsync(bool removesVolumes, CancellationToken cancellation)
     {
         var plan = await ReadAsync(removesVolumes, new Dictionary<string, VolumeSearch>(), cancellation);
@@ -79,7 +81,7 @@ public sealed class ProjectRemoval(DeployContext context, string project, INodeE
         foreach (var one in plan.Objects)
             await RemoveAsync(one, leases, cancellation);
         return await leases.KeepDuringAsync(
-            stop => new VolumeRemoval(context, project, engines).RunAsync(plan, stop), cancellation);
+            stop => new VolumeRemoval(context, project, engines, WithoutSsh).RunAsync(plan, stop), cancellation);
     }
 
     /// <exception cref="CommandException">The user's role could not finish the removal.</exception>

@@ -9,7 +9,7 @@ using Skep.Stacks.Takeover;
 namespace Skep.Stacks.Projects;
 
 /// <summary>Removes the volumes of a project whose services are gone. The caller holds their leases.</summary>
-internal sealed class VolumeRemoval(DeployContext context, string project, INodeEngines engines)
+internal sealed class VolumeRemoval(DeployContext context, string project, INodeEngines engines, IVolumeRemover? withoutSsh)
 {
     /// <summary>An engine removes a task's container some seconds after its end.</summary>
     private static readonly TimeSpan ContainerTimeout = TimeSpan.FromSeconds(20);
@@ -57,7 +57,17 @@ internal sealed class VolumeRemoval(DeployContext context, string project, INode
         var node = cluster.FindNode(copy.NodeId)
             ?? throw new CommandException(
                 $"the node is no longer in the cluster. To drop the record: skep volume forget {volume}");
-        var engine = await engines.OpenAsync(node, cancellation);
+        DockerApi engine;
+        try
+        {
+            engine = await engines.OpenAsync(node, cancellation);
+        }
+        catch (CommandException) when (withoutSsh is not null && node.TakesTasks() && cluster.Permit.Role == Docker.Access.Role.Admin)
+        {
+            await withoutSsh.RemoveAsync(node, volume, copy.IsCertain ? null : project, cancellation);
+            context.Progress.Report($"removed the volume {volume} on {copy.Hostname}");
+            return;
+        }
         var path = $"/volumes/{Uri.EscapeDataString(volume)}";
         if (await engine.FindAsync<JsonNode>(path, cancellation) is not { } found)
             return;

@@ -11,7 +11,7 @@ public static partial class PermissionTable
         (Impact.None, "", "com.docker.stack.image io.skep.run.service"),
         (Impact.None, "skep.", "deploy.version deploy.time completed former-version-of files.owner files.for"),
         // Each says something only of its own service's mounts.
-        (Impact.None, "skep.", "shared"),
+        (Impact.None, "skep.", "shared unprotected.ignore"),
 
         (Impact.None, "skep.", "schedule scale rebalance rebalance.shared-mounts affinity affinity.data affinity-scope"),
         (Impact.None, "skep.schedule.", "cron timezone missed skip-running timeout"),

@@ -45,6 +45,7 @@ public static class Checks
         new("overlapping subnets", false, OverlapChecks.Find),
         new("built-in registry", false, RegistryChecks.Find),
         new("data locality", false, ServiceChecks.Sites),
+        new("shared storage", true, SharedMountChecks.Find),
         new("backups", false, DataChecks.Backups),
         new("backup of the cluster", false, DataChecks.ClusterBackup),
     ];

@@ -47,6 +47,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true })], cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
             Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
             Refusals = cluster is { IsSkep: true } ? await RefusalsAsync(unseen, cancellation) : [],
+            SharedMounts = cluster is null ? [] : await SharedMountsAsync(hosts, cluster, unseen, cancellation),
             Unseen = unseen,
         };
     }
@@ -80,6 +81,21 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             }
         }, cancellation);
         return ([.. specs.Where(host => seen.ContainsKey(host.Target)).Select(host => seen[host.Target])], failures);
+    }
+
+    private async Task<List<SharedMount>> SharedMountsAsync(
+        List<SeenHost> hosts, ClusterFacts cluster, List<string> unseen, CancellationToken cancellation)
+    {
+        var mounts = new ConcurrentBag<SharedMount>();
+        List<string> NamesOn(SeenHost host) => cluster.Shared.GetValueOrDefault(host.Facts.Engine.NodeId ?? "") ?? [];
+        var failures = await EachAsync(hosts.Where(host => NamesOn(host).Count > 0), host => host.Target, async (host, stop) =>
+        {
+            var output = await ssh.RunAsync(host.Target, SharedMountChecks.Script, NamesOn(host), cancellation: stop);
+            foreach (var mount in SharedMountChecks.Parse(host.Name, NamesOn(host), output))
+                mounts.Add(mount);
+        }, cancellation);
+        unseen.AddRange(failures.Select(failure => $"the shared storage of {failure.Key}: {failure.Value}"));
+        return [.. mounts];
     }
 
     private async Task<View.Overview?> JudgeAsync(List<string> unseen, CancellationToken cancellation)

@@ -22,6 +22,9 @@ public sealed record ClusterFacts
     /// <summary>By node ID: what the managers have on their disks. Null if the services or the tasks could not be read.</summary>
     public ILookup<string, LocalData>? Data { get; init; } = Array.Empty<LocalData>().ToLookup(_ => "");
 
+    /// <summary>By node ID: the shared paths and volumes that the node must have.</summary>
+    public IReadOnlyDictionary<string, List<string>> Shared { get; init; } = new Dictionary<string, List<string>>();
+
     /// <summary>The overlay networks of the cluster.</summary>
     public IReadOnlyList<Types.NetworkResource> Networks { get; init; } = [];
 
@@ -68,6 +71,7 @@ public sealed record ClusterFacts
         {
             Nodes = NodeFacts.From(nodes, services ?? []),
             Services = services ?? [],
+            Shared = SharedMountChecks.NamesByNode(nodes, services ?? []),
             RunnableRegistryReplicas = registry is null ? 0
                 : RegistryReplicas.OnNodes(RegistryReplicas.Members(registry.Spec, nodes).Count(node => node.TakesTasks())),
             SpareRegistryReplicas = registry is null ? 0 : RegistryReplicas.Spare(registry, nodes),

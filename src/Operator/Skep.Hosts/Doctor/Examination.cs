@@ -54,6 +54,8 @@ public sealed record Examination
 
     public IReadOnlyList<Connection> Connections { get; init; } = [];
 
+    public IReadOnlyList<SharedMount> SharedMounts { get; init; } = [];
+
     /// <summary>What could not be looked at, and why.</summary>
     public IReadOnlyList<string> Unseen { get; init; } = [];
 

@@ -1,12 +1,14 @@
 using System.Globalization;
 using Skep.Client;
 using Skep.Operations.Containers;
+using Skep.Operations.Data;
 using Skep.Operations.Deploy;
 using Skep.Operations.GitOps;
 using Skep.Planning.Checks;
 using Skep.Planning.Projects;
 using Skep.Planning.Specs;
 using Skep.Stacks.Projects;
+using Skep.Volumes;
 using Skep.Volumes.Saving;
 using FollowedRepository = Skep.Wire.FollowedRepository;
 
@@ -26,8 +28,7 @@ public sealed record DownResult(
     {
         if (Failures.Count == 0)
             return;
-        throw new CommandException($"cannot remove {string.Join(", ", Failures.Keys)}. Fix the cause, and run the command again. "
-            + "Without ssh, an admin can use: skep volume rm VOLUME --node NODE")
+        throw new CommandException($"cannot remove {string.Join(", ", Failures.Keys)}. Fix the cause, and run the command again")
         {
             Details = [.. Failures.Select(failure => $"{failure.Key} {failure.Value}")],
         };
@@ -46,7 +47,10 @@ public static class DownOperation
         await ProjectContext.RequireAccessAsync(api, project, cancellation);
         using var engines = new NodeEngines(context, api);
         var printer = new PlanPrinter(context);
-        var removal = new ProjectRemoval(new(api, context.Clock, printer), project, engines, request.Timeout);
+        var removal = new ProjectRemoval(new(api, context.Clock, printer), project, engines, request.Timeout)
+        {
+            WithoutSsh = new HelperVolumeRemover(new VolumeSession(context, api, new() { Timeout = request.Timeout }).Context),
+        };
         var plan = await removal.PlanAsync(request.DeletesVolumes, cancellation);
         var followed = await FollowedRepositories.OfProjectAsync(api, project, cancellation) is { IsPaused: false } active
             ? active

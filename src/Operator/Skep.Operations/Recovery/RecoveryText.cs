@@ -13,13 +13,16 @@ internal static class RecoveryText
     private const int MaxNodes = 20;
 
     public static IEnumerable<string> Plan(
-        ClusterBackupInfo backup, ClusterSpec spec, IReadOnlyList<(SavedNode Node, NewHost Host)> succession, bool isDrill, bool hasFile)
+        ClusterBackupInfo backup, ClusterSpec spec, IReadOnlyList<(SavedNode Node, NewHost Host)> succession,
+        bool isDrill, bool hasFile, DateTimeOffset now)
     {
         var summary = backup.Summary;
         yield return $"This recovers {(isDrill ? "a copy of " : "")}the cluster {summary.ClusterId} as of {Snapshot.Format(backup.Time)} (snapshot {backup.Snapshot[..8]}):";
         yield return $"  services  {(summary.Services.Count == 0 ? "none" : Amounts.Shorten([.. summary.Services]))}";
         yield return $"  images    {(backup.ImageBytes is { } bytes ? Quantities.Size(bytes) : "none")} of the built-in registry; others are pulled again";
         yield return "  volumes   each from its newest backup";
+        foreach (var line in Ages(summary, now))
+            yield return line;
         if (summary.Unsaved is [_, ..] unsaved)
             yield return $"  LOST      {Amounts.Shorten([.. unsaved])} had no backup";
         foreach (var (node, host) in succession.Take(MaxNodes))
@@ -34,6 +37,13 @@ internal static class RecoveryText
         if (isDrill)
             yield return "note: the applications start with their real secrets, and can reach whatever they usually do";
     }
+
+    /// <summary>The oldest first. A volume may have got a newer backup since the cluster was saved.</summary>
+    internal static IEnumerable<string> Ages(ClusterSummary summary, DateTimeOffset now) =>
+        from backup in summary.Saved?.AsEnumerable() ?? []
+        orderby backup.Value
+        let age = Quantities.Time((long)Math.Max(1, Math.Ceiling((now - backup.Value).TotalMinutes)) * 60_000_000_000)
+        select $"  volume    {backup.Key}: at most {age} old (saved {Snapshot.Format(backup.Value)} or later)";
 
     public static IEnumerable<string> End(ClusterSpec spec, TimeSpan elapsed, bool isDrill)
     {

@@ -82,6 +82,13 @@ internal sealed class StockPicture : ClusterPicture
             Written = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
                 .Where(mount => !mount.ReadOnly && VolumeRecord.AppliesTo(mount)).Select(mount => mount.Source),
             StartsFirst = service.Spec.UpdateConfig?.Order == "start-first",
+            Shared = (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? [])
+                .Where(mount => MountStorage.Of(mount) == StorageKind.Shared).Select(mount => mount.Source),
+            Unprotected = from mount in (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).Where(VolumeLabels.IsUnprotected)
+                          from task in _byService[service.ID]
+                          where task.Spec.ContainerSpec?.Mounts?.Exists(own => own.Source == mount.Source) == true
+                          where task.Status.ContainerStatus?.ContainerID is { Length: > 0 }
+                          select new UnprotectedUse(Row(task), mount.Source, mount.Target),
         };
 
     protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels => _lists.Backups.Select(secret => secret.Spec.Labels);

@@ -19,6 +19,7 @@ internal static class ConditionTable
         StoppedServices.Judge,
         StoppedServices.OfRegistry,
         Namesakes.Judge,
+        UnlessDrill(LeftBehindData.Judge),
     ];
 
     public static IReadOnlyList<Condition> Judge(HealthFacts facts)

@@ -26,6 +26,15 @@ public sealed class RecoveryPlanTests
     private static readonly HostSpec[] s_hosts = [new(SshTarget.Parse("root@new1"), HostRole.Manager), new(SshTarget.Parse("root@new2"), HostRole.Worker)];
 
     [Fact]
+    public void The_plan_has_the_age_of_each_backup_and_the_oldest_first()
+    {
+        var now = new DateTimeOffset(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
+        var saved = new Dictionary<string, DateTimeOffset> { ["new"] = now.AddMinutes(-5), ["old"] = now.AddHours(-30) };
+        Assert.Equal(["  volume    old: at most 30 h old", "  volume    new: at most 5 min old"],
+            Skep.Operations.Recovery.RecoveryText.Ages(new("c", "1", [], []) { Saved = saved }, now).Select(line => line.Split(" (")[0]));
+    }
+
+    [Fact]
     public void The_former_file_keeps_its_settings_and_gets_the_new_hosts()
     {
         var text = RecoveryFile.TextFor(Former, Parse(Former), "swarm", s_hosts, s_summary);

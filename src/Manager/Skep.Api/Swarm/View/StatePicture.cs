@@ -112,6 +112,17 @@ internal sealed class StatePicture : ClusterPicture
                           && Docker.VolumeRecord.AppliesTo(mount.Source, driver?.Name, driver?.Options, mount.VolumeOptions?.Labels)
                       select mount.Source,
             StartsFirst = service.Spec.Update?.Order == Wire.UpdateConfig.Types.UpdateOrder.StartFirst,
+            Shared = from mount in service.Spec.Task.Container.Mounts
+                     let driver = mount.VolumeOptions?.DriverConfig
+                     where Docker.MountStorage.OfVolume(driver?.Name, driver?.Options.GetValueOrDefault("type"), mount.VolumeOptions?.Labels)
+                         == Docker.StorageKind.Shared
+                     select mount.Source,
+            Unprotected = from mount in service.Spec.Task.Container.Mounts
+                          where mount.VolumeOptions?.Labels.ContainsKey(Docker.VolumeLabels.Unprotected) == true
+                          from task in _state.Tasks.OfService(service.Id)
+                          where task.Spec.Spec.Container?.Mounts.Any(own => own.Source == mount.Source) == true
+                          where task.Status.ToWire().Container?.ContainerId.Length > 0
+                          select new Skep.View.Health.UnprotectedUse(Row(task), mount.Source, mount.Target),
         };
 
     protected override IEnumerable<IReadOnlyDictionary<string, string>?> SecretLabels =>
