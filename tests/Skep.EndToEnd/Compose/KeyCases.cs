@@ -72,7 +72,7 @@ public static class KeyCases
         new("extra_hosts", "['old=192.0.2.1', 'six=2001:db8::1']", Probe: "grep -E 'old|six' /etc/hosts | sort"),
         new("gpus", "all", Refused),
         new("group_add", "['70']"),
-        new("healthcheck", "{ test: [CMD, nc, -w1, healthcheck, '80'], interval: 1s, start_period: 1m, start_interval: 1s }",
+        new("healthcheck", "{ test: [CMD, nc, -w1, healthcheck, '80'], interval: 1s, start_period: 10m, start_interval: 1s }",
             Probe: "inspect {{json .Config.Healthcheck}} {{.State.Health.Status}}") { With = "command: [httpd, -f]" },
         new("hostname", "fixed", Probe: "hostname; echo $HOSTNAME"),
         new("image", "box:1") { With = "command: [sleep, 1d]" },

@@ -177,6 +177,19 @@ public sealed class ProjectFolderTests : IAsyncLifetime
         Assert.Contains("site_web did not become ready", broken.Err, StringComparison.Ordinal);
         Assert.True(broken.Err.Contains("health check", StringComparison.Ordinal), broken.Err);
 
+        // Tasks exit as if their check had failed, and the third for another reason.
+        var mixed = await _folder.DeployAsync($$"""
+            name: mixed
+            services:
+              web:
+                image: box:1
+                command: sh -c 'sleep 1; echo >>/data/starts; [ `wc -l </data/starts` != 3 ] || exit 7'
+                volumes: ["{{_cluster.Hosts.Folder}}/mixed:/data"]
+                healthcheck: { test: [CMD, curl, localhost], interval: 1s, retries: 1 }
+                deploy: { restart_policy: { delay: 100ms } }
+            """);
+        Assert.True(mixed.Err.Contains("health check", StringComparison.Ordinal), mixed.Err);
+
         // A check that needs longer than its retries allow.
         (await _folder.DeployAsync("""
             name: slow

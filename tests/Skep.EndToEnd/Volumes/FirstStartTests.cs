@@ -43,7 +43,8 @@ public sealed class FirstStartTests
         await cluster.SqlAsync("shop_db",
             "create role app; create table orders as select generate_series(1, 1000); alter table orders owner to app");
         await cluster.VolumeAsync("backup shop_data --yes");
-        await cluster.RefusesAsync("role \"app\" does not exist", "verify shop_data");
+        var test = await cluster.RefusesAsync("shop_db failed while it started", "verify shop_data");
+        Assert.Contains("role \"app\" does not exist", test.Out + test.Err, StringComparison.Ordinal);
         await cluster.RefusesAsync("role \"app\" does not exist", "restore shop_data --yes");
         Assert.Equal("1000", await cluster.SqlAsync("shop_db", "select count(*) from orders"));
 

@@ -48,7 +48,8 @@ public sealed class VolumeRestore(VolumeContext context)
             var map = await VolumeMap.ReadAsync(context.Api, cancellation);
             var back = runs.ConvertAll(run => new RestorePlan(
                 map.Plan(run.Plan.Place.Volumes[0].Source, run.Plan.Place.From.ID, isSaved: true),
-                run.Kept.Where(_ => run.Plan.Place.Stays).ToDictionary(copy => copy.Volume, RestoreSource (copy) => new RestoreSource.Kept(copy)))
+                run.Kept.Where(_ => run.Plan.Place.Stays)
+                    .ToDictionary(copy => copy.Volume, RestoreSource (copy) => new RestoreSource.Kept(copy)))
             {
                 FormerRecords = run.Plan.Place.Records,
             });

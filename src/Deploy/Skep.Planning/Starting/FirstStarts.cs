@@ -18,7 +18,10 @@ public static class FirstStarts
             : cluster.Releases.Current is null && cluster.Services.Count == 0
                 ? $"To delete the project's data and start afresh: skep down --volumes -p {project}"
                 : "To start afresh, give the volume another name in the Compose file";
-        return $"{afresh}. To use the data as it is: {PlanOptions.AbandonOption} {volume}";
+        var restore = cluster.UsersOf(volume).Any(service => VolumeLabels.HasSchedule(service.Spec.Labels))
+            ? $"To find a backup that you can restore: skep volume snapshots {volume}. "
+            : "";
+        return $"{restore}{afresh}. To use the data as it is: {PlanOptions.AbandonOption} {volume}";
     }
 
     /// <summary>A failed volume that the user accepts is watched again.</summary>

@@ -60,7 +60,8 @@ public sealed class FirstStartPlanTests : PlanFixture
         var db = Wanted("db", "data");
         Assert.True(Plan(db).Volumes[0].IsUntried);
         Records["data"] = new("data", "id", "n2", "w2") { FirstStart = FirstStart.Failed };
-        Assert.EndsWith("skep volume rm data. To use the data as it is: --abandon-volume data", Refusal(Plan(db)), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "skep volume rm data. To use the data as it is: --abandon-volume data", Refusal(Plan(db)), StringComparison.Ordinal);
         var ofTeam = Planner.Plan(Project(db), Cluster with { Namespace = "team" }, new());
         Assert.Contains("skep down --volumes -p shop", Refusal(ofTeam), StringComparison.Ordinal);
 

@@ -1,5 +1,4 @@
 using Skep.Docker;
-using Skep.Docker.Types;
 using Skep.Planning;
 using Skep.Planning.Starting;
 using Xunit;
