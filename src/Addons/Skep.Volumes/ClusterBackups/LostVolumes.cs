@@ -64,7 +64,8 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
         RestorePlan plan;
         try
         {
-            plan = (await new RestorePlanner(context).PlanAsync(new([.. place.Group.OnNode], new()) { Node = place.To.ID }, cancellation))[0];
+            var request = new RestoreRequest([.. place.Group.OnNode], new()) { Node = place.To.ID };
+            plan = (await new RestorePlanner(context).PlanAsync(request, cancellation))[0];
         }
         catch (NoBackupException)
         {

@@ -205,7 +205,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>On the target, the same options could name the very folder that is being copied.</summary>
     private static void RefuseDrivers(VolumeGroup group, Types.Node source)
     {
-        if (group.Mounts.Find(mount => MountStorage.HasDriver(mount) || group.StorageOf(mount.Source) != StorageKind.Local) is not { } other)
+        if (group.Mounts.Find(mount => MountStorage.HasDriver(mount) || group.StorageOf(mount.Source) != StorageKind.Local)
+            is not { } other)
             return;
         throw new CommandException($"{other.Source} is no plain volume, so Skep does not move it. If every node reaches its data, "
             + $"list it under {MountStorage.ComposeKey}. If only {source.Description.Hostname} does, stop its services, back it up, "
@@ -254,7 +255,8 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         }
         if (source.ID == target.ID)
         {
-            if (service.Spec.TaskTemplate.Placement?.Constraints?.Exists(IsOwn) != true && service.Spec.Mode.Replicated is not null && needsPin)
+            if (service.Spec.TaskTemplate.Placement?.Constraints?.Exists(IsOwn) != true
+                && service.Spec.Mode.Replicated is not null && needsPin)
                 yield return $"{name} is tied to {here} from now on, which has its data; until now it could have been started elsewhere, without";
             if (WrittenFolder(service) is { } written)
                 yield return $"{name} also writes to the folder {written.Source}, which is no volume and in no backup";

@@ -156,7 +156,8 @@ public sealed record NodePlan(Types.Node Node, IReadOnlyList<Types.Node> Others,
         var tied = map.Services.Where(service => !service.Spec.IsGlobal() && !VolumeLabels.IsSkeps(service.Spec.Labels)
             && (VolumeLabels.NodeIn(service.Spec.Constraints()) is not null || VolumeUse.Volumes(service).Any(VolumeUse.NeedsPin)));
         var storage = VolumeUse.StorageOf(map.Services);
-        var uses = VolumeUse.Of([.. tied], map.Tasks, map.Nodes, map.Records).Where(use => storage[use.Volume] != StorageKind.Shared).ToList();
+        var uses = VolumeUse.Of([.. tied], map.Tasks, map.Nodes, map.Records)
+            .Where(use => storage[use.Volume] != StorageKind.Shared).ToList();
         bool Counts(string volume) => storage.ContainsKey(volume)
             ? uses.Exists(use => use.Volume == volume)
             : !volume.StartsWith("skep-", StringComparison.Ordinal);

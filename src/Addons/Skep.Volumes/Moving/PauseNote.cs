@@ -13,7 +13,9 @@ public sealed record PauseNote(string Volume, ulong Replicas, string To, IReadOn
     public static PauseNote? Of(Types.Service service)
     {
         ArgumentNullException.ThrowIfNull(service);
-        return service.Spec.Labels?.GetValueOrDefault(VolumeLabels.Pause)?.Split('\n') is [var volume, var replicas, var to, .. var before] && ulong.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+        return service.Spec.Labels?.GetValueOrDefault(VolumeLabels.Pause)?.Split('\n')
+                is [var volume, var replicas, var to, .. var before]
+            && ulong.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             ? new(volume, count, to, before is [""] ? [] : before)
             : null;
     }

@@ -78,7 +78,8 @@ internal sealed class VolumeGroup
     }
 
     /// <summary>Whether it has all volumes of a service that are not shared.</summary>
-    public bool HasAllOf(Types.Service service) => VolumeUse.Volumes(service).Except(MountsOf(service)).All(mount => IsShared(mount.Source));
+    public bool HasAllOf(Types.Service service) =>
+        VolumeUse.Volumes(service).Except(MountsOf(service)).All(mount => IsShared(mount.Source));
 
     private HashSet<string> Members() =>
     [

@@ -83,7 +83,8 @@ public sealed class NodeRecovery(VolumeContext context)
         return (plan, result!);
     }
 
-    internal static string WhoWaits(MovePlan place) => place.Users.Count > 0 ? place.ServiceNames : $"the unused volume {place.VolumeNames}";
+    internal static string WhoWaits(MovePlan place) =>
+        place.Users.Count > 0 ? place.ServiceNames : $"the unused volume {place.VolumeNames}";
 
     /// <exception cref="CommandException">A volume may have outlived its node, so only the user can choose.</exception>
     internal static void RefuseUnknown(MovePlan place)

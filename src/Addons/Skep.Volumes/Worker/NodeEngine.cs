@@ -55,7 +55,8 @@ internal static class NodeEngine
         if (await engine.FindAsync<Types.VolumeSummary>(path, CancellationToken.None) is not { } found)
             return false;
         if (project is not null && !Planning.Projects.ProjectVolume.IsCreatedBy(project, found.Labels))
-            throw new CommandException($"that copy was not created by {project}. If nothing needs it: skep volume rm {volume} --node NODE");
+            throw new CommandException(
+                $"that copy was not created by {project}. If nothing needs it: skep volume rm {volume} --node NODE");
         // Swarm leaves the containers of its last tasks, and they hold the volume.
         var users = await engine.Containers.ListAsync(CancellationToken.None, Filter.Volume(volume));
         bool IsEndedTask(Types.ContainerSummary container) =>

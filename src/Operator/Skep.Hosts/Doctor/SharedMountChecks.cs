@@ -48,7 +48,8 @@ internal static class SharedMountChecks
             var name = hosts.Key;
             var own = hosts.Where(mount => s_ownDisks.Contains(mount.FileSystem)).ToList();
             // One node may be the file server.
-            var lacking = hosts.Where(mount => mount.FileSystem is "missing" or "plain").Concat(own is [{ IsMountPoint: true }] ? [] : own);
+            var lacking = hosts.Where(mount => mount.FileSystem is "missing" or "plain")
+                .Concat(own is [{ IsMountPoint: true }] ? [] : own);
             if (Checks.Some(lacking.Select(mount => mount.Host)) is { Length: > 0 } without)
             {
                 yield return new(Severity.Problem, without,

@@ -66,7 +66,8 @@ public sealed class RecoverOperation
         var succession = Succession.Of(summary.Nodes,
             [.. spec.Hosts.Select(host =>
                 new NewHost($"{host.Target}", hosts.Facts[host.Target].Hostname, host.Role == HostRole.Manager))]);
-        foreach (var line in RecoveryText.Plan(backup, spec, succession, IsDrill, hasFile: present is not null, _context.Clock.GetUtcNow()))
+        foreach (var line in RecoveryText.Plan(
+            backup, spec, succession, IsDrill, hasFile: present is not null, _context.Clock.GetUtcNow()))
             _context.Report(line);
         if (!_context.Proceed(Options.IsDryRun))
             return [];

@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 namespace Skep.View.Health;
 
 /// <summary>Whether one thing that a user asked for holds.</summary>
-/// <param name="Kind">release, route, port, name, certificate, backup, data, schedule or gitops; for the cluster also managers, nodes, network, proxy or add-on.</param>
+/// <param name="Kind">
+/// release, route, port, name, certificate, backup, data, schedule or gitops; for the cluster also managers, nodes,
+/// network, proxy or add-on.
+/// </param>
 /// <param name="Subject">Such as a URL or a volume.</param>
 /// <param name="State">good, bad or unknown.</param>
 /// <param name="Evidence">What was observed, in a sentence.</param>

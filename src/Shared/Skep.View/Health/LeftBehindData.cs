@@ -34,7 +34,8 @@ internal static class LeftBehindData
             .OrderBy(use => use.Task.Created).ToList();
         if (left.Count == 0)
             return null;
-        var places = left.Select(use => $"{use.Target} in the volume {use.Volume} on {(use.Task.Node is [_, ..] node ? node : "a removed node")}");
+        var places = left.Select(use =>
+            $"{use.Target} in the volume {use.Volume} on {(use.Task.Node is [_, ..] node ? node : "a removed node")}");
         var home = left.Find(use => use.Task.Node.Length > 0)?.Task.Node;
         var back = Remedy.If(home is not null,
             $"to return to the data on {home ?? ""}, {Run.Update(service.Name, $"--constraint-add node.hostname=={home}")}; ");

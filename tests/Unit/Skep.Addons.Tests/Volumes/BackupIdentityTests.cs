@@ -24,6 +24,13 @@ public sealed class BackupIdentityTests
     }
 
     [Fact]
+    public void Shared_data_continues_the_backups_of_its_own_cluster_from_any_node()
+    {
+        Assert.Equal("first", (Of($"{Saved}|sources=here", s_good) with { IsShared = true }).TagsFor(Volume("there")).Series);
+        Assert.False((Of("", s_good) with { IsShared = true }).Knows(Volume("there")));
+    }
+
+    [Fact]
     public void The_backups_of_release_0_2_continue_only_in_their_own_cluster()
     {
         Assert.True(Of($"{Saved}|size=5242880", s_legacy).Knows(Volume("any")));

@@ -1,12 +1,12 @@
 using Skep.Client;
 using Skep.Docker;
-using Skep.Docker.Types;
 using Skep.Planning;
 using Skep.Planning.Nodes;
 using Skep.Planning.Specs;
 using Skep.UnitTests.Compose;
 using Skep.UnitTests.Planning;
 using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
 using Xunit;
 
 namespace Skep.UnitTests.Volumes;
@@ -107,6 +107,36 @@ public sealed class SharedStorageTests : PlanFixture
         Assert.Equal(["data"], Map.Plan("data", "w2", isSaved: false).Names);
         Nodes[0].Status.State = NodeState.Down;
         Assert.Equal(["data"], Assert.Single(Recover().Plans).Names);
+    }
+
+    [Theory]
+    [MemberData(nameof(Shared))]
+    [InlineData("plugin")]
+    [InlineData("ceph")]
+    public void It_is_restored_only_when_it_is_named(string kind)
+    {
+        Start(kind, hasLocal: true);
+        IEnumerable<string> Restored(RestoreRequest request) => RestorePlanner.PlacesOf(request, Map).SelectMany(request.TargetsIn);
+        Assert.Equal(["data"], Restored(new(["data"], new())));
+        Assert.Equal(["data", "media"], Restored(new(["media"], new())));
+    }
+
+    [Theory]
+    [InlineData("plugin", true, "skep volume restore data --to w2")]
+    [InlineData("ceph", false, "skep volume use media w2")]
+    public void A_recovery_leaves_unknown_storage_to_the_user(string kind, bool hasLocal, string advice)
+    {
+        Start(kind, hasLocal);
+        Nodes[0].Status.State = NodeState.Down;
+        Assert.Contains(advice, Assert.Throws<CommandException>(() => NodeRecovery.RefuseUnknown(Recover().Plans[0])).Message);
+    }
+
+    [Fact]
+    public void The_pause_of_a_service_without_constraints_adds_none()
+    {
+        Start("nfs");
+        Services[0].Spec.Labels![VolumeLabels.Pause] = $"{new PauseNote("media", 1, "", [])}";
+        Assert.Empty(Assert.Single(Assert.Single(Pause.Find(Services, Records)).Stopped).Note.Before);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Skep.Client;
 using Skep.Docker;
-using Skep.Docker.Types;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.UnitTests.Planning;

@@ -28,7 +28,8 @@ public sealed class SharedMountChecksTests
         var spec = new ServiceSpec { Labels = new() { [MountStorage.Label] = "/mnt/fs:/mnt/f" } };
         spec.TaskTemplate.ContainerSpec = new() { Mounts = [new() { Type = "bind", Source = "/mnt/fs/shop" }] };
         spec.TaskTemplate.Placement = new() { Constraints = ["node.id!=n1"] };
-        var (node, names) = Assert.Single(SharedMountChecks.NamesByNode([new() { ID = "n1" }, new() { ID = "n2" }], [new() { Spec = spec }]));
+        var (node, names) =
+            Assert.Single(SharedMountChecks.NamesByNode([new() { ID = "n1" }, new() { ID = "n2" }], [new() { Spec = spec }]));
         Assert.Equal(("n2", "/mnt/fs"), (node, Assert.Single(names)));
     }
 
@@ -40,6 +41,7 @@ public sealed class SharedMountChecksTests
         using var shell = Process.Start(
             new ProcessStartInfo("sh", ["-c", SharedMountChecks.Script, "sh", .. paths]) { RedirectStandardOutput = true })!;
         Assert.Equal([("proc", true), ("missing", false), ("proc", false)],
-            SharedMountChecks.Parse("w1", paths, shell.StandardOutput.ReadToEnd()).Select(mount => (mount.FileSystem, mount.IsMountPoint)));
+            SharedMountChecks.Parse("w1", paths, shell.StandardOutput.ReadToEnd())
+                .Select(mount => (mount.FileSystem, mount.IsMountPoint)));
     }
 }

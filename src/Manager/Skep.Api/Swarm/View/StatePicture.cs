@@ -114,7 +114,8 @@ internal sealed class StatePicture : ClusterPicture
             StartsFirst = service.Spec.Update?.Order == Wire.UpdateConfig.Types.UpdateOrder.StartFirst,
             Shared = from mount in service.Spec.Task.Container.Mounts
                      let driver = mount.VolumeOptions?.DriverConfig
-                     where Docker.MountStorage.OfVolume(driver?.Name, driver?.Options.GetValueOrDefault("type"), mount.VolumeOptions?.Labels)
+                     where Docker.MountStorage.OfVolume(
+                         driver?.Name, driver?.Options.GetValueOrDefault("type"), mount.VolumeOptions?.Labels)
                          == Docker.StorageKind.Shared
                      select mount.Source,
             Unprotected = from mount in service.Spec.Task.Container.Mounts
