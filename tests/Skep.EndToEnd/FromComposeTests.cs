@@ -106,7 +106,7 @@ public sealed class FromComposeTests(SecondCluster second) : SecondClusterTest(s
 
         await _shell.RunAsync("skep deploy --yes");
         Assert.Equal("1", await _shell.RunAsync($"skep run --no-stdin web {Query}"));
-        await _shell.RefusesAsync($"{import} --replace old_imported pg", "old_db uses old_imported");
+        await _shell.RefusesAsync($"{import} old_imported pg", "old_db uses old_imported. Add --replace");
 
         await _shell.RunAsync($"skep down --yes; mkdir other; echo new >other/only; {import} --replace old_imported other");
         Assert.Equal("only", await _shell.RunAsync($"ls -A {volume}"));

@@ -72,7 +72,7 @@ public static class VolumeFolder
         using var kept = new KeptCopies(DataOf(VolumeLabels.KeptVolume));
         var volumes =
             from name in names
-            where name is not (VolumeLabels.KeptVolume or VolumeProgram.CacheVolume)
+            where name is not (VolumeLabels.KeptVolume or VolumeLabels.GenerationsVolume or VolumeProgram.CacheVolume)
             let volume = new VolumeDirectory(name, DataOf(name)).Inspect()
             where !volume.IsEmpty || !IsScratch(name)
             select new VolumeFacts(name, volume.Allocated + volume.Incoming, volume.IsOldCopy) { IsIncomplete = volume.IsIncomplete };

@@ -21,6 +21,9 @@ public sealed record VolumeProgram(string Image, RegistryCredentials? Credential
     /// <summary>Where they have <see cref="VolumeLabels.KeptVolume"/>.</summary>
     internal const string Kept = "/kept";
 
+    /// <summary>Where they have <see cref="VolumeLabels.GenerationsVolume"/>.</summary>
+    internal const string Stamps = "/generations";
+
     /// <summary>The volume of each node with restic's cache, and where they have it.</summary>
     internal const string CacheVolume = $"{Stack}_cache";
     internal const string Cache = "/cache";

@@ -98,4 +98,8 @@ public sealed record ClusterFacts
 public sealed record ResolvedImage(string? Digest, string Error = "");
 
 /// <summary>The nodes' answers about a volume, as node IDs. Nodes in neither set did not answer.</summary>
-public sealed record VolumeSearch(IReadOnlySet<string> Found, IReadOnlySet<string> Missing);
+public sealed record VolumeSearch(IReadOnlySet<string> Found, IReadOnlySet<string> Missing)
+{
+    /// <summary>Whether a move or restore has left every copy that was found; null if no helper has looked.</summary>
+    public bool? AreOld { get; init; }
+}

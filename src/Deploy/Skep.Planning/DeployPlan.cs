@@ -144,6 +144,9 @@ public sealed record ServiceStep(WantedService Wanted, ServiceSpec Spec, Service
     /// <summary>It has its spec but not all its tasks, so the deployment waits for it.</summary>
     public bool IsUnfinished { get; init; }
 
+    /// <summary>It is a job that has completed, and runs again because the plan gives the project other data.</summary>
+    public bool IsDue { get; init; }
+
     /// <summary>Its node takes no tasks, so nothing waits for it.</summary>
     public bool IsStranded { get; init; }
 

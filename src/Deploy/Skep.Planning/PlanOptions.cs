@@ -19,4 +19,26 @@ public sealed record PlanOptions
 
     /// <summary>The release that a rollback restores; null for a deployment.</summary>
     public Release? Restores { get; init; }
+
+    /// <summary>For the preview of a rollback with data; null otherwise.</summary>
+    public DataReplacement? Replacement { get; init; }
+
+    /// <summary>The abandoned volumes that were found empty, and that the user need not have named.</summary>
+    public IReadOnlyList<string> EmptyVolumes { get; private init; } = [];
+
+    public PlanOptions WithEmpty(IReadOnlyList<string> volumes) =>
+        this with { EmptyVolumes = volumes, AbandonedVolumes = AbandonedVolumes.Union(volumes).ToHashSet() };
+}
+
+/// <summary>A restore that will precede the plan.</summary>
+/// <param name="Release">See <see cref="DueJobs.Label"/>.</param>
+public sealed record DataReplacement(IReadOnlySet<string> Volumes, int Release)
+{
+    /// <summary>The cluster as that restore will leave it.</summary>
+    public ClusterFacts ApplyTo(ClusterFacts cluster) => cluster with
+    {
+        VolumeRecords = cluster.VolumeRecords.ToDictionary(one => one.Key, one => Volumes.Contains(one.Key)
+            ? one.Value with { IsHeld = false, IsRestoring = false, Doubt = default, FirstStart = default }
+            : one.Value),
+    };
 }

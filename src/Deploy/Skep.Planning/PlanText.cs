@@ -66,6 +66,7 @@ public static class PlanText
             ServiceAction.Create => $"create  {step.Name}{node}",
             ServiceAction.Update => $"update  {step.Name}{node}{effect}",
             ServiceAction.Replace => $"replace {step.Name}{node}{effect}",
+            ServiceAction.Retry when step.IsDue => $"run     {step.Name}{node}  (unchanged, but the data is replaced)",
             ServiceAction.Retry => $"retry   {step.Name}{node}  (unchanged, but it has failed)",
             _ when step is { IsSkipped: true, Present: null } => $"skip    {step.Name}  (a rollback runs no job)",
             _ when step.IsUnfinished => $"wait    {step.Name}  (unchanged, but not known to be ready)",
@@ -75,7 +76,7 @@ public static class PlanText
             yield return heading;
         if (step.Action == ServiceAction.Create)
             yield return $"{Indent}image: {Short(step.Spec.Image())}";
-        foreach (var change in step.Changes.Where(_ => step.IsChange))
+        foreach (var change in step.Changes.Where(change => step.IsChange && change.Field != $"labels.{DueJobs.Label}"))
             yield return Indent + Of(change);
         // They show the remembered options. Only a project's command may hold a password.
         if (isAddon && (step.Action == ServiceAction.Create || step.Changes.Any(change => change.Field == "command"))
@@ -90,6 +91,9 @@ public static class PlanText
         var node = volume.Hostname.Length > 0 ? volume.Hostname : "each node";
         return volume.State switch
         {
+            VolumeState.Detached when volume.WasEmpty => "is empty, and will be detached",
+            VolumeState.Empty when volume.WasEmpty => $"is empty, and will be created on {node}",
+            VolumeState.OtherCopy when volume.WasEmpty && node == volume.OldRecord?.Hostname => $"is empty on {node}",
             VolumeState.New when volume.OldRecord is { } old => $"is not on {old.Hostname}, and will be created empty on {node}",
             VolumeState.New => $"is new, and will be created on {node}",
             VolumeState.Empty => $"will start EMPTY on {node}; its present data is left behind",

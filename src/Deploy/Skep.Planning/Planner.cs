@@ -31,12 +31,16 @@ public static class Planner
         findings.AddRange(deployment.IsAddon ? [] : ShortNames.PreferOwn(services, deployment.Inactive, cluster));
         if (options.Restores is null)
             ImageDigests.Apply(services, cluster, all: options.GitOpsCommit is null, findings);
+        else
+            BackupPolicies.Keep(services.ConvertAll(service => service.Spec), cluster);
         deployment = deployment with { Services = services };
 
-        var placement = VolumePlacement.Of(deployment, cluster, options.AbandonedVolumes);
+        var placement = VolumePlacement.Of(deployment, cluster, options);
         var steps = services.Select(service => ServiceSteps.Of(service, placement.NodeOf(service), cluster, options)).ToList();
         if (!deployment.IsAddon)
             steps = steps.ConvertAll(step => StartPeriods.Extend(step, options));
+        if (options.Restores is null && placement.Volumes.Exists(volume => volume.ReplacesData(options)))
+            steps = steps.ConvertAll(step => deployment.Awaits(step.Name) ? ServiceSteps.RunAgain(step) : step);
         List<Service> removed = [.. RemovedBy(deployment, cluster), .. ServersInPlaceOfJobs(steps)];
         steps = StepOrder.Arrange(AffinityOrder.Of(StepOrder.NewFirst(steps), deployment.Name, cluster), removed, cluster)
             .ConvertAll(step => step with { StaysOn = step.RestartsTasks ? UnprotectedHome.Of(step, cluster, cluster) : null });
@@ -56,7 +60,11 @@ public static class Planner
             Services = steps,
             Removed = removed,
             RunningMigrations = RunningMigrations(deployment, steps, removed, cluster),
-            Volumes = [.. volumes, .. DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings)],
+            Volumes =
+            [
+                .. volumes.Concat(DetachedVolumes.Of(deployment, steps, removed, cluster, options, findings))
+                    .Select(volume => volume with { WasEmpty = options.EmptyVolumes.Contains(volume.Name) }),
+            ],
             VolumesToSearch = placement.ToSearch,
             StartsEdges = startsEdges,
             IsolatedNetwork = deployment.IsAddon ? null : EdgeNetworks.ToAttach(services, cluster),

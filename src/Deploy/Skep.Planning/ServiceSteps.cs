@@ -12,7 +12,8 @@ internal static class ServiceSteps
     /// <param name="node">The node with its data.</param>
     public static ServiceStep Of(WantedService wanted, NodeTraits? node, ClusterFacts cluster, PlanOptions options)
     {
-        var (spec, present) = (ServiceSpecs.Copy(wanted.Spec), cluster.FindService(wanted.Name));
+        var (spec, present) = (Volumes.OutdatedConstraints.Drop(wanted, cluster, options), cluster.FindService(wanted.Name));
+        var isDue = MarkIfDue(spec, present, cluster, options);
         List<string> kept = present is null
             ? []
             : [.. KeepLabels(spec, present, cluster.Releases), .. EdgeNetworks.Keep(spec, present.Spec, cluster), .. KeepReplicas(spec, present)];
@@ -33,10 +34,15 @@ internal static class ServiceSteps
             WaitsForLostNode = node is not null && !wanted.RunsOnce && step.Spec.Replicas() > 0
                 && cluster.FindNode(node.Value.Id) is null or { Status.State: NodeState.Down },
         };
-        if (wanted.RunsOnce && !step.IsServer && (options.Restores is not null || HasRun(step, cluster)))
+        if (wanted.RunsOnce && !step.IsServer && !isDue && (options.Restores is not null || HasRun(step, cluster)))
             return LeaveJob(step);
         return (step.IsChange ? step : Resume(step, cluster)) with { IsReleased = IsReleased(step, cluster) };
     }
+
+    /// <summary>Has a job run although it is unchanged.</summary>
+    public static ServiceStep RunAgain(ServiceStep step) => step is { Action: ServiceAction.None, IsSkipped: false, Wanted.RunsOnce: true }
+        ? step with { Action = ServiceAction.Retry, RestartsTasks = true, IsDue = true }
+        : step;
 
     /// <summary>The step that gives a service the spec that it had before a failed deployment.</summary>
     public static ServiceStep OfUndo(WantedService former, ClusterFacts before, ClusterFacts cluster)
@@ -57,6 +63,20 @@ internal static class ServiceSteps
         if (former.RunsOnce && !step.IsServer)
             return LeaveJob(step);
         return step.IsChange ? step : Resume(step, cluster) with { IsUnfinished = !former.IsScheduled };
+    }
+
+    /// <summary>See <see cref="DueJobs"/>. After a rollback the label stays, so that rolling forward runs the newer job.</summary>
+    private static bool MarkIfDue(ServiceSpec spec, Service? present, ClusterFacts cluster, PlanOptions options)
+    {
+        var data = DueJobs.DataReleaseOf(present?.Spec);
+        if (options.Restores is not { } target)
+            return data is not null;
+        if (present is not null && target.Content?.Awaits(spec.Name) == true)
+            data = options.Replacement?.Release ?? data;
+        if (!(cluster.Releases.OriginOf(target) >= data))
+            return false;
+        DueJobs.SetDataRelease(spec, cluster.Releases.OriginOf(target));
+        return true;
     }
 
     /// <summary>A one-shot service runs again only if its task changes, and not in a rollback.</summary>
@@ -133,7 +153,8 @@ internal static class ServiceSteps
                 && name is not (Labels.Version or Labels.Deployed or Labels.Completed or Labels.FilesOwner);
             if (name == AffinityRule.ScopeLabel)
                 (spec.Labels ??= []).TryAdd(name, value);
-            else if (isSkeps && IsSetByHand(name) && (spec.Labels ??= []).TryAdd(name, value))
+            else if (isSkeps && IsSetByHand(name) && (spec.Labels ??= []).TryAdd(name, value)
+                && name is not (VolumeLabels.Pause or VolumeLabels.Restoring))
                 kept.Add($"the label {name}");
         }
         return kept;

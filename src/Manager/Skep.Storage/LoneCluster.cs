@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Skep.Leader.Volumes;
 using Skep.Log.Files;
 using Skep.Log.Replication;
 using Skep.Security;
@@ -52,6 +53,8 @@ public static class LoneCluster
     public static SwarmFile Continue(string dataDirectory, SwarmFile file, string listen, string advertise, ManagerKeys keys, ILogger logger)
     {
         using var store = Read(dataDirectory, file, keys, logger);
+        // This manager may have been down while the others went on.
+        RestoredRecords.Unconfirm(store, TimeProvider.System.GetUtcNow(), ClusterFactory.NewId);
         var raftId = DataDirectory.NewRaftId();
         var next = file with
         {

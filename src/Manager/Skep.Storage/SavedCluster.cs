@@ -1,3 +1,6 @@
+using Skep.Leader.Volumes;
+using Skep.Security;
+
 namespace Skep.Storage;
 
 /// <summary>The saved data from which a cluster can be restored.</summary>
@@ -11,6 +14,9 @@ public sealed record SavedCluster(StateStore Store, ManagerCredentials? Credenti
         cluster.Spec.Annotations.Labels[name] = value;
         Store.Apply(new() { Format = 1, Time = SwarmTime.ToLog(now), Mutations = { new Mutation { PutCluster = new() { Cluster = cluster } } } });
     }
+
+    /// <inheritdoc cref="RestoredRecords"/>
+    public void UnconfirmVolumes(DateTimeOffset now) => RestoredRecords.Unconfirm(Store, now, ClusterFactory.NewId);
 
     public void Dispose() => Store.Dispose();
 }

@@ -39,6 +39,10 @@ public static class RecordLabels
     private const int MaxNameLength = 64;
     private const int HashLength = 8;
 
+    /// <summary>Whether a name from a record can stand in a command. A deployer may have written any text there.</summary>
+    public static bool IsPlainName(string name) => name is [var first, ..] && char.IsAsciiLetterOrDigit(first)
+        && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-' or '.');
+
     /// <summary>The config's name. Config names are short and ignore case, so other subjects get a hash.</summary>
     public static string NameOf(string subject, string suffix)
     {

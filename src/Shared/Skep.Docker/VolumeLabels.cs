@@ -9,6 +9,9 @@ public static class VolumeLabels
     /// <summary>Of such a service, while its data may be half restored: the volume. Only a complete restore starts it.</summary>
     public const string Restoring = "skep.volume.restoring";
 
+    /// <summary>Of a service that skep rollback --with-data has scaled to 0: the release that is to start it.</summary>
+    public const string DataRollback = $"{RecordLabels.Prefix}data-rollback";
+
     /// <summary>Of a service: when it is saved. Labels with further words behind say how.</summary>
     public const string Policy = "skep.backup";
 
@@ -33,6 +36,9 @@ public static class VolumeLabels
 
     /// <summary>Of such a secret: the repository has been made, with its password.</summary>
     public const string Opened = "skep.backup.opened";
+
+    /// <summary>Of such a secret: the volume had backups in another storage, so its first one here is due at once.</summary>
+    public const string Relocated = "skep.backup.relocated";
 
     /// <summary>Of such a secret: restic's ID of the repository.</summary>
     public const string RepositoryId = "skep.backup.repository-id";
@@ -76,6 +82,9 @@ public static class VolumeLabels
 
     /// <summary>The volume of each node with the data that restores and moves have replaced there.</summary>
     public const string KeptVolume = $"{Stack}_kept";
+
+    /// <summary>The volume of each node with the generations of the volumes beside it.</summary>
+    public const string GenerationsVolume = $"{Stack}_generations";
 
     /// <summary>With a volume's name, the volume beside it with the local copy that backups read.</summary>
     public const string StagingPrefix = $"{Stack}_staging-";

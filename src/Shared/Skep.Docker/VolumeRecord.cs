@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Skep.Docker;
 
 /// <summary>Says which node has the current copy of a local volume. It outlives services and nodes.</summary>
@@ -15,6 +17,15 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     private const string RestoringLabel = $"{VolumeLabel}.restoring";
     private const string LineageLabel = $"{VolumeLabel}.lineage";
     private const string FirstStartLabel = $"{VolumeLabel}.first-start";
+    private const string GenerationLabel = $"{VolumeLabel}.generation";
+    private const string StampedLabel = $"{VolumeLabel}.stamped";
+    private const string ReplacedLabel = $"{VolumeLabel}.replaced";
+    private const string DoubtLabel = $"{VolumeLabel}.doubt";
+    private const string UncheckedLabel = $"{VolumeLabel}.unchecked";
+    private const string DivergedLabel = $"{VolumeLabel}.diverged";
+
+    /// <summary>Release 0.3.0 knows no doubts. It leaves a record alone that has the labels of a restore, whatever their values.</summary>
+    private const string InDoubt = "doubt";
 
     /// <summary>Managers accept no empty config. The record itself is in the labels, because only those can change.</summary>
     public static ReadOnlySpan<byte> Content => "The labels say where a volume's data is. See: skep volume ls\n"u8;
@@ -36,20 +47,50 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
 
     public FirstStart FirstStart { get; init; }
 
+    /// <summary>
+    /// Orders the states of the data. It is at least the time of the last move, restore, import or backup, in seconds
+    /// since 1970. Before the first one, it is the time at which the record was written.
+    /// </summary>
+    public long Generation { get; init; }
+
+    /// <summary>Whether the node has stored <see cref="Generation"/> beside the volume.</summary>
+    public bool IsStamped { get; init; }
+
+    /// <summary>The generation at which the services last got other data; 0 if they never did.</summary>
+    public long Replaced { get; init; }
+
+    public VolumeDoubt Doubt { get; init; }
+
+    /// <summary>Hosts that may have another copy, and have not been asked yet.</summary>
+    public HostList Unchecked { get; init; }
+
+    /// <summary>Hosts with another copy, which may have writes that exist nowhere else.</summary>
+    public HostList Diverged { get; init; }
+
+    /// <summary>Whether Skep's managers start no task on the volume.</summary>
+    public bool BlocksTasks => IsHeld || Doubt != VolumeDoubt.None;
+
     public string ConfigName => RecordLabels.NameOf(Volume, RecordLabels.Volume);
 
+    /// <param name="written">When the config was last changed.</param>
     /// <returns>Null if the labels are those of another config.</returns>
-    public static VolumeRecord? Parse(IReadOnlyDictionary<string, string>? labels) =>
+    public static VolumeRecord? Parse(IReadOnlyDictionary<string, string>? labels, DateTimeOffset? written = null) =>
         labels?.GetValueOrDefault(RecordLabels.Kind) == RecordLabels.Volume
         && labels.TryGetValue(VolumeLabel, out var volume)
         && labels.TryGetValue(NodeLabel, out var node)
             ? new(volume, labels.GetValueOrDefault(IdLabel, ""), node, labels.GetValueOrDefault(HostnameLabel, node))
             {
-                IsHeld = labels.ContainsKey(HeldLabel),
+                IsHeld = labels.GetValueOrDefault(HeldLabel) is not (null or InDoubt),
                 IsImporting = labels.ContainsKey(ImportingLabel),
-                IsRestoring = labels.ContainsKey(RestoringLabel),
+                IsRestoring = labels.GetValueOrDefault(RestoringLabel) is not (null or InDoubt),
                 Lineage = labels.GetValueOrDefault(LineageLabel),
                 FirstStart = Enum.TryParse<FirstStart>(labels.GetValueOrDefault(FirstStartLabel), out var start) ? start : default,
+                Generation = NumberIn(labels, GenerationLabel) ?? written?.ToUnixTimeSeconds() ?? 0,
+                IsStamped = labels.ContainsKey(StampedLabel),
+                Replaced = NumberIn(labels, ReplacedLabel) ?? 0,
+                Doubt = Enum.TryParse<VolumeDoubt>(labels.GetValueOrDefault(DoubtLabel), out var doubt) ? doubt : default,
+                Unchecked = new(labels.GetValueOrDefault(UncheckedLabel)),
+                Diverged = new(labels.GetValueOrDefault(DivergedLabel)),
             }
             : null;
 
@@ -65,6 +106,19 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             mount.Source, mount.VolumeOptions?.DriverConfig?.Name, mount.VolumeOptions?.DriverConfig?.Options,
             mount.VolumeOptions?.Labels);
 
+    /// <summary>The record of a new generation, which no node has stored yet.</summary>
+    public VolumeRecord Advance(DateTimeOffset now) =>
+        this with { Generation = Math.Max(Generation + 1, now.ToUnixTimeSeconds()), IsStamped = false, Doubt = VolumeDoubt.None };
+
+    /// <summary>The record once another node has the current copy. The former host is yet to be told.</summary>
+    public VolumeRecord On(string nodeId, string hostname) => this with
+    {
+        NodeId = nodeId,
+        Hostname = hostname,
+        Unchecked = Unchecked.With(Hostname).Without(hostname),
+        Diverged = Diverged.Without(hostname),
+    };
+
     public Dictionary<string, string> ToLabels()
     {
         var labels = new Dictionary<string, string>
@@ -75,6 +129,8 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             [NodeLabel] = NodeId,
             [HostnameLabel] = Hostname,
         };
+        if (Doubt != VolumeDoubt.None)
+            (labels[DoubtLabel], labels[HeldLabel], labels[RestoringLabel]) = ($"{Doubt}", InDoubt, InDoubt);
         if (IsHeld || IsImporting || IsRestoring)
             labels[HeldLabel] = "true";
         if (IsImporting)
@@ -85,6 +141,19 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
             labels[LineageLabel] = Lineage;
         if (FirstStart != FirstStart.Passed)
             labels[FirstStartLabel] = $"{FirstStart}";
+        if (Generation > 0)
+            labels[GenerationLabel] = Generation.ToString(CultureInfo.InvariantCulture);
+        if (IsStamped)
+            labels[StampedLabel] = "true";
+        if (Replaced > 0)
+            labels[ReplacedLabel] = Replaced.ToString(CultureInfo.InvariantCulture);
+        if (Unchecked.Text is not null)
+            labels[UncheckedLabel] = Unchecked.Text;
+        if (Diverged.Text is not null)
+            labels[DivergedLabel] = Diverged.Text;
         return labels;
     }
+
+    private static long? NumberIn(IReadOnlyDictionary<string, string> labels, string name) =>
+        long.TryParse(labels.GetValueOrDefault(name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

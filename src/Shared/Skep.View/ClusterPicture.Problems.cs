@@ -53,7 +53,7 @@ public abstract partial class ClusterPicture
             groups.Add(row.State, row.Error, row.Since, (0, row.Name), row);
         var all = TasksOfService(serviceId, faults: false).Rows.Where(row => task.Length == 0 || row.Name == task);
         var about = CaseOf(service, groups.ToList()) with { IsVerbose = true, Tasks = () => all };
-        Problem[] paused = service.Wanted == 0 && Data.Paused(serviceId) is { } pause ? [pause] : [];
+        Problem[] paused = service.Wanted == 0 && (Data.RollingBack(serviceId) ?? Data.Paused(serviceId)) is { } pause ? [pause] : [];
         // Scaling it up would not help.
         var standing = paused.Length > 0
             ? ServiceProblems.Standing(service) with { Remedy = Remedy.None }
@@ -131,6 +131,7 @@ public abstract partial class ClusterPicture
         Obstacles = () => ObstaclesOf(service.Id),
         Needs = () => NeedsOf(service.Id),
         LostData = () => Data.LostNode(service.Id),
+        DoubtOf = volume => CopyConditions.DoubtOf(volume, service, Configs),
         Nodes = Nodes,
         Services = Services,
         Tasks = () => TasksOfService(service.Id, faults: false).Rows,

@@ -15,6 +15,9 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     /// <summary>Tells if the node with its data is lost. Then no other node helps: the service would start there without.</summary>
     public Func<Problem?> LostData { get; init; } = () => null;
 
+    /// <summary>Gets a volume's name in its record. Returns null unless that record is in doubt.</summary>
+    public Func<string, Problem?> DoubtOf { get; init; } = _ => null;
+
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
     /// <summary>All services.</summary>

@@ -52,6 +52,8 @@ internal static class WaitingTasks
     private static Problem OfVolume(ServiceCase about, VolumeWait wait)
     {
         var (volume, host) = (wait.Volume, wait.Hostname);
+        if (about.DoubtOf(volume) is { } doubt)
+            return about.LostData() is { } down && down.DataNode == host ? down : doubt;
         if (wait.IsHeld)
         {
             return about.Problem(Cause.PausedForData,

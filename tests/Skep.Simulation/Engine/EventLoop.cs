@@ -92,6 +92,19 @@ internal sealed class EventLoop : TaskScheduler
         return reached;
     }
 
+    /// <summary>Runs a sequence of commands, which fails if it has not ended within the limit.</summary>
+    public void RunToEnd(Func<Task> commands, TimeSpan limit)
+    {
+        var isDone = false;
+        Start(async () =>
+        {
+            await commands();
+            isDone = true;
+        });
+        if (!Run(limit, () => isDone))
+            Fail("commands end", "a command still runs");
+    }
+
     protected override void QueueTask(Task task)
     {
         RequireOwnThread();

@@ -48,6 +48,8 @@ public sealed class LostVolumes(VolumeContext context, IReadOnlySet<string> aban
             }
             catch (CommandException e)
             {
+                foreach (var line in e.Details)
+                    context.Report($"    {line}");
                 faults.Add($"{NodeRecovery.WhoWaits(place)}: {e.Message}");
             }
         }

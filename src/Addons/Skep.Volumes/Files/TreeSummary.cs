@@ -16,12 +16,16 @@ internal sealed class TreeSummary
     private ulong _fingerprint;
     private long _bytes;
     private long _allocated;
+    private long _changed;
 
     /// <summary>The sum of the files' sizes.</summary>
     public long Bytes => _bytes;
 
     /// <summary>The bytes on the disk. A file with several names counts once.</summary>
     public long Allocated => _allocated;
+
+    /// <summary>When any of them was last changed.</summary>
+    public DateTimeOffset Changed => DateTimeOffset.UnixEpoch.AddTicks(_changed / TimeSpan.NanosecondsPerTick);
 
     public string Fingerprint => $"{_fingerprint:x16}";
 
@@ -48,13 +52,14 @@ internal sealed class TreeSummary
     /// <param name="prefix">The folder's path, with a slash.</param>
     private void Add(OpenFolder folder, string prefix, IEnumerable<string> names, int depth)
     {
-        var (fingerprint, bytes, allocated, folders) = (0ul, 0L, 0L, new List<string>());
+        var (fingerprint, bytes, allocated, changed, folders) = (0ul, 0L, 0L, 0L, new List<string>());
         foreach (var name in names)
         {
             if (folder.Look(name) is not { } facts)
                 continue;
             // No program can set the change time. A sum does not depend on the order of the names.
             fingerprint = unchecked(fingerprint + HashOf($"{prefix}{name}/{facts.Inode}/{facts.Size}/{facts.Changed}"));
+            changed = Math.Max(changed, facts.Changed);
             if (facts.Kind == FileKind.Folder)
                 folders.Add(name);
             else if (facts.Links > 1 && !_linked.TryAdd((facts.FileSystem, facts.Inode), true))
@@ -65,6 +70,8 @@ internal sealed class TreeSummary
         Interlocked.Add(ref _fingerprint, fingerprint);
         Interlocked.Add(ref _bytes, bytes);
         Interlocked.Add(ref _allocated, allocated);
+        lock (_linked)
+            _changed = Math.Max(_changed, changed);
 
         void AddFolder(string name)
         {

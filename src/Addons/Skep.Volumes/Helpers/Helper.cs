@@ -7,6 +7,8 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
 {
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromMinutes(5);
 
+    public Types.Node Node => node;
+
     public HelperAddress Address => connection.Address;
 
     public static async Task<Helper> StartAsync(VolumeContext context, HelperSpec spec, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Helpers;
@@ -11,6 +12,9 @@ internal sealed record Done;
 /// <param name="Used">The part of that disk that is taken, from 0 to 1.</param>
 internal sealed record DiskReport(long Free, double Used, IReadOnlyList<VolumeReport> Volumes)
 {
+    /// <summary>All that the node has, by volume; null from a helper of 0.3.0.</summary>
+    public Dictionary<string, Stamp>? Stamps { get; init; }
+
     public VolumeReport Of(string volume) => Volumes.First(report => report.Volume == volume);
 }
 
@@ -29,6 +33,9 @@ internal sealed record VolumeReport(string Volume, string DirectoryId, string Fi
 
     /// <summary>The bytes that an interrupted command has left in the incoming folder.</summary>
     public long Incoming { get; init; }
+
+    /// <summary>When anything in it was last changed, by the node's clock.</summary>
+    public DateTimeOffset Changed { get; init; }
 
     public CopyMark? Mark { get; init; }
 
@@ -66,6 +73,7 @@ internal sealed record UploadReport(Snapshot Snapshot, long Added);
 [JsonSerializable(typeof(Done))]
 [JsonSerializable(typeof(DiskReport))]
 [JsonSerializable(typeof(PassResult))]
+[JsonSerializable(typeof(string[]))]
 [JsonSerializable(typeof(KeptCopy[]))]
 [JsonSerializable(typeof(RepositoryReport))]
 [JsonSerializable(typeof(UploadReport))]

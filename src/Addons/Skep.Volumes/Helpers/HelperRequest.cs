@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Skep.Volumes.Copying;
 using Skep.Volumes.Files;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Helpers;
@@ -21,6 +22,8 @@ namespace Skep.Volumes.Helpers;
 [JsonDerivedType(typeof(Swap), nameof(Swap))]
 [JsonDerivedType(typeof(Discard), nameof(Discard))]
 [JsonDerivedType(typeof(Mark), nameof(Mark))]
+[JsonDerivedType(typeof(WriteStamp), nameof(WriteStamp))]
+[JsonDerivedType(typeof(ListWriters), nameof(ListWriters))]
 [JsonDerivedType(typeof(Stage), nameof(Stage))]
 [JsonDerivedType(typeof(ClearStaging), nameof(ClearStaging))]
 [JsonDerivedType(typeof(AddRepository), nameof(AddRepository))]
@@ -84,6 +87,11 @@ internal abstract record HelperRequest
 
     /// <param name="As">Null to remove the mark.</param>
     public sealed record Mark(string Volume, CopyMark? As) : HelperRequest<Done>;
+
+    public sealed record WriteStamp(string Volume, Stamp Stamp) : HelperRequest<Done>;
+
+    /// <returns>The names of the running containers that are no tasks, and can write to the volume.</returns>
+    public sealed record ListWriters(string Volume) : HelperRequest<string[]>;
 
     /// <summary>
     /// One pass of a copy of the volumes within the node, for <see cref="Upload"/>. The copy stays for the next backup,

@@ -118,6 +118,15 @@ internal sealed class HelperServices(
     private async Task<string> HostnameAsync(CancellationToken cancellation) =>
         $"skep-{(await _api.InfoAsync(cancellation)).Swarm.Cluster?.ID}".TrimEnd('-');
 
+    /// <summary>docker volume prune leaves volumes with options, and a size of 0 is no limit.</summary>
+    private static Types.Mount Unprunable(string name, string target) => new()
+    {
+        Type = "volume",
+        Source = name,
+        Target = target,
+        VolumeOptions = new() { NoCopy = true, DriverConfig = new() { Name = "local", Options = new() { ["size"] = "0" } } },
+    };
+
     private static Types.ServiceSpec SpecOf(VolumeProgram program, HelperSpec helper)
     {
         static Types.Mount Volume(string name, string target) =>
@@ -135,7 +144,9 @@ internal sealed class HelperServices(
         foreach (var volume in helper.HasStaging ? helper.Volumes : [])
             mounts.Add(Volume(VolumeLabels.StagingPrefix + volume.Source, $"{VolumeProgram.Staging}/{volume.Source}"));
         if (helper.HasKeptCopies)
-            mounts.Add(Volume(VolumeLabels.KeptVolume, VolumeProgram.Kept));
+            mounts.Add(Unprunable(VolumeLabels.KeptVolume, VolumeProgram.Kept));
+        if (helper.HasStamps)
+            mounts.Add(Unprunable(VolumeLabels.GenerationsVolume, VolumeProgram.Stamps));
         if (helper.Repositories.Count > 0)
             mounts.Add(Volume(VolumeProgram.CacheVolume, VolumeProgram.Cache));
         if (helper.HasEngine)

@@ -40,6 +40,9 @@ internal sealed record HelperSpec(Types.Node Node)
     /// <summary>Whether it gets the staging copy of each volume.</summary>
     public bool HasStaging { get; init; }
 
+    /// <summary>Whether it gets the node's stamps. A helper with volumes always does.</summary>
+    public bool HasStamps { get => field || Volumes.Count > 0; init; }
+
     public bool HasEngine { get; init; }
 
     public IReadOnlyList<BackupLocation> Repositories { get; init; } = [];

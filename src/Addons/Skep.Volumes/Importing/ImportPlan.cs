@@ -19,6 +19,9 @@ public sealed partial record ImportPlan(
     /// <summary>Whether any service mounts the volume.</summary>
     public bool IsUsed { get; init; }
 
+    /// <summary>The services that run during the copy, and stop while the data is swapped.</summary>
+    public IReadOnlyList<string> Stopped { get; init; } = [];
+
     /// <exception cref="CommandException">Engines accept no such name.</exception>
     public static void CheckName(string volume)
     {
@@ -39,7 +42,9 @@ public sealed partial record ImportPlan(
         if (!VolumeRecord.AppliesTo(mount))
             throw new CommandException(
                 $"{volume} has a driver or options, so its data is not on a node. Copy the folder to its storage");
-        CheckStopped(volume, cluster);
+        var running = users.FindAll(user => user.Spec.Mode.Replicated?.Replicas > 0);
+        if (running.Count == 0)
+            CheckStopped(volume, cluster);
 
         var record = cluster.VolumeRecords.GetValueOrDefault(volume);
         var search = cluster.VolumeSearches.GetValueOrDefault(volume);
@@ -62,10 +67,13 @@ public sealed partial record ImportPlan(
             copies = [];
         var hostnames = copies.Select(id => cluster.FindNode(id)?.Description.Hostname ?? record?.Hostname ?? id)
             .Order(StringComparer.Ordinal).ToList();
+        if (running.Count > 0 && !replaces)
+            throw new CommandException(
+                $"{running[0].Spec.Name} uses {volume}. Add --replace, which stops it briefly, and keeps a copy of its data");
         if (hostnames.Count > 0 && !replaces)
             throw new CommandException(
                 $"{volume} exists on {string.Join(", ", hostnames)}. Add --replace, which keeps a copy of its data");
-        return new(mount, target, record, hostnames) { IsUsed = users.Count > 0 };
+        return new(mount, target, record, hostnames) { IsUsed = users.Count > 0, Stopped = running.ConvertAll(user => user.Spec.Name) };
     }
 
     /// <exception cref="CommandException">A service runs on the volume, or may start at any moment.</exception>

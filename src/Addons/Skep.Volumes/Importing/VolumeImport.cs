@@ -3,7 +3,10 @@ using Skep.Planning;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
 using Skep.Volumes.Copying;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Importing;
@@ -27,7 +30,6 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
         if (await _api.NamespaceAsync(cancellation) is [_, ..])
             throw new CommandException("volumes cannot be imported from within a namespace. Ask an admin");
         var cluster = await ReadAsync(cancellation);
-        ImportPlan.CheckStopped(volume, cluster);
         await using var leases = new Leases(context, "");
         var searches = await new VolumeProbe(context, leases).SearchAsync([volume], cluster, cancellation);
         return ImportPlan.Of(volume, node, replaces, cluster with { VolumeSearches = searches });
@@ -39,16 +41,47 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
     {
         ArgumentNullException.ThrowIfNull(plan);
         var helpers = new HelperServices(context, host, _ => Task.FromResult(program));
+        var volumes = new VolumeContext(context, helpers) { Timeout = timeout };
+        if (plan.Stopped.Count > 0)
+            return await SwapInAsync(plan, folder, volumes, helpers, cancellation);
         await using var leases = new Leases(context, "skep volume import");
         await leases.LockDataAsync([plan.Volume], timeout, cancellation);
         await leases.LockVolumesAsync([plan.Volume], timeout, cancellation);
         return await leases.KeepDuringAsync(async locked =>
         {
             await helpers.RemoveAsync([plan.Volume], locked);
+            await using var writers = new PlainWriters(volumes, locked);
+            if (plan.Copies.Contains(plan.Hostname))
+                writers.Watch(plan.Node, [plan.Volume]);
             await using var receiver = await Helper.StartAsync(
-                new(context, helpers), new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)], HasKeptCopies = replaces }, locked);
-            return await ImportAsync(plan, folder, receiver, helpers, locked);
+                volumes, new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)], HasKeptCopies = replaces }, locked);
+            await writers.RefuseAsync();
+            var result = await ImportAsync(plan, folder, receiver, helpers, locked);
+            await new ProjectJobs(volumes).MakeDueAsync((await ReadAsync(locked)).UsersOf(plan.Volume), _ => null, locked);
+            return result;
         }, cancellation);
+    }
+
+    /// <summary>With running services, an import is a restore whose data comes from this machine.</summary>
+    private async Task<PassResult> SwapInAsync(
+        ImportPlan plan, ImportFolder folder, VolumeContext volumes, HelperServices helpers, CancellationToken cancellation)
+    {
+        var place = await MovePlan.ReadAsync(_api, plan.Volume, plan.Node.ID, isSaved: true, cancellation);
+        if (!place.Stays)
+            throw new CommandException(
+                $"{place.ServiceNames} has {plan.Volume} on {place.From.Description.Hostname}. Import it there, with --node");
+        PassResult? result = null;
+        async Task ReceiveAsync(CancellationToken locked)
+        {
+            await using var receiver = await Helper.StartAsync(
+                volumes, new(plan.Node) { Volumes = [HelperSpec.MountOf(plan.Mount)] }, locked);
+            var disk = await receiver.AskAsync(new HelperRequest.Inspect(), locked);
+            disk.Require(folder.Size + disk.Of(plan.Volume).Allocated, plan.Node, "the folder and a copy of the present data");
+            result = await CopyAsync(plan, folder, receiver, helpers, locked);
+        }
+        var sources = new Dictionary<string, RestoreSource> { [plan.Volume] = new RestoreSource.Received() };
+        await new VolumeRestore(volumes) { Receive = ReceiveAsync }.RunAsync([new(place, sources)], cancellation);
+        return result!;
     }
 
     private async Task<PassResult> ImportAsync(
@@ -68,13 +101,19 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
             await backups.AddSourceAsync(_api, disk.Of(plan.Volume).DirectoryId, hasDiverged: true, cancellation);
 
         var store = new VolumeRecordStore(_api);
-        var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname) { FirstStart = FirstStart.Pending };
+        var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname)
+        {
+            FirstStart = FirstStart.Pending,
+            Generation = plan.Record?.Generation ?? 0,
+        }.Advance(context.Clock.GetUtcNow());
         await store.WriteAsync(plan.Volume, record with { IsImporting = true }, cancellation);
         try
         {
             var result = await CopyAsync(plan, folder, receiver, helpers, cancellation);
             ImportPlan.CheckStopped(plan.Volume, await ReadAsync(cancellation));
             await receiver.AskAsync(new HelperRequest.Mark(plan.Volume, null), cancellation);
+            var copy = NodeCopy.Of(plan.Node, disk, plan.Volume);
+            record = await Stamping.WriteAsync(record with { Replaced = record.Generation }, copy, receiver, cancellation);
             await store.WriteAsync(plan.Volume, record, cancellation);
             return result;
         }
@@ -101,7 +140,8 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
     {
         var before = ImportFolder.Read(folder.Path, cancellation);
         // The helper accepts the sender only during this request.
-        var receiving = receiver.AskAsync(new HelperRequest.Receive(IsLast: true, IsInPlace: true), cancellation, "copying");
+        var receiving = receiver.AskAsync(
+            new HelperRequest.Receive(IsLast: true, IsInPlace: plan.Stopped.Count == 0), cancellation, "copying");
         await using var connection = await helpers.ConnectAsSourceAsync(receiver.Address, cancellation);
         // The sender ends with its connection, and reports its own failures through the receiver.
         _ = Task.Factory.StartNew(() =>

@@ -27,7 +27,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>The services, and the jobs with the same volumes. Jobs are not stopped, and must not run meanwhile.</summary>
     public required IReadOnlyList<Types.Service> Users { get; init; }
 
-    internal VolumeGroup Group { get; private init; } = null!;
+    internal VolumeGroup Group { get => field ?? new(Volumes[0].Source, Users); private init; }
 
     /// <summary>With the other volumes of its services, so that no two commands stop one service.</summary>
     internal IEnumerable<string> LockedNames => Names.Union(Users.SelectMany(VolumeUse.Volumes).Select(mount => mount.Source));
@@ -114,7 +114,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         bool NeedsPin(Types.Service service) => group.MountsOf(service).Any(VolumeUse.NeedsPin);
         var placed = moved.Where(service => service.Spec.Mode.Replicated is not null)
             .Select(service => Place(service, source, target, NeedsPin(service)));
-        var notes = moved.SelectMany(service => NotesOf(service, source, target, NeedsPin(service)))
+        var notes = moved.SelectMany(service => NotesOf(service, source, target, NeedsPin(service), isSaved))
             .Concat(GlobalUsers.Check(group, map, source, target, replacesData: isSaved || source.ID != target.ID));
         var plan = new MovePlan(source, target, group.Mounts, [.. placed], [.. notes])
         {
@@ -243,7 +243,7 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
     /// <summary>The same constraints, but for another node.</summary>
     internal static List<string> ConstraintsOn(string node, IEnumerable<string> constraints) => [.. constraints.Where(constraint => !IsOwn(constraint)), $"node.id=={node}"];
 
-    private static IEnumerable<string> NotesOf(Types.Service service, Types.Node source, Types.Node target, bool needsPin)
+    private static IEnumerable<string> NotesOf(Types.Service service, Types.Node source, Types.Node target, bool needsPin, bool isSaved)
     {
         var (name, here, there) = (service.Spec.Name, source.Description.Hostname, target.Description.Hostname);
         foreach (var mount in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "volume" && !mount.ReadOnly))
@@ -263,11 +263,11 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
             yield break;
         }
         if (service.Spec.Mode.ReplicatedJob is not null)
-            yield return $"the job {name} follows to {there}, which makes it run once more";
+            yield return $"the job {name} follows to {there}{(isSaved ? "" : ", which makes it run once more")}";
         if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint =>
             IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own
             && VolumeLabels.NodeIn([own]) != there)
-            yield return $"{name} was made with the constraint {own}. Write {there} into its Compose file too, or skep deploy will refuse it";
+            yield return $"{name} has the constraint {own}. Write {there} into its Compose file, or remove that constraint";
         foreach (var folder in service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Where(mount => mount.Type == "bind" && mount.ReadOnly))
             yield return $"{name} also reads {folder.Source}, which must be on {there} too";
     }

@@ -15,8 +15,9 @@ internal sealed class MoveRecords(VolumeContext context)
     public Task PlaceAsync(IEnumerable<Types.Mount> volumes, Types.Node node, Func<VolumeRecord, VolumeRecord>? change = null) =>
         WriteAsync(volumes.Where(VolumeRecord.AppliesTo).Select(mount => mount.Source), (volume, old) =>
         {
-            var record = old?.NodeId == node.ID ? old
-                : (old ?? new(volume, "", "", "")) with { NodeId = node.ID, Hostname = node.Description.Hostname };
+            var record = old is null ? new(volume, "", node.ID, node.Description.Hostname)
+                : old.NodeId == node.ID ? old
+                : old.On(node.ID, node.Description.Hostname).Advance(context.Now);
             return change?.Invoke(record) ?? record;
         });
 

@@ -16,6 +16,11 @@ internal sealed record Pause(
     /// <summary>Whether the data may be half restored.</summary>
     public bool IsRestoring => Users.Any(PauseNote.IsMixed) || Records.Any(record => record.IsRestoring);
 
+    /// <summary>The volume that the restore was for.</summary>
+    public string Restored =>
+        Users.Select(user => user.Spec.Labels?.GetValueOrDefault(VolumeLabels.Restoring)).FirstOrDefault(name => name is not null)
+        ?? Volumes[0].Source;
+
     /// <summary>The ID of the node to which the data has moved; null if the point of no return was not reached.</summary>
     public string? Target => Stopped
         .Where(stopped => stopped.Note.HasStarted(stopped.Service) || Records.Any(record => record.NodeId == stopped.Note.To))

@@ -68,7 +68,7 @@ public sealed class PauseRecovery(VolumeContext context)
         var names = stopped.Count == 0 ? "its services" : string.Join(", ", stopped.Select(one => one.Service.Spec.Name));
         if (pause.IsRestoring)
             return $"The data may be half restored, so {names} cannot start. "
-                + $"Repeat the restore with the same options. For the newest backup: skep volume restore {pause.Volumes[0].Source}";
+                + $"Repeat the restore with the same options. For the newest backup: skep volume restore {pause.Restored}";
 
         await leases.KeepAsync(CancellationToken.None);
         var target = pause.Target;
@@ -99,7 +99,7 @@ public sealed class PauseRecovery(VolumeContext context)
         return target is null ? $"{names} can run{place} as before" : $"{names} had got the data{place} already, and stays there";
     }
 
-    private static bool IsPinnedElsewhere(Types.Service service, VolumeRecord home) =>
+    internal static bool IsPinnedElsewhere(Types.Service service, VolumeRecord home) =>
         VolumeLabels.NodeIn(service.Spec.TaskTemplate.Placement?.Constraints) is { } node && node != home.NodeId && node != home.Hostname;
 
     private async Task<IReadOnlyList<Pause>> FindAsync(IReadOnlySet<string>? volumes, CancellationToken cancellation)

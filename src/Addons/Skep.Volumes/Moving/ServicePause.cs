@@ -69,7 +69,7 @@ internal sealed class ServicePause(VolumeContext context)
             await _api.Services.UpdateAsync(service.Service.ID, spec =>
             {
                 if (isRestoring)
-                    (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Volumes[0].Source;
+                    (spec.Labels ??= [])[VolumeLabels.Restoring] = plan.Group.Volume;
                 else
                     spec.Labels?.Remove(VolumeLabels.Restoring);
             }, CancellationToken.None);
@@ -144,7 +144,7 @@ internal sealed class ServicePause(VolumeContext context)
             await _records.UpdateAsync(Untried, record => record with { FirstStart = restored.OutcomeOf(record.Volume, failure is null) });
         foreach (var service in services)
             await _places.FinishAsync(service.Service.ID, CancellationToken.None);
-        if (services.Count > 0 && failure is null)
+        if (replicas.Any(count => count > 0) && failure is null)
         {
             context.Report($"{string.Join(", ", services.Select(service => service.Name))}: {Seconds(began, stopped)} to stop, "
                 + $"{Seconds(stopped, worked)} for the data, {Seconds(worked, ready)} to start");

@@ -1,6 +1,7 @@
 using Skep.Stacks;
 using Skep.View;
 using Skep.Volumes.Copying;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Saving;
 using static Skep.Volumes.Helpers.HelperRequest;
@@ -80,16 +81,22 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
         MovePlan plan, bool isReturn, Task trial, CancellationToken cancellation)
     {
         HelperSpec On(Types.Node node) => new(node) { Volumes = [.. plan.Volumes.Select(HelperSpec.MountOf)], HasKeptCopies = node == plan.To };
+        await using var writers = new PlainWriters(context, cancellation);
+        writers.Watch(plan.From, plan.Names);
         await using var helpers = await HelperGroup.StartAsync(context, [On(plan.From), On(plan.To)], cancellation);
         var (source, target) = (helpers[0], helpers[1]);
         var disks = await Task.WhenAll(source.AskAsync(new Inspect(), cancellation), target.AskAsync(new Inspect(), cancellation));
+        await new Stamping(context).RefuseOldCopyAsync(source, disks[0], _ => 0, cancellation);
+        if (!disks[1].Volumes.All(volume => volume.IsEmpty))
+            writers.Watch(plan.To, plan.Names);
+        await writers.RefuseAsync();
         var records = await MoveRecords.ReadAsync(context.Api, cancellation);
         var lineages = plan.Names.ToDictionary(name => name, name =>
             Lineage.NameOf(records.GetValueOrDefault(name), disks[0].Of(name)) ?? context.Deploy.NewId());
         var steps = TargetPlan.Of(plan.To, disks[0], disks[1], lineages, replaces || isReturn);
         await trial;
 
-        var run = new Run(context, plan, source, target, lineages);
+        var run = new Run(context, plan, source, target, writers, lineages);
         PauseResult pause;
         try
         {
@@ -104,16 +111,17 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
             throw;
         }
         if (pause.Failure is null || !pause.WereRunning || isReturn)
-            await run.MarkCopiesAsync();
+            await run.MarkCopiesAsync(cancellation);
         return (run.LastPass!, pause);
     }
 
     /// <summary>The steps of one move, between its two helpers.</summary>
     private sealed class Run(
-        VolumeContext context, MovePlan plan, Helper source, Helper target, Dictionary<string, string> lineages)
+        VolumeContext context, MovePlan plan, Helper source, Helper target, PlainWriters writers, Dictionary<string, string> lineages)
     {
         private List<VolumeReport> _oldCopies = [];
         private DiskReport? _left;
+        private DiskReport? _arrived;
 
         public PassResult? LastPass { get; private set; }
 
@@ -154,7 +162,8 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
             var receiving = ReceiveAsync(isLast: true, "copying the last changes", cancellation);
             await Task.WhenAll(inspecting, receiving);
             (_left, LastPass) = (await inspecting, await receiving);
-            var present = await target.AskAsync(new Inspect(), cancellation);
+            await writers.RefuseAsync();
+            var present = _arrived = await target.AskAsync(new Inspect(), cancellation);
             if (_oldCopies.Find(old => old.Fingerprint != present.Of(old.Volume).Fingerprint) is { } changed)
                 throw new CommandException($"another program has written to {changed.Volume} on {Node} during the move");
             if (present.Volumes.Any(volume => !volume.IsEmpty && !Lineage.Supersedes(lineages[volume.Volume], _left.Of(volume.Volume), volume)))
@@ -175,7 +184,7 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
         }
 
         /// <summary>From now on the source has the old copy.</summary>
-        public async Task MarkCopiesAsync()
+        public async Task MarkCopiesAsync(CancellationToken cancellation)
         {
             foreach (var volume in plan.Names)
             {
@@ -183,6 +192,7 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
                 await source.TryAsync(new Mark(volume, new(lineages[volume], _left!.Of(volume).Fingerprint)),
                     $"moving {volume} back to {plan.From.Description.Hostname} will need --replace");
             }
+            await new Stamping(context).RunAsync([(target, _arrived!), (source, _left!)], advances: false, cancellation);
         }
 
         private Task<PassResult> ReceiveAsync(bool isLast, string activity, CancellationToken cancellation) =>

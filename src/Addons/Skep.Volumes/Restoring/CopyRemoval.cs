@@ -1,5 +1,6 @@
 using Skep.Stacks.Records;
 using Skep.View;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
@@ -22,12 +23,16 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         var name = place.Description.Hostname;
         var saved = (await BackupRecord.ListAsync(context.Api, cancellation)).GetValueOrDefault(volume)?.State.Saved;
         var backups = saved is { } time ? $"Its backups stay; the newest is from {Snapshot.Format(time)}" : "It has no backup";
+        var record = map.Records.GetValueOrDefault(volume);
         var risk = isCurrent ? $", which has its current data. {backups}" : map.NodeOf(volume) switch
         {
+            _ when record is { Doubt: not VolumeDoubt.None } => $", which may be newer than the copy on {record.Hostname}. {backups}",
             null => $", which may have its only copy. {backups}",
             { Status.State: NodeState.Ready } home => $". Its current data stays on {home.Description.Hostname}",
             var home => $", which may have its last copy, since {home.Description.Hostname} is {home.Status.State.Name()}. {backups}",
         };
+        if (!isCurrent)
+            risk += $". {Describe(await ReadAsync(volume, place, cancellation), record)}";
         if (!approve($"DELETE  {volume}  on {name}{risk}"))
             return name;
 
@@ -44,6 +49,7 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
                 throw new CommandException($"{name} has no volume {volume}. See: skep volume ls");
             if (isCurrent)
                 await new VolumeRecordStore(context.Api).WriteAsync(volume, record: null, locked);
+            await new MoveRecords(context).UpdateAsync([volume], other => other with { Diverged = other.Diverged.Without(name) });
             return name;
         }, cancellation);
     }
@@ -88,6 +94,20 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
         }
     }
 
+    /// <summary>Whether a copy that is not the current one has writes of its own.</summary>
+    internal static string Describe(NodeCopy copy, VolumeRecord? record) => copy switch
+    {
+        { Report: null or { IsEmpty: true } } => "This copy is empty",
+        { Report.IsIncomplete: true } => "This copy is incomplete",
+        { WasLeft: false } =>
+            $"This copy was last changed {Snapshot.Format(copy.Report.Changed)}, and may have data that exists nowhere else",
+        { IsAsLeft: false } =>
+            $"This copy HAS CHANGED since it was left, last at {Snapshot.Format(copy.Report.Changed)}. Those changes exist nowhere else",
+        { Report.Mark: { } mark } when mark.Lineage == Lineage.Of(record)?.Name => "This copy has not changed since a move left it",
+        _ => $"This copy has not changed since {Snapshot.Format(copy.Report.Changed)}, but a recovery, restore or switch "
+            + "has left it, so it may have writes that exist nowhere else",
+    };
+
     /// <exception cref="CommandException">That copy must not be removed, or cannot be.</exception>
     internal static (Types.Node Node, bool IsCurrent) Locate(string volume, string? node, VolumeMap map)
     {
@@ -103,9 +123,19 @@ public sealed class CopyRemoval(VolumeContext context, Func<string, bool> approv
             throw new CommandException($"{user.Spec.Name} uses {volume} on {place.Description.Hostname}. "
                 + "Remove the service first, or name the node of an old copy with --node");
         }
+        if (volume == VolumeLabels.GenerationsVolume)
+            throw new CommandException($"{volume} says which copies of the node's volumes are current, and is needed");
         if (volume is VolumeLabels.KeptVolume or VolumeLabels.StorageVolume)
             throw new CommandException($"{volume} holds copies of other volumes. Delete them one by one, with --snapshot");
         return place.TakesTasks() ? (place, isCurrent)
             : throw new CommandException($"{place.Description.Hostname} takes no tasks. Run there: docker volume rm {volume}");
+    }
+
+    private async Task<NodeCopy> ReadAsync(string volume, Types.Node node, CancellationToken cancellation)
+    {
+        await using var survey = await CopySurvey.StartAsync(context, [volume], [node], (_, _) => true, cancellation);
+        return survey.Lacks(node, volume)
+            ? throw new CommandException($"{node.Description.Hostname} has no volume {volume}. See: skep volume ls")
+            : await survey.ReadAsync(node, volume, cancellation);
     }
 }

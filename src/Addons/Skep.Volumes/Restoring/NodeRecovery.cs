@@ -1,6 +1,7 @@
 using Skep.Planning;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
@@ -110,7 +111,7 @@ public sealed class NodeRecovery(VolumeContext context)
         if (map.Nodes.FirstOrDefault(node => node.ID == move.SourceNodeId) is not { } node || !node.TakesTasks())
             return null;
         bool IsAsLeft(VolumeReport copy) => copy.DirectoryId == lineages[copy.Volume]!.Source && (copy.Mark is null || copy.IsOldCopy);
-        if ((await InspectAsync(place, node, cancellation))?.All(IsAsLeft) != true)
+        if ((await InspectAsync(place, node, cancellation))?.Volumes.All(IsAsLeft) != true)
             return null;
         return RestorePlan.InPlace(map.Plan(place.Volumes[0].Source, node.ID, isSaved: true)) with
         {
@@ -119,7 +120,7 @@ public sealed class NodeRecovery(VolumeContext context)
     }
 
     /// <returns>Null if the node lacks a volume.</returns>
-    private async Task<IReadOnlyList<VolumeReport>?> InspectAsync(MovePlan place, Types.Node node, CancellationToken cancellation)
+    private async Task<DiskReport?> InspectAsync(MovePlan place, Types.Node node, CancellationToken cancellation)
     {
         // A helper would create the volumes, and skep deploy would then take the empty ones for the data.
         await using var leases = new Leases(context.Deploy, "");
@@ -128,7 +129,7 @@ public sealed class NodeRecovery(VolumeContext context)
             return null;
         await using var helper = await Helper.StartAsync(context,
             new(node) { Volumes = [.. place.Volumes.Select(HelperSpec.MountOf)] }, cancellation);
-        return (await helper.AskAsync(new HelperRequest.Inspect(), cancellation)).Volumes;
+        return await helper.AskAsync(new HelperRequest.Inspect(), cancellation);
     }
 
     /// <returns>A plan that leads to the host's new node; null if the host has lost the data.</returns>
@@ -138,7 +139,8 @@ public sealed class NodeRecovery(VolumeContext context)
         if (place.IsMixed)
             return null;
         var intact = await MovePlan.ReadAsync(context.Api, place.Volumes[0].Source, rejoined.ID, isSaved: true, cancellation);
-        if (await InspectAsync(place, rejoined, cancellation) is not { } volumes)
+        if (await InspectAsync(place, rejoined, cancellation) is not { Volumes: var volumes } disk
+            || place.Records.Values.Any(record => NodeCopy.Of(rejoined, disk, record.Volume).Judge(record).Doubt == VolumeDoubt.Outdated))
             return null;
         // On a rebuilt host, a service may have filled a new volume by now.
         bool IsNew(VolumeReport volume) => backups.GetValueOrDefault(volume.Volume)?.Sources is [_, ..] known && !known.Contains(volume.DirectoryId);

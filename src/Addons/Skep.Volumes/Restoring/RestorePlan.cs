@@ -1,3 +1,4 @@
+using Skep.Planning.Releases;
 using Skep.View;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
@@ -18,7 +19,14 @@ public abstract record RestoreSource
         internal override long Allocated => Math.Min(Snapshot.Tags.Allocated ?? long.MaxValue, (Snapshot.Size ?? 0) + (Snapshot.Files * BlockSize));
 
         public override string ToString() =>
-            $"from snapshot {Snapshot.ShortId} of {Snapshot.Format(Snapshot.Time)} ({Quantities.Size(Snapshot.Size ?? 0)})";
+            $"from snapshot {Snapshot.ShortId} of {Snapshot.Format(Snapshot.Time)} ({Quantities.Size(Snapshot.Size ?? 0)}"
+            + $"{(Snapshot.Tags.Release is { } release ? $", release {release.Number}" : "")})";
+    }
+
+    /// <summary>A folder that an import has put into the volume's incoming folder.</summary>
+    internal sealed record Received : RestoreSource
+    {
+        internal override long Allocated => 0;
     }
 
     public sealed record Kept(KeptCopy Copy) : RestoreSource
@@ -45,6 +53,19 @@ public sealed record RestorePlan(MovePlan Place, IReadOnlyDictionary<string, Res
     internal IEnumerable<(string Volume, FirstStart State)> NewData =>
         from volume in Sources.Count > 0 ? Sources.Keys : Place.Stays && FormerRecords is not null ? [] : Place.Names
         select (volume, FormerRecords is null ? FirstStart.Pending : FormerRecords.GetValueOrDefault(volume)?.FirstStart ?? default);
+
+    /// <summary>By volume.</summary>
+    public IEnumerable<KeyValuePair<string, string>> SnapshotIds =>
+        Sources.Values.OfType<RestoreSource.Backup>().Select(source => KeyValuePair.Create(source.Location.Volume, source.Snapshot.Id));
+
+    /// <summary>False if the services keep their data, as on a host that has rejoined.</summary>
+    internal bool ReplacesData => Sources.Count > 0 || Place.From.Description.Hostname != Place.To.Description.Hostname;
+
+    /// <summary>The release under which the oldest snapshot was made; null if that is not known.</summary>
+    internal static Release? ReleaseOf(IEnumerable<RestorePlan> plans, ReleaseHistory history) =>
+        plans.SelectMany(plan => plan.Sources.Values).OfType<RestoreSource.Backup>().MinBy(source => source.Snapshot.Time) is { } oldest
+            ? ReleaseTag.Find(oldest.Snapshot, history)
+            : null;
 
     /// <summary>Has the services run on the data that the node has.</summary>
     public static RestorePlan InPlace(MovePlan place) => new(place, new Dictionary<string, RestoreSource>());

@@ -55,7 +55,8 @@ public sealed class RestorePlanner(VolumeContext context)
             && VolumeUse.Together(volume, map.Services).Count == 0;
         List<string> volumes = [.. (used.Count > 0 ? used.Where(saved.Contains) : saved.Where(IsUnused)).Order(StringComparer.Ordinal)];
         return volumes.Count > 0 ? volumes
-            : throw new CommandException($"no volume of a project {project} has backups in this cluster. Name the volumes instead, such as {project}_data");
+            : throw new CommandException($"no volume of a project {project} has backups in this cluster. "
+                + $"For those of another cluster, name each volume: skep volume restore {project}_data");
     }
 
     internal static List<MovePlan> PlacesOf(RestoreRequest request, VolumeMap map)

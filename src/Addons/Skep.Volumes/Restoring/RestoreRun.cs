@@ -1,3 +1,4 @@
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
@@ -58,7 +59,7 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
             TargetPlan.RefuseOtherData(_place.To, _replaced.Where(volume =>
                 !IsCurrent(volume) && plan.Sources[volume] is not RestoreSource.Kept).Select(_disk.Of));
 
-        var incoming = _replaced.Sum(volume => plan.Sources[volume].Allocated - _disk.Of(volume).Incoming);
+        var incoming = _replaced.Sum(volume => Math.Max(0, plan.Sources[volume].Allocated - _disk.Of(volume).Incoming));
         var staged = IsInUse ? plan.Sources.Values.OfType<RestoreSource.Backup>().Select(source => source.Allocated).DefaultIfEmpty().Max() : 0;
         var needed = taken + incoming + Math.Max(staged, _replaced.Sum(volume => _disk.Of(volume).Allocated));
         _disk.Require(needed, _place.To, "the restored data and a copy of the present data");
@@ -69,7 +70,7 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
     public async Task PrepareAsync(CancellationToken cancellation)
     {
         await helper.AskAsync(new Discard(IsDeferred: true), cancellation);
-        foreach (var (volume, source) in plan.Sources)
+        foreach (var (volume, source) in plan.Sources.Where(one => one.Value is not RestoreSource.Received))
         {
             HelperRequest<Done> request = source switch
             {
@@ -114,10 +115,24 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         }
     }
 
-    public async Task UnmarkAsync()
+    /// <summary>Tells the node that it has the current copy now, and the former node if that can be reached.</summary>
+    public async Task StampAsync(CancellationToken cancellation)
     {
         foreach (var volume in _place.Names.Where(volume => !_place.Stays || _disk.Of(volume).Mark is not null))
             await helper.TryAsync(new Mark(volume, null), $"{volume} is still marked as a copy on {Node}");
+        await new Stamping(context).RunAsync([(helper, _disk)], advances: false, cancellation);
+        if (_place.Stays || !_place.From.TakesTasks())
+            return;
+        try
+        {
+            await using var former = await Helper.StartAsync(context, new(_place.From) { Volumes = SpecOf(plan).Volumes }, cancellation);
+            var left = await former.AskAsync(new Inspect(), cancellation);
+            await new Stamping(context).RunAsync([(helper, _disk), (former, left)], advances: false, cancellation);
+        }
+        catch (CommandException e)
+        {
+            context.Report($"note: {_place.VolumeNames} on {_place.From.Description.Hostname} is not marked as an old copy ({e.Message})");
+        }
     }
 
     /// <param name="isInterrupted">Whether the helper is left to clean up when it is disconnected.</param>

@@ -15,6 +15,9 @@ internal sealed class NoBackupException(string volume, string? place) : CommandE
 /// <param name="Until">No later ones are taken.</param>
 public sealed record SnapshotChoice(string? Id = null, DateTimeOffset? Until = null)
 {
+    /// <summary>Only these are taken, unless one is named.</summary>
+    internal Func<Snapshot, bool> Accepts { get; init; } = _ => true;
+
     /// <summary>The newest moment that all volumes have: an interrupted backup has only some. Without one, the newest of each.</summary>
     /// <param name="snapshots">By volume, the oldest first.</param>
     /// <exception cref="CommandException">A volume has none that fits.</exception>
@@ -43,7 +46,7 @@ public sealed record SnapshotChoice(string? Id = null, DateTimeOffset? Until = n
             ? snapshot
             : throw new CommandException($"the snapshot {Id} has files from outside its volume, and cannot be used");
 
-    private static List<Snapshot> Candidates(
+    private List<Snapshot> Candidates(
         string volume, IReadOnlyList<Snapshot> snapshots, DateTimeOffset until, Snapshot? named)
     {
         var complete = snapshots.Where(snapshot => snapshot.IsUsable || (snapshot.IsComplete && snapshot.Time == named?.Time)).ToList();
@@ -52,7 +55,7 @@ public sealed record SnapshotChoice(string? Id = null, DateTimeOffset? Until = n
             throw snapshots.Count == 0 ? new NoBackupException(volume, "its repository")
                 : new CommandException($"{volume} has no complete backup. See: skep volume snapshots {volume}");
         }
-        return complete.FindAll(snapshot => snapshot.Time <= until) is [_, ..] found ? found
+        return complete.FindAll(snapshot => snapshot.Time <= until && Accepts(snapshot)) is [_, ..] found ? found
             : throw new CommandException($"{volume} has no backup from {Snapshot.Format(until)} or before. The oldest is from {Snapshot.Format(complete[0].Time)}");
     }
 }

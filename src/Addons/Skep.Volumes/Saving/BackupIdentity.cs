@@ -12,12 +12,25 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
     /// <summary>Whether the volume is shared storage, whose directory each node may know by another ID.</summary>
     public bool IsShared { get; init; }
 
+    /// <summary>See <see cref="VolumeRecord.Id"/>; null if the volume has no record.</summary>
+    public string? VolumeId { get; init; }
+
+    public Generations.Stamp? Stamp { get; init; }
+
+    /// <summary>The generation of this cluster's newest snapshot; 0 if there is none.</summary>
+    public long Generation =>
+        !IsRestarted && Newest is { Origin: SnapshotOrigin.Own, Tags.Generation: { } generation } ? generation : 0;
+
+    /// <summary>Whether the user has deleted or abandoned the volume since, as with skep down --volumes.</summary>
+    private bool IsRestarted => Newest is { Origin: SnapshotOrigin.Own, Tags.VolumeId: { } former } && (VolumeId ?? former) != former;
+
     private string Volume => Record.Volume;
 
     private Snapshot? Newest => Repository.Newest;
 
     /// <summary>The size of the volume at its newest backup; null if that is not known.</summary>
-    private long? FormerBytes => Newest is null ? null : Newest.Tags.Bytes ?? Newest.Size ?? (Record.State.Saved is null ? null : Record.State.Size);
+    private long? FormerBytes => Newest is null || IsRestarted ? null
+        : Newest.Tags.Bytes ?? Newest.Size ?? (Record.State.Saved is null ? null : Record.State.Size);
 
     /// <returns>Null if the repository can be read.</returns>
     public static string? WhyUnreadable(string place, RepositoryReport repository) => repository.State switch
@@ -49,7 +62,7 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
     }
 
     /// <returns>Null if the backup may be made.</returns>
-    public string? UnknownDataFault(VolumeReport volume, string node) => Knows(volume) ? null
+    public string? UnknownDataFault(VolumeReport volume, string node) => IsRestarted || Knows(volume) || IsStamped(volume) ? null
         : $"{Volume} on {node} is not the volume whose backups are in {Record.State.Repository}. {Remedy}";
 
     /// <summary>One volume of several may well be empty, such as a folder for sockets.</summary>
@@ -68,15 +81,20 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
     public SnapshotTags TagsFor(VolumeReport volume)
     {
         // A snapshot of release 0.2.0 does not say whether this is its data.
-        var continues = Newest?.Tags.Source != "" && Knows(volume) && !Record.HasDiverged && SizeDrop(volume) is null;
+        var continues = Newest?.Tags.Source != "" && !IsRestarted && Knows(volume) && !Record.HasDiverged && SizeDrop(volume) is null;
         return new()
         {
             Source = volume.DirectoryId,
             Series = Newest is null ? "" : continues ? Newest.Tags.Series : Newest.ShortId,
+            VolumeId = VolumeId,
             Bytes = volume.Bytes,
             Allocated = volume.Allocated,
         };
     }
+
+    /// <summary>A state from before the first backup knows no directory, but the node knows where Skep has put the data.</summary>
+    private bool IsStamped(VolumeReport volume) =>
+        Record.Sources is [] && Generation > 0 && Stamp?.Generation > Generation && Stamp.DirectoryId == volume.DirectoryId;
 
     private string Remedy =>
         $"If its data was lost, restore first: skep volume restore {Volume}. If this is the right data: skep volume backup {Volume} --force";

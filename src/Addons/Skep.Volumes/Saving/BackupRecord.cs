@@ -62,6 +62,8 @@ public sealed record BackupRecord(string Id, DateTimeOffset Made, IReadOnlyDicti
         Dictionary<string, string> labels = former?.State.Repository == place
             ? new(former.Labels)
             : new() { [VolumeLabels.Backup] = volume, [VolumeLabels.Repository] = place };
+        if (former?.State is { Saved: not null } state && state.Repository != place)
+            labels[VolumeLabels.Relocated] = "true";
         var retention = former?.Labels.GetValueOrDefault(VolumeLabels.Retention);
         Set(labels, [(VolumeLabels.Origin, origin), (VolumeLabels.Retention, retention)]);
         var data = Encoding.UTF8.GetBytes(settings);

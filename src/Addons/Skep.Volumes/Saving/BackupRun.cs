@@ -1,4 +1,8 @@
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Stacks.Records;
 using Skep.View;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
 using static Skep.Volumes.Helpers.HelperRequest;
@@ -15,6 +19,8 @@ internal sealed class BackupRun(
     private readonly IReadOnlyList<(Types.Service Service, BackupPolicy Policy)> _policies = BackupPolicy.Of(plan.Users);
     private readonly List<BackupIdentity> _volumes = [];
     private readonly Dictionary<string, UploadReport> _uploads = [];
+    private Dictionary<string, long> _generations = [];
+    private ReleaseHistory _releases = new([]);
     private Helper? _helper;
     private DiskReport _disk = new(0, 0, []);
     private BackupResult _result = new(plan);
@@ -83,6 +89,8 @@ internal sealed class BackupRun(
         foreach (var record in records)
             await new VolumeRetention(record, _policies).RememberAsync(context.Api, cancellation);
         CheckPlace(plan);
+        if (!isForced && plan.Records.Values.Select(DoubtText.OfFirstStart).OfType<DoubtText>().FirstOrDefault() is { } failed)
+            throw new CommandException($"{failed}");
         if (_policies.Except(Running).FirstOrDefault(one => one.Policy is { Before: not null, Exclude.Count: > 0 }).Service is { } stopped)
             throw new CommandException($"{stopped.Spec.Name} does not run, so it makes no dump, and the backup would lack its data");
         _disk = await helper.AskAsync(new Inspect(), cancellation);
@@ -92,14 +100,21 @@ internal sealed class BackupRun(
             var volume = new BackupIdentity(record, await helper.AskAsync(open, cancellation, $"opening {record.State.Repository}"))
             {
                 IsShared = plan.Group.IsShared(record.Volume),
+                Stamp = _disk.Stamps?.GetValueOrDefault(record.Volume),
+                VolumeId = plan.Records.GetValueOrDefault(record.Volume)?.Id,
             };
             if (volume.RepositoryFault(isForced) is { } fault)
                 throw new CommandException(fault);
             if (record.RepositoryId != volume.Repository.Id)
                 await record.NoteAsync(context.Api, cancellation, (VolumeLabels.Opened, "true"), (VolumeLabels.RepositoryId, volume.Repository.Id));
-            if (!isForced && volume.UnknownDataFault(_disk.Of(record.Volume), Node) is { } unknown)
-                throw new CommandException(unknown);
             _volumes.Add(volume);
+        }
+        long BackedUp(string name) => _volumes.Find(volume => volume.Record.Volume == name)!.Generation;
+        await new Stamping(context).RefuseOldCopyAsync(helper, _disk, BackedUp, cancellation);
+        foreach (var volume in isForced ? [] : _volumes)
+        {
+            if (volume.UnknownDataFault(_disk.Of(volume.Record.Volume), Node) is { } unknown)
+                throw new CommandException(unknown);
         }
     }
 
@@ -121,6 +136,7 @@ internal sealed class BackupRun(
         }
         if (!isForced && BackupIdentity.EmptyDataFault(_volumes, _disk, Node) is { } empty)
             throw new CommandException(empty);
+        _generations = await new Stamping(context).RunAsync([(_helper!, _disk)], advances: true, cancellation);
         if (!stops)
             return;
         // A copy within the node takes less time than restic, so the services need not wait for that.
@@ -141,10 +157,19 @@ internal sealed class BackupRun(
     public async Task UploadAsync(DateTimeOffset time, CancellationToken cancellation)
     {
         var excluded = _policies.SelectMany(one => one.Policy.ExcludedOf(one.Service)).ToList();
+        var writer = plan.Users.OrderBy(user => VolumeUse.Volumes(user).All(mount => mount.ReadOnly)).FirstOrDefault();
+        if (writer?.Spec.Stack() is { } project)
+            _releases = await new ReleaseStore(context.Api).OfStackAsync(project, cancellation);
         foreach (var volume in _volumes)
         {
             var name = volume.Record.Volume;
-            var upload = new Upload(name, time, stops, volume.TagsFor(_disk.Of(name)), excluded);
+            var tags = volume.TagsFor(_disk.Of(name)) with
+            {
+                Generation = _generations.TryGetValue(name, out var generation) ? generation : null,
+                Release = ReleaseTag.Of(_releases),
+                Retention = RetentionOf(volume).Tag,
+            };
+            var upload = new Upload(name, time, stops, tags, excluded);
             _uploads[name] = await _helper!.AskAsync(upload, cancellation, $"uploading {name}");
         }
     }
@@ -192,12 +217,19 @@ internal sealed class BackupRun(
         return _result;
     }
 
+    private VolumeRetention RetentionOf(BackupIdentity volume) => new(volume.Record, _policies)
+    {
+        InStorage = volume.Repository.Newest?.Tags.Retention,
+        Deployed = _releases.All.LastOrDefault(release => release is { Outcome: Release.Succeeded, Action: Release.Deploy })
+            ?.Time.ToUnixTimeSeconds() ?? 0,
+    };
+
     /// <summary>Storage may forbid this, which does not make the backup a failure.</summary>
     private async Task PruneAsync(BackupIdentity volume, CancellationToken cancellation)
     {
         var (record, state) = (volume.Record, volume.Record.State);
-        var retention = new VolumeRetention(record, _policies);
-        if (retention.IsUnknown && volume.Repository.Snapshots.Count > 0)
+        var retention = RetentionOf(volume);
+        if (retention.IsUnknown && plan.Users.Count > 0 && volume.Repository.Snapshots.Count > 0)
         {
             context.Report($"note: {record.Volume} has no retention, so all its snapshots are kept. "
                 + "To set one, give its service x-backup: {schedule: never, keep: 7}");

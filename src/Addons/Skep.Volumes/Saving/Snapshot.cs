@@ -70,6 +70,18 @@ public sealed record SnapshotTags
     /// <summary>What those took on the disk.</summary>
     public long? Allocated { get; init; }
 
+    /// <summary>See <see cref="Docker.VolumeRecord.Id"/>; null if the volume had no record.</summary>
+    public string? VolumeId { get; init; }
+
+    /// <inheritdoc cref="Docker.VolumeRecord.Generation"/>
+    public long? Generation { get; init; }
+
+    /// <summary>The release that ran; null if there was none, and before 0.4.0.</summary>
+    public ReleaseTag? Release { get; init; }
+
+    /// <summary>Null if the services stated none.</summary>
+    public StatedRetention? Retention { get; init; }
+
     /// <summary>Whether some files could not be read. It can still be restored by its ID.</summary>
     public bool IsIncomplete { get; init; }
 
@@ -87,12 +99,27 @@ public sealed record SnapshotTags
             Series = Text("series") ?? "",
             Bytes = Number("bytes"),
             Allocated = Number("allocated"),
+            VolumeId = Text("volume-id"),
+            Generation = Number("generation"),
+            Release = (Text("project"), Number("release"), Number("released")) is ({ } project, { } number, { } time)
+                ? new(project, (int)number, time)
+                : null,
+            Retention = (Text("keep"), Number("keep-since")) is ({ } keep, { } since) ? new(keep.Replace('+', ' '), since) : null,
             IsIncomplete = tags.Contains(Incomplete),
             IsUnsafe = tags.Contains(Unsafe),
         };
     }
 
-    internal IEnumerable<string> ToList() =>
-        ((FormattableString[])[$"cluster={Cluster}", $"source={Source}", $"series={Series}", $"bytes={Bytes}", $"allocated={Allocated}"])
-            .Select(FormattableString.Invariant).Where(tag => !tag.EndsWith('='));
+    internal IEnumerable<string> ToList()
+    {
+        FormattableString[] tags =
+        [
+            $"cluster={Cluster}", $"source={Source}", $"series={Series}", $"bytes={Bytes}", $"allocated={Allocated}",
+            $"volume-id={VolumeId}", $"generation={Generation}",
+            $"project={Release?.Project}", $"release={Release?.Number}", $"released={Release?.Time}",
+            $"keep={Retention?.Keep.Replace(' ', '+')}", $"keep-since={Retention?.Since}",
+        ];
+        // restic splits tags at commas, and a deployer writes some of these values.
+        return tags.Select(FormattableString.Invariant).Where(tag => !tag.EndsWith('=') && !tag.Contains(',', StringComparison.Ordinal));
+    }
 }

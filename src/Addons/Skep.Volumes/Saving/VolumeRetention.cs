@@ -1,8 +1,12 @@
 namespace Skep.Volumes.Saving;
 
+/// <param name="Keep">See <see cref="VolumeLabels.Retention"/>.</param>
+/// <param name="Since">When the project was last deployed, in seconds since 1970.</param>
+public sealed record StatedRetention(string Keep, long Since);
+
 /// <summary>
-/// How many of one volume's snapshots are kept. Services state that in labels, which a rollback removes, so the volume's
-/// backup record remembers what they stated last.
+/// How many of one volume's snapshots are kept. Services state that in labels. The volume's backup record remembers what
+/// they stated last, and so does each snapshot, for when the cluster's state is restored.
 /// </summary>
 internal sealed class VolumeRetention
 {
@@ -24,7 +28,21 @@ internal sealed class VolumeRetention
 
     /// <summary>By period; null if no snapshot is removed. The policies of other volumes can only add to them.</summary>
     public Dictionary<string, int>? Counts => IsUnknown ? null
-        : BackupPolicy.Kept(IsStated || Remembered is null ? _all : _all.Append(BackupPolicy.ParseRetention(Remembered)));
+        : BackupPolicy.Kept(_all.Concat(
+            new[] { IsStated ? null : Remembered, Later?.Keep }.OfType<string>().Select(BackupPolicy.ParseRetention)));
+
+    /// <summary>That of the newest snapshot.</summary>
+    public StatedRetention? InStorage { get; init; }
+
+    /// <summary>When the project was last deployed, in seconds since 1970; 0 if it has no releases.</summary>
+    public long Deployed { get; init; }
+
+    /// <summary>For the next snapshot.</summary>
+    public StatedRetention? Tag =>
+        Later ?? ((IsStated ? BackupPolicy.FormatRetention(_own) : Remembered) is { } keep ? new(keep, Deployed) : null);
+
+    /// <summary>What the storage knows, unless the services have stated another retention since.</summary>
+    private StatedRetention? Later => InStorage?.Since > Deployed || !IsStated ? InStorage : null;
 
     private bool IsStated => _own.Exists(policy => policy.StatesRetention);
 

@@ -16,7 +16,9 @@ internal static class BackupTimes
         due is not { } time ? null : policies.Min(policy => policy.Schedule?.After(time > now ? time : policy.Schedule.After(now) ?? now))?.ToUniversalTime() + BackupState.Slack;
 
     public static DateTimeOffset? NextBackup(BackupRecord record, IEnumerable<BackupPolicy> policies) =>
-        policies.Min(policy => Next(policy.Schedule, record.State.Saved ?? record.Made, record.State.Failure, BackupRetry));
+        record.State is { Saved: null, Failure: null } && record.Labels.ContainsKey(Docker.VolumeLabels.Relocated)
+            ? record.Made
+            : policies.Min(policy => Next(policy.Schedule, record.State.Saved ?? record.Made, record.State.Failure, BackupRetry));
 
     /// <summary>The first backup is tried at once. All services start for a trial, so each of them can forbid it.</summary>
     public static DateTimeOffset? NextVerify(BackupRecord record, IReadOnlyList<BackupPolicy> policies) => record.State.Saved is null || policies.Any(policy => policy.Verify is null) ? null

@@ -10,7 +10,10 @@ internal static class NodeEngine
     /// <summary>So many bytes of a hook's errors are reported.</summary>
     private const int MaxErrorLength = 300;
 
+    private const string TaskLabel = "com.docker.swarm.task.id";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan HelperEndTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Runs a hook as docker exec does. Engines cannot stop it, so it may outlast its timeout.</summary>
     /// <exception cref="IOException">It fails.</exception>
@@ -59,8 +62,14 @@ internal static class NodeEngine
                 $"that copy was not created by {project}. If nothing needs it: skep volume rm {volume} --node NODE");
         // Swarm leaves the containers of its last tasks, and they hold the volume.
         var users = await engine.Containers.ListAsync(CancellationToken.None, Filter.Volume(volume));
+        // The helper that has just read the copy may still be ending.
+        for (var poller = new Poller(TimeProvider.System, HelperEndTimeout); users.Any(IsHelper) && !poller.HasTimedOut;)
+        {
+            await poller.NextAsync(CancellationToken.None);
+            users = await engine.Containers.ListAsync(CancellationToken.None, Filter.Volume(volume));
+        }
         bool IsEndedTask(Types.ContainerSummary container) =>
-            container.State is "exited" or "dead" && container.Labels?.ContainsKey("com.docker.swarm.task.id") == true;
+            container.State is "exited" or "dead" && container.Labels?.ContainsKey(TaskLabel) == true;
         if (users.FirstOrDefault(container => !IsEndedTask(container)) is { } user)
             throw new CommandException($"the container {user.Names?[0].TrimStart('/')} uses {volume}. Remove it first");
         foreach (var container in users)
@@ -68,6 +77,22 @@ internal static class NodeEngine
         await engine.EnsureDeletedAsync(path, CancellationToken.None);
         return true;
     }
+
+    /// <inheritdoc cref="HelperRequest.ListWriters"/>
+    public static async Task<string[]> WritersOfAsync(string volume)
+    {
+        using var engine = Connect();
+        return
+        [
+            .. from container in await engine.Containers.ListRunningAsync(CancellationToken.None, Filter.Volume(volume))
+               where container.Labels?.ContainsKey(TaskLabel) != true
+               where container.Mounts?.Exists(mount => mount.Name == volume && mount.RW) == true
+               select container.Names?[0].TrimStart('/') ?? container.Id,
+        ];
+    }
+
+    private static bool IsHelper(Types.ContainerSummary container) =>
+        container.Names?[0].StartsWith($"/{HelperLeftovers.NamePrefix}", StringComparison.Ordinal) == true;
 
     private static DockerApi Connect() => DockerApi.Connect($"unix://{VolumeProgram.UsualSocket}");
 }

@@ -26,6 +26,7 @@ internal sealed record VolumeDirectory(string Name, string Path)
         {
             IsEmpty = IsEmpty,
             Bytes = tree.Bytes,
+            Changed = tree.Changed,
             Allocated = tree.Allocated,
             Incoming = TreeSummary.Of(Path, [VolumeLayout.Incoming]).Allocated,
             Mark = Disk.AttributeOf(Path, CopyMark.Attribute) is { } mark ? CopyMark.Parse(mark) : null,

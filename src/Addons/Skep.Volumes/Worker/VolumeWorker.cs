@@ -14,6 +14,8 @@ internal sealed record WorkerFolders(string Volumes, string Scratch, string Stag
 {
     public string Restic { get; init; } = "restic";
 
+    public string Stamps { get; init; } = VolumeProgram.Stamps;
+
     /// <summary>The part of the disk that may be taken for staging copies to stay.</summary>
     public double MaxUseWithStaging { get; init; } = 0.5;
 
@@ -74,6 +76,8 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
                 return RepositoryOf(measure.Volume).Measure(measure.Snapshot);
             case ReadSecret secret:
                 return File.ReadAllText($"/run/secrets/{Path.GetFileName(secret.Name)}");
+            case ListWriters list:
+                return NodeEngine.WritersOfAsync(list.Volume).GetAwaiter().GetResult();
             case RemoveVolume remove:
                 NodeEngine.RemoveVolumeAsync(VolumeLabels.StagingPrefix + remove.Volume).GetAwaiter().GetResult();
                 return NodeEngine.RemoveVolumeAsync(remove.Volume, remove.Project).GetAwaiter().GetResult();
@@ -129,6 +133,9 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
             case Mark mark:
                 DirectoryOf(mark.Volume).SetMark(mark.As);
                 break;
+            case WriteStamp write:
+                new StampFiles(folders.Stamps).Write(write.Volume, write.Stamp);
+                break;
             case Stage stage:
                 (_staging ??= StartStaging()).Target.Pass(stage.IsLast, _progress, isLasting: false);
                 break;
@@ -168,7 +175,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
         var volumes = Volumes;
         // A volume may be a file system of its own.
         var free = volumes.Select(volume => volume.Path).Append(folders.Scratch).Min(Disk.FreeSpace);
-        return new(free, DiskUse(), [.. volumes.Select(volume => volume.Inspect())]);
+        return new(free, DiskUse(), [.. volumes.Select(volume => volume.Inspect())]) { Stamps = new StampFiles(folders.Stamps).ReadAll() };
     }
 
     private double DiskUse()

@@ -31,6 +31,7 @@ internal static class PlanChecks
         .. MountChecks.Of(plan, cluster, options),
         .. FirstStarts.Refusals(plan, cluster),
         .. DataHints.Of(plan, cluster, options),
+        .. Volumes.DataNotes.Of(plan, cluster, options),
         .. Size(plan),
         .. RoleChecks.Of(plan, cluster),
     ];

@@ -46,6 +46,11 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
             .Concat(removed.Select(service => (service, (List<string>)["removed"])));
     }
 
+    /// <summary>The number of the deployment whose specs a release has: for a rollback, that of the release that it restored.</summary>
+    public int OriginOf(Release release) => release.Restored <= 0 || release.Restored >= release.Number ? release.Number
+        : All.FirstOrDefault(other => other.Number == release.Restored) is { } restored ? OriginOf(restored)
+        : release.Restored;
+
     public ReleaseHistory With(Release release) => new(All.Where(other => other.Number != release.Number).Append(release));
 
     /// <summary>
@@ -65,7 +70,7 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
         var wanted = number ?? (lastDeploymentFailed || IsRemoved ? Current.Number : Current.Previous);
         if (wanted == 0 && number is null)
             throw new InvalidDataException(
-                $"project {project} has no earlier release to roll back to. To undo changes by hand, add: --to {Current.Number}");
+                $"project {project} has no earlier release to roll back to. To revert manual changes, add: --to {Current.Number}");
         return All.FirstOrDefault(release => release.Number == wanted) switch
         {
             null when wanted > 0 && wanted < NextNumber =>

@@ -48,9 +48,13 @@ internal sealed record VolumeLocation(string Source)
             return OfNodes(source, nodes, cluster) with { IsSpread = nodes.Count > 1 };
         if (!canHaveRecord)
             return new(source);
-        return OfNodes(source, [.. cluster.VolumeSearches.GetValueOrDefault(source)?.Found ?? new HashSet<string>()],
-            cluster) with
-        { NeedsSearch = true };
+        var search = cluster.VolumeSearches.GetValueOrDefault(source);
+        var found = OfNodes(source, [.. search?.Found ?? new HashSet<string>()], cluster) with { NeedsSearch = true };
+        return search?.AreOld != true || found.Home?.Hostname is not { } host ? found : found with
+        {
+            Doubt = $"{host} has only an old copy of {source}, from before a move or restore. "
+                + $"To use it: skep volume use {source} {host}. To start empty: skep volume rm {source} --node {host}",
+        };
     }
 
     /// <summary>Where the last release that mounted a host folder had it, for when no service tells.</summary>
@@ -89,6 +93,9 @@ internal sealed record VolumeLocation(string Source)
             NeedsSearch = rejoined is not null || (!wasUsedThere && node?.Status.State == NodeState.Ready),
         };
         var (home, hostname) = (location.Home!.Value.Id, location.Home.Value.Hostname);
+        // Its services wait anyway while the node is down.
+        if (DoubtText.Of(record) is { } doubt && node?.Status.State == NodeState.Ready)
+            return location with { Doubt = $"{doubt}" };
         if (record.IsImporting)
         {
             return location with

@@ -29,9 +29,12 @@ internal sealed class VolumePlacement
 
     public List<Finding> Findings { get; } = [];
 
-    public static VolumePlacement Of(Deployment deployment, ClusterFacts cluster, IReadOnlySet<string> abandoned)
+    public static VolumePlacement Of(Deployment deployment, ClusterFacts cluster, PlanOptions options)
     {
-        var placement = new VolumePlacement(deployment, cluster, abandoned);
+        WantedService Following(WantedService service) =>
+            service.Data.Count == 0 ? service : service with { Spec = OutdatedConstraints.Drop(service, cluster, options) };
+        deployment = deployment with { Services = [.. deployment.Services.Select(Following)] };
+        var placement = new VolumePlacement(deployment, cluster, options.AbandonedVolumes);
         var services = deployment.Services.Where(service => service.Data.Count > 0).ToLookup(service => service.Spec.IsPerNode());
         foreach (var group in GroupsOf(services[false]).OrderBy(placement._affinity.IsFree))
             placement.Place(group);
@@ -145,6 +148,9 @@ internal sealed class VolumePlacement
         bool HasCopy(Node node) => locations.Exists(
             location => _cluster.VolumeSearches.GetValueOrDefault(location.Source)?.Found.Contains(node.ID) == true);
         var formerPins = group.Select(service => _cluster.FindService(service.Name)?.Spec.PinnedNode()).ToHashSet();
+        // Another project's host folder is probably meant to be shared.
+        var sharing = locations.Where(location => location.Source.StartsWith('/')).SelectMany(location => _cluster.UsersOf(location.Source))
+            .Except(_cluster.Services).Select(service => service.Spec.PinnedNode()).ToHashSet();
         var costOn = _affinity.CostsOf(group);
         var chosen = _cluster.Nodes
             .Where(node => ClusterFacts.WhyUnavailable(node) is null && DockerLabels.NamespaceOf(node) is null)
@@ -154,6 +160,7 @@ internal sealed class VolumePlacement
             .ThenBy(node => costOn(node).Violated)
             .ThenBy(SpareManagers.IsSpare)
             .ThenBy(node => !formerPins.Contains(node.ID))
+            .ThenBy(node => !sharing.Contains(node.ID))
             .ThenBy(costOn)
             .ThenBy(node => _volumeCounts.GetValueOrDefault(node.ID))
             .ThenBy(node => node.Description.Hostname, StringComparer.Ordinal)
@@ -195,11 +202,13 @@ internal sealed class VolumePlacement
         if (state == VolumeState.New && old is null && search is not null)
             NoteSilentNodes(name, search, group, place);
         var isKnown = old is not null || _cluster.FindNode(node.Id) is not null;
-        var record = new VolumeRecord(name, isAtHome ? old?.Id ?? "" : "", node.Id, node.Hostname)
-        {
-            Lineage = isAtHome ? old?.Lineage : null,
-            FirstStart = state == VolumeState.Existing ? old?.FirstStart ?? default : default,
-        };
+        var record = old is not null && state == VolumeState.Existing
+            ? old with { NodeId = node.Id, Hostname = node.Hostname, IsHeld = false }
+            : new VolumeRecord(name, isAtHome ? old?.Id ?? "" : "", node.Id, node.Hostname)
+            {
+                Lineage = isAtHome && old?.Doubt == VolumeDoubt.None ? old.Lineage : null,
+                Generation = isAtHome && state == VolumeState.New ? old?.Generation ?? 0 : 0,
+            };
         return new(name, state, node.Hostname) { OldRecord = old, NewRecord = isKnown ? record : null };
     }
 

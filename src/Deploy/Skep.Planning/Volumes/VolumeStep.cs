@@ -28,6 +28,9 @@ public sealed record VolumeStep(string Name, VolumeState State, string Hostname)
     /// <summary>The record after it. An empty ID asks for a new one.</summary>
     public VolumeRecord? NewRecord { get; init; }
 
+    /// <summary>Whether its present copy was found empty.</summary>
+    public bool WasEmpty { get; init; }
+
     public bool ChangesRecord => OldRecord != NewRecord;
 
     /// <summary>Whether its services have not been seen to start on its data, so that the deployment forgives no crash.</summary>
@@ -35,4 +38,7 @@ public sealed record VolumeStep(string Name, VolumeState State, string Hostname)
 
     /// <summary>Whether the record changes only when a service starts on the volume, and changes back if that fails.</summary>
     public bool IsAbandoned => State is VolumeState.Empty or VolumeState.OtherCopy;
+
+    /// <summary>Whether services get it in the place of data that the user has abandoned.</summary>
+    internal bool ReplacesData(PlanOptions options) => State != VolumeState.Existing && options.AbandonedVolumes.Count > 0 && ChangesRecord;
 }

@@ -57,6 +57,12 @@ public sealed record DeployOptions
     /// <summary>The IDs of networks that a preparation removes. The plan does not see them.</summary>
     public IReadOnlySet<string> ReplacedNetworks { get; init; } = new HashSet<string>();
 
+    /// <inheritdoc cref="PlanOptions.Replacement"/>
+    public DataReplacement? Replacement { get; init; }
+
+    /// <summary>Null for a user who may not start helpers.</summary>
+    public IVolumeAccess? Volumes { get; init; }
+
     /// <summary>They run in this order once the plan is approved, and are undone in reverse.</summary>
     public IReadOnlyList<IPreparation> Preparations { get; init; } = [];
 
@@ -75,6 +81,11 @@ public sealed class DeployRefusedException(DeployPlan plan) : CommandException(
 /// <summary>A deployment has failed after its first write. The message says why, and what runs now.</summary>
 public sealed class DeployFailedException(string message) : CommandException(message)
 {
+    /// <summary>Why it has failed, without what runs now; null if the message has no more than that.</summary>
+    public string? Cause { get; init; }
+
+    public override string Reason => Cause ?? Message;
+
     /// <summary>Whether the release stays deployed, though one of its services lacks tasks.</summary>
     public bool IsDeployed { get; init; }
 

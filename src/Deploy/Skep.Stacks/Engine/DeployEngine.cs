@@ -45,7 +45,8 @@ public sealed class DeployEngine(DeployContext context)
         return new(history.All.Select(Ended)) { IsRemoved = history.IsRemoved };
     }
 
-    private static Release TargetOf(ReleaseHistory history, string project, int? release)
+    /// <inheritdoc cref="ReleaseHistory.RollbackTarget" path="/summary"/>
+    public static Release TargetOf(ReleaseHistory history, string project, int? release)
     {
         try
         {

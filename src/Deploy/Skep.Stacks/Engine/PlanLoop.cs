@@ -2,6 +2,7 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Checks;
 using Skep.Planning.Releases;
+using Skep.Planning.Specs;
 using Skep.Stacks.Records;
 
 namespace Skep.Stacks.Engine;
@@ -13,6 +14,8 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
 {
     /// <summary>Release 0.2.0 stops services for a backup without a lease, usually for less than this.</summary>
     private static readonly TimeSpan PauseTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ClusterReader _reader = new(context, project);
     private readonly Dictionary<string, VolumeSearch> _searches = [];
@@ -26,10 +29,12 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         {
             AbandonedVolumes = options.AbandonedVolumes,
             Restores = restores,
+            Replacement = options.Replacement,
             Timeout = options.Timeout,
             GitOpsCommit = options.IsGitOps ? options.Commit : null,
         };
-        var cluster = await ReadUnpausedAsync(deployment, cancellation);
+        var cluster = options.Replacement?.ApplyTo(await _reader.ReadAsync(deployment, cancellation))
+            ?? await ReadUnpausedAsync(deployment, cancellation);
         cluster = cluster with { Networks = [.. cluster.Networks.Where(one => !options.ReplacedNetworks.Contains(one.Id))] };
         if (restores is null && !deployment.IsAddon)
         {
@@ -45,11 +50,13 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
             _searches.Clear();
         _searchedBeforeRelease = cluster.Releases.NextNumber;
         cluster = await _reader.WithAllNodesAsync(cluster, cancellation) with { VolumeSearches = _searches };
-        while ((plan = Planner.Plan(deployment, cluster, planOptions)).VolumesToSearch.Except(_searches.Keys)
-            .ToList() is [_, ..] unknown)
+        plan = await SearchAndPlanAsync(deployment, cluster, planOptions, cancellation);
+        if ((plan.Refusals.Any() || _searches.Count > 0) && options.Volumes is { } access)
         {
-            foreach (var (volume, search) in await new VolumeProbe(context, leases).SearchAsync(unknown, cluster, cancellation))
-                _searches[volume] = search;
+            var finding = new CopyInspection(access, cluster, _searches)
+                .FindAsync(plan, volume => Planner.Plan(deployment, cluster, planOptions.WithEmpty([volume])), cancellation);
+            planOptions = planOptions.WithEmpty(await leases.KeepDuringAsync(_ => finding, cancellation));
+            plan = await SearchAndPlanAsync(deployment, cluster, planOptions, cancellation);
         }
         if (!cluster.HasSkepManagers || !plan.HasChanges || plan.Refusals.Any()
             || await context.Api.PreviewAsync(RoleChecks.RequestOf(plan), cancellation) is not { } admission)
@@ -58,19 +65,52 @@ internal sealed class PlanLoop(DeployContext context, string project, DeployOpti
         return (Planner.Plan(deployment, cluster, planOptions), cluster);
     }
 
-    /// <summary>A deployment would start a service while its data is being copied.</summary>
+    private async Task<DeployPlan> SearchAndPlanAsync(
+        Deployment deployment, ClusterFacts cluster, PlanOptions planOptions, CancellationToken cancellation)
+    {
+        DeployPlan plan;
+        while ((plan = Planner.Plan(deployment, cluster, planOptions)).VolumesToSearch.Except(_searches.Keys).ToList() is [_, ..] unknown)
+        {
+            foreach (var (volume, search) in await new VolumeProbe(context, leases).SearchAsync(unknown, cluster, cancellation))
+                _searches[volume] = search;
+        }
+        return plan;
+    }
+
+    /// <summary>A deployment would start a service while its data is being copied, or before its record is confirmed.</summary>
     private async Task<ClusterFacts> ReadUnpausedAsync(Deployment deployment, CancellationToken cancellation)
     {
+        var access = options.IsDryRun ? null : options.Volumes;
         for (var began = context.Clock.GetTimestamp(); ; await leases.PauseAsync(cancellation))
         {
             var cluster = await _reader.ReadAsync(deployment, cancellation);
-            if (cluster.Services
-                .FirstOrDefault(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true) is not { } paused)
-                return cluster;
-            var state = $"{paused.Spec.Name} is stopped while its data is moved, backed up or restored";
-            if (context.Clock.GetElapsedTime(began) > PauseTimeout)
-                throw new CommandException($"{state}: try again later. If that command was interrupted, repeat it");
-            context.Progress.Waiting(state);
+            var paused = deployment.Services.SelectMany(service => service.Data).SelectMany(cluster.UsersOf).Where(_ => access is not null)
+                .Concat(cluster.Services).Where(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true).ToList();
+            if (paused.Count == 0)
+            {
+                if (Unconfirmed(deployment, cluster) is not { } record || options.IsDryRun
+                    || context.Clock.GetElapsedTime(began) > ConfirmationTimeout)
+                    return cluster;
+                context.Progress.Waiting($"waiting until the nodes have confirmed the record of {record.Volume}");
+            }
+            else if (access is not null)
+            {
+                await leases.ReleaseAsync();
+                await access.ResumeAsync(paused.SelectMany(service => service.Spec.TaskTemplate.Sources()).ToHashSet(), cancellation);
+                access = null;
+            }
+            else
+            {
+                var state = $"{paused[0].Spec.Name} is stopped while its data is moved, backed up or restored";
+                if (context.Clock.GetElapsedTime(began) > PauseTimeout)
+                    throw new CommandException($"{state}: try again later. If that command was interrupted, repeat it");
+                context.Progress.Waiting(state);
+            }
         }
     }
+
+    private VolumeRecord? Unconfirmed(Deployment deployment, ClusterFacts cluster) => deployment.Services
+        .SelectMany(service => service.Data).Except(options.AbandonedVolumes).Select(cluster.VolumeRecords.GetValueOrDefault)
+        .FirstOrDefault(record => record?.Doubt == VolumeDoubt.Unconfirmed
+            && cluster.FindNode(record.NodeId) is { Status.State: not NodeState.Down });
 }

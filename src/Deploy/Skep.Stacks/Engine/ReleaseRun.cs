@@ -144,7 +144,12 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
                 await SaveAsync(ended, CancellationToken.None);
             await PruneAsync();
             var state = UndoResult.Of(plan.Project, before, await ReadAsync(_releases.Current?.Content ?? plan.Release));
-            return new(string.Join(". ", [reason, state.Text, .. damaged])) { Details = details, Differences = state.Differences };
+            return new(string.Join(". ", [reason, state.Text, .. damaged]))
+            {
+                Details = details,
+                Differences = state.Differences,
+                Cause = reason,
+            };
         }
         catch (CommandException e)
         {

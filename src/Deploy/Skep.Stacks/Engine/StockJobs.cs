@@ -9,8 +9,6 @@ namespace Skep.Stacks.Engine;
 /// </summary>
 internal sealed class StockJobs(DeployContext context, Leases leases, TimeSpan timeout)
 {
-    private const string NoNode = "node.labels.skep.stopped-job==true";
-
     /// <summary>Returns when the managers have told the tasks to stop. Other services are left alone.</summary>
     /// <exception cref="CommandException">They have not done so in time.</exception>
     public async Task StopAsync(Types.Service service, CancellationToken cancellation)
@@ -18,24 +16,13 @@ internal sealed class StockJobs(DeployContext context, Leases leases, TimeSpan t
         if (!service.Spec.IsJob() || !await IsActiveAsync(service, cancellation))
             return;
         await leases.KeepAsync(cancellation);
-        await context.Api.Services.UpdateAsync(service.ID, WithoutTasks, cancellation);
+        await context.Api.Services.UpdateAsync(service.ID, Planning.DueJobs.RemoveTasks, cancellation);
         for (var began = context.Clock.GetTimestamp(); await IsActiveAsync(service, cancellation); await leases.PauseAsync(cancellation))
         {
             if (context.Clock.GetElapsedTime(began) > timeout)
                 throw new CommandException($"the job {service.Spec.Name} did not stop within {timeout.TotalSeconds:0} s");
             context.Progress.Waiting($"stopping {service.Spec.Name}");
         }
-    }
-
-    private static void WithoutTasks(Types.ServiceSpec spec)
-    {
-        if (spec.Mode.ReplicatedJob is { } replicated)
-        {
-            replicated.TotalCompletions = 0;
-            return;
-        }
-        var placement = spec.TaskTemplate.Placement ??= new();
-        placement.Constraints = [.. (placement.Constraints ?? []).Union([NoNode])];
     }
 
     /// <summary>Managers refuse to list the tasks of a service that is gone.</summary>

@@ -112,7 +112,8 @@ public sealed class VolumeProbe(DeployContext context, Leases leases)
             var open = jobs.Keys.ToList();
             do
             {
-                context.Progress.Waiting($"asking the nodes for {string.Join(", ", answers.Keys)}");
+                context.Progress.Waiting(
+                    $"asking the nodes for {string.Join(", ", answers.Keys.Except([VolumeLabels.GenerationsVolume]))}");
                 await leases.PauseAsync(cancellation);
                 foreach (var volume in open.ToList())
                 {

@@ -8,13 +8,11 @@ public sealed class ReleaseStore(DockerApi api)
 {
     private static readonly Filter IsRelease = Filter.Label(RecordLabels.Kind, RecordLabels.Release);
 
-    public async Task<ReleaseHistory> ReadAsync(string project, CancellationToken cancellation)
-    {
-        var configs = await api.Configs.ListAsync(cancellation, IsRelease, Filter.Label(RecordLabels.Project, project));
-        // An admin also sees those of namespaces, whose names have a suffix.
-        return new(configs.Select(api.ConfigRecords.Checked).Select(config => Release.Parse(config.Spec) is { } release
-            && release.ConfigName == config.Spec.Name ? release : null).OfType<Release>());
-    }
+    public Task<ReleaseHistory> ReadAsync(string project, CancellationToken cancellation) => ReadAsync(project, "", cancellation);
+
+    /// <summary>For reading only: an admin sees a namespace's stacks and configs with @NAMESPACE at their end.</summary>
+    public Task<ReleaseHistory> OfStackAsync(string stack, CancellationToken cancellation) =>
+        stack.Split('@') is [var project, var space] ? ReadAsync(project, $"@{space}", cancellation) : ReadAsync(stack, cancellation);
 
     /// <summary>The releases of all projects.</summary>
     public async Task<IReadOnlyList<Release>> ReadAllAsync(CancellationToken cancellation)
@@ -49,5 +47,12 @@ public sealed class ReleaseStore(DockerApi api)
     {
         if (await api.ConfigRecords.FindAsync(release.ConfigName, cancellation) is { } config)
             await api.Configs.EnsureDeletedAsync(config.ID, cancellation);
+    }
+
+    private async Task<ReleaseHistory> ReadAsync(string project, string suffix, CancellationToken cancellation)
+    {
+        var configs = await api.Configs.ListAsync(cancellation, IsRelease, Filter.Label(RecordLabels.Project, project));
+        return new(configs.Select(api.ConfigRecords.Checked).Select(config => Release.Parse(config.Spec) is { } release
+            && release.ConfigName + suffix == config.Spec.Name ? release : null).OfType<Release>());
     }
 }

@@ -14,7 +14,8 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
         foreach (var config in await api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Volume)))
         {
             var name = config.Spec.Name.Split('@');
-            if (VolumeRecord.Parse(config.Spec.Labels) is not { } record || record.ConfigName != name[0])
+            if (VolumeRecord.Parse(config.Spec.Labels, config.UpdatedAt?.ToDateTimeOffset()) is not { } record
+                || record.ConfigName != name[0])
                 continue;
             if (name.Length == 1 && isUsed?.Invoke(record.Volume) == true)
                 api.ConfigRecords.Checked(config);

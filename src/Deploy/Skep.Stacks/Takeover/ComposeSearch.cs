@@ -47,8 +47,9 @@ internal sealed class ComposeSearch(DeployContext context, INodeEngines engines,
         var answers = await Task.WhenAll(nodes.Where(IsWorthAsking).Select(node => AskAsync(node, cancellation)));
 
         // A failed takeover also leaves a record, but with a release, and for data that was there before.
-        bool MayBeFromCompose(string volume) => records.GetValueOrDefault(volume) is not { } record
-            || (record.FirstStart == FirstStart.Passed && releases.Latest is not null);
+        bool MayBeFromCompose(string volume) => records.GetValueOrDefault(volume) is { } record
+            ? record.FirstStart == FirstStart.Passed && releases.Latest is not null
+            : releases.Current?.Content?.Services.Any(service => service.Data.Contains(volume)) != true;
         var (found, silent) = (new List<ComposeNode>(), new List<SilentNode>());
         foreach (var (node, engine, compose, failure) in answers)
         {

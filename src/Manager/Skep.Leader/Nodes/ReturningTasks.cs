@@ -42,5 +42,5 @@ internal static class ReturningTasks
         && state.IsNodeFor(service.Spec.Annotations, node)
         && Eligibility.Match(Eligibility.ConstraintsOf(service), node, NodeRoles.Of(state, node))
         && !new TaskComparison(state, service).IsOutdated(task)
-        && (VolumePin.Of(state, task)?.Records ?? []).All(record => !record.IsHeld && record.NodeId == node.Id);
+        && (VolumePin.Of(state, task)?.Records ?? []).All(record => !record.BlocksTasks && record.NodeId == node.Id);
 }

@@ -24,7 +24,7 @@ public static partial class PermissionTable
         (Impact.Reference, "skep.backup.", "schedule keep keep.* stop before after timeout exclude verify check"),
         (Impact.SystemState, "skep.backup.", "volume repository repository-id origin opened sources content retention"),
         (Impact.SystemState, "skep.backup.", "saved size size-drop away disk due deadline verified diverged pruned"),
-        (Impact.SystemState, "skep.backup.", "failure verify-failure prune-failure"),
+        (Impact.SystemState, "skep.backup.", "failure verify-failure prune-failure relocated"),
         (Impact.VolumeOperation, "skep.volume.", "pause restoring helper shared"),
 
         (Impact.Reference, "", "skep.ports skep.edge.redirect traefik.* caddy*"),
@@ -34,6 +34,7 @@ public static partial class PermissionTable
         (Impact.AllProjects, "skep.edge.", "order tries since next failure forced"),
         (Impact.AllProjects, "skep.edge.", "probed probed-at probed-since unreachable.* link.* failing.* closed.* traffic.*"),
 
+        (Impact.None, "io.skep.", "data-release data-rollback"),
         // A record's name says whose it is.
         (Impact.Reference, "io.skep.", "record format release release.* volume volume.* lease lease.* backup.*"),
 

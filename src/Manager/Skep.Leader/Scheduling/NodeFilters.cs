@@ -19,7 +19,7 @@ internal sealed class NodeFilters
         var spec = task.Spec.Spec;
         OfNode = ofNode;
         if (ofNode.Pin?.Held is { } held)
-            Add(Obstacle.Data, _ => false, _ => $"must wait until skep volume has copied {held.Volume}");
+            Add(Obstacle.Data, _ => false, _ => $"must wait until skep volume has {(held.IsHeld ? "copied" : "confirmed")} {held.Volume}");
         foreach (var record in ofNode.Pin?.Records.DistinctBy(record => record.NodeId) ?? [])
             Add(Obstacle.Data, node => node.Node.Id == record.NodeId, _ => $"does not have the data of volume {record.Volume}");
         Add(Obstacle.NotReady, node => node.IsReady, node => node.WhyNotReady());

@@ -462,7 +462,7 @@ public sealed class SchedulingRule : IRule
     private string ExplainRecord(VolumePin pin, PendingGroup group, NodeFilters filters)
     {
         if (pin.Held is { } held)
-            return new Docker.VolumeWait(held.Volume, held.Hostname, Docker.VolumeWait.Held).ToString();
+            return Docker.VolumeWait.Of(held).ToString();
         var record = pin.Record;
         var node = _nodes.Find(record.NodeId);
         string obstacle;

@@ -16,7 +16,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     }
 
     /// <summary>A record that keeps the task from every node; null if none does.</summary>
-    public VolumeRecord? Held => Record.IsHeld ? Record : Next?.Held;
+    public VolumeRecord? Held => Record.BlocksTasks ? Record : Next?.Held;
 
     /// <returns>Null if no record applies. None does to global services and jobs, whose volumes are per node.</returns>
     public static VolumePin? Of(ClusterState state, TaskRecord task) =>
@@ -56,7 +56,7 @@ internal sealed record VolumePin(VolumeRecord Record, VolumePin? Next)
     private static VolumeRecord? Find(ClusterState state, string space, string source)
     {
         // Only admins run skep volume. If the namespace has no record of the volume, they record its hold outside.
-        if (Read(state, "", source) is { } record && (space.Length == 0 || record.IsHeld))
+        if (Read(state, "", source) is { } record && (space.Length == 0 || record.BlocksTasks))
             return record;
         // A service outside the namespaces can mount their volumes too.
         return FullName.OwnerOfVolume(source) is var (owner, volume) ? Read(state, owner, volume) : null;

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using Skep.Cli.Projects;
+using Skep.Cli.Volumes;
+using Skep.Client;
 using Skep.Operations.Deploy;
 using Skep.Operations.Sources;
+using Skep.Volumes.Restoring;
 
 namespace Skep.Cli.Deploy;
 
@@ -20,24 +23,38 @@ internal static class RollbackCommand
             Description = "Release to restore, as shown by 'skep releases' (default: the previous one)",
             HelpName = "number",
         };
+        var withData = new Option<bool>("--with-data")
+        {
+            Description = "Also restore the volumes from that release's last backup. The present data is kept",
+        };
+        var (snapshot, image) = (new SnapshotOptions().Snapshot, VolumeOptions.Image());
+        snapshot.Description = "With --with-data: restore this snapshot, and by default the release that it is from";
         var (release, projects) = (new ReleaseOptions(), new ProjectOptions());
         var command = new Command("rollback", """
-            Restore an earlier successful release of a project, and wait until it is ready. Migrations are not run again,
-            and the data in volumes stays as it is.
+            Restore an earlier successful release of a project, and wait until it is ready. Without --with-data, the data
+            in volumes stays as it is, and migrations run again only if it was restored since their last run.
 
             Examples:
               skep rollback
               skep rollback shop --to 12
-            """) { name, to };
+              skep rollback shop --with-data
+            """) { name, to, withData, snapshot, image };
         foreach (var option in release.All)
             command.Add(option);
         projects.AddTo(command);
         return command.Does(FailureJson.Around(release.Json, async (arguments, cancellation) =>
         {
             var project = await projects.FindAsync(arguments, name, cancellation) ?? throw ProjectChoice.NoProject();
-            var plan = await RollbackOperation.RunAsync(arguments.Context(), project, arguments.GetValue(to),
-                release.Of(arguments), cancellation);
-            arguments.Finish(() => PlanJson.Of(plan, listsUnchanged: false));
+            var (context, number, options) = (arguments.Context(), arguments.GetValue(to), release.Of(arguments));
+            var choice = arguments.GetValue(snapshot) is { } id ? new SnapshotChoice(id) : null;
+            var (plan, data) = arguments.GetValue(withData)
+                ? await RollbackOperation.WithDataAsync(context, project, number, choice, arguments.GetValue(image), options, cancellation)
+                : choice is null ? (await RollbackOperation.RunAsync(context, project, number, options, cancellation), [])
+                : throw new CommandException("--snapshot needs --with-data");
+            var json = PlanJson.Of(plan, listsUnchanged: false);
+            if (data.Count > 0)
+                json["data"] = Json.Array(data.Select(VolumeJson.Of));
+            arguments.Finish(() => json);
         }));
     }
 }

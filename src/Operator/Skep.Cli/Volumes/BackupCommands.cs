@@ -26,7 +26,7 @@ internal static class BackupCommands
         return options.Does(new("backup", """
             Back up volumes now. Backups are encrypted and incremental, with restic. Services stop only briefly, and those
             of one project at the same moment.
-            """) { volumes, project, place.To, key, place.SshKey, place.KnownHosts, running, force, options.Socket }, (arguments, session, cancellation) =>
+            """) { volumes, project, place.To, key, place.SshKey, place.KnownHosts, running, force }, (arguments, session, cancellation) =>
         {
             var request = new BackupRequest(arguments.GetValue(volumes) ?? [])
             {

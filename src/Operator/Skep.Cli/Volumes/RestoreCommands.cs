@@ -39,6 +39,18 @@ internal static class RestoreCommands
         });
     }
 
+    public static Command CreateConfirm()
+    {
+        var volumes = new Argument<string[]>("VOLUME") { Description = "Volume names (default: all that have a record)" };
+        var force = new Option<bool>("--force") { Description = "Accept the recorded copy without asking the nodes, even if it is old" };
+        var options = new VolumeOptions();
+        return options.Does(new("confirm", """
+            Ask the nodes which copy of a volume is current, and correct its record. Skep managers do this themselves after
+            a restore of the cluster's state, and when a node returns.
+            """) { volumes, force, options.Background }, (arguments, session, cancellation) =>
+                VolumeConfirmations.RunAsync(session, arguments.GetValue(volumes) ?? [], arguments.GetValue(force), cancellation));
+    }
+
     public static Command CreateUse()
     {
         var volume = new Argument<string>("VOLUME") { Description = "Volume name" };

@@ -33,7 +33,7 @@ internal static class SchedulerCommands
             Enable scheduled backups and restore tests. They cover services with x-backup or the skep.backup label, and the
             cluster's state and images. The storage and key are tested from the nodes. Run it again to change the storage.
             """, RequestOf)
-        { place.To, keyFile, place.SshKey, place.KnownHosts, force, options.Socket };
+        { place.To, keyFile, place.SshKey, place.KnownHosts, force };
         return options.AddTo(command).Does(async (arguments, cancellation) =>
         {
             var storage = "";
@@ -49,7 +49,7 @@ internal static class SchedulerCommands
     {
         var options = new VolumeOptions();
         var origin = new Option<string>("--origin") { Description = "ID of the storage's secret", Required = true };
-        var command = new Command("schedule", "Run scheduled backups. Used inside the scheduler's container.") { origin, options.Socket };
+        var command = new Command("schedule", "Run scheduled backups. Used inside the scheduler's container.") { origin };
         command.Hidden = true;
         return options.Does(command, (arguments, session, cancellation) =>
             ServiceProgram.RunAsync(stop =>

@@ -27,7 +27,8 @@ internal static class SnapshotCommands
                 var (isComplete, isProtected) = (snapshot.IsComplete, guarded.Contains(snapshot));
                 var size = snapshot.Size is { } bytes ? Quantities.Size(bytes) : "?";
                 var isOwn = snapshot.Origin == SnapshotOrigin.Own;
-                rows.Add([snapshot.ShortId, Snapshot.Format(snapshot.Time), size, VolumeBackups.NoteOf(snapshot, guarded)]);
+                rows.Add([snapshot.ShortId, Snapshot.Format(snapshot.Time), size, $"{snapshot.Tags.Release?.Number}",
+                    VolumeBackups.NoteOf(snapshot, guarded)]);
                 json.Add(new()
                 {
                     ["id"] = snapshot.Id,
@@ -36,16 +37,17 @@ internal static class SnapshotCommands
                     ["complete"] = isComplete,
                     ["protected"] = isProtected,
                     ["own"] = isOwn,
+                    ["release"] = snapshot.Tags.Release?.Number,
                 });
             }
             foreach (var copy in listing.Kept)
             {
-                rows.Add([copy.Name, "", Quantities.Size(copy.Size), $"on {listing.Node}"]);
+                rows.Add([copy.Name, "", Quantities.Size(copy.Size), "", $"on {listing.Node}"]);
                 json.Add(new() { ["id"] = copy.Name, ["size"] = copy.Size, ["node"] = listing.Node });
             }
             arguments.PrintJson(() => Json.Array(json));
             if (!arguments.IsJson())
-                TextTable.Write(["ID", "TIME", "SIZE", "NOTE"], rows);
+                TextTable.Write(["ID", "TIME", "SIZE", "RELEASE", "NOTE"], rows);
             if (listing.Fault is not null)
                 session.Fail(listing.Fault);
         });
@@ -101,14 +103,13 @@ internal static class SnapshotCommands
         var volumes = new Argument<string[]>("VOLUME") { Description = "Volume names", Arity = ArgumentArity.OneOrMore };
         var node = new Option<string?>("--node") { Description = "Node with the copy (default: that of the current one)" };
         var snapshot = new Option<string?>("--snapshot") { Description = "Delete only this backup or kept copy", HelpName = "id" };
-        var options = new VolumeOptions();
-        return options.Does(new("rm", """
+        return new VolumeOptions().Does(new("rm", """
             Delete a copy of a volume that no service uses, a kept copy, or one backup.
 
             Examples:
               skep volume rm shop_data --node w1
               skep volume rm shop_data --snapshot kept-20261224-031500
-            """) { volumes, node, snapshot, options.Socket }, (arguments, session, cancellation) => VolumeRemovals.DeleteAsync(
+            """) { volumes, node, snapshot }, (arguments, session, cancellation) => VolumeRemovals.DeleteAsync(
                 session, arguments.GetRequiredValue(volumes), arguments.GetValue(node), arguments.GetValue(snapshot), cancellation));
     }
 

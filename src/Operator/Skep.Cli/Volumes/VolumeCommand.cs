@@ -30,7 +30,7 @@ internal static class VolumeCommand
             ForgetCommand.Create(), SchedulerCommands.CreateUp(),
             AddonCommand.Down(Addon.Backups, "disable-backups", "Disable scheduled backups. Existing backups can still be restored."),
             BackupCommands.CreateBackup(), BackupCommands.CreateVerify(), SnapshotCommands.CreateList(),
-            SnapshotCommands.CreateFetch(), RestoreCommands.CreateRestore(), RestoreCommands.CreateUse(),
+            SnapshotCommands.CreateFetch(), RestoreCommands.CreateRestore(), RestoreCommands.CreateUse(), RestoreCommands.CreateConfirm(),
             SnapshotCommands.CreateRemove(), SystemImageCommand.Create("volume"),
                 SchedulerCommands.CreateSchedule(), .. OperatingSystem.IsLinux() ? HelperCommands.Create() : []])
             command.Subcommands.Add(one);

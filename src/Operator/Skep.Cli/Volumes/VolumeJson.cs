@@ -26,10 +26,13 @@ internal static class VolumeJson
             VolumeResult.Restored(var plan, var restore, var lost) => new()
             {
                 ["saved"] = plan.Time?.ToString("O"),
+                ["snapshots"] = Json.Object(plan.SnapshotIds),
                 ["lost"] = lost?.TotalSeconds,
                 ["away"] = restore.Away.TotalSeconds,
                 ["kept"] = plan.Place.Names.Select(restore.Kept.GetValueOrDefault).FirstOrDefault(kept => kept is not null),
             },
+            VolumeResult.Confirmed(var record, var isConfirmed) =>
+                new() { ["volume"] = record.Volume, ["node"] = record.Hostname, ["confirmed"] = isConfirmed },
             VolumeResult.Deleted deleted =>
                 new() { ["volume"] = deleted.Volume, ["node"] = deleted.Hostname, ["snapshot"] = deleted.Snapshot },
             _ => [],

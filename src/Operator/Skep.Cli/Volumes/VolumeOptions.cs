@@ -14,8 +14,10 @@ internal sealed class VolumeOptions
     private readonly Option<bool> _yes = CommonOptions.Yes();
     private readonly Option<bool> _dryRun = CommonOptions.DryRun();
 
-    /// <summary>For commands that need it.</summary>
     public Option<string> Socket { get; } = new("--docker-socket") { Description = "Path of the Docker socket on the nodes", DefaultValueFactory = _ => VolumeProgram.UsualSocket };
+
+    /// <summary>For the leader's background job.</summary>
+    public Option<bool> Background { get; } = new("--background") { Hidden = true };
 
     public Option<int> Timeout { get; } =
         CommonOptions.Seconds("--timeout", "How long to wait for a service to stop or start", 300);
@@ -32,7 +34,7 @@ internal sealed class VolumeOptions
 
     public Command AddTo(Command command)
     {
-        foreach (var option in IsReadOnly ? [_image, _json] : (Option[])[_image, Timeout, _json, _dryRun, _yes])
+        foreach (var option in IsReadOnly ? [_image, _json] : (Option[])[_image, Socket, Timeout, _json, _dryRun, _yes])
             command.Add(option);
         return command;
     }
@@ -42,6 +44,7 @@ internal sealed class VolumeOptions
         Image = arguments.GetValue(_image),
         Socket = arguments.GetValue(Socket) ?? VolumeProgram.UsualSocket,
         Timeout = IsReadOnly ? DeployOptions.DefaultTimeout : TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
+        StartsRegistry = !arguments.GetValue(Background),
         IsDryRun = arguments.IsDryRun(),
     };
 

@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using Skep.Client;
 using Skep.Images;
-using Skep.Operations.Containers;
 using Skep.Operations.Deploy;
 using Skep.Stacks.Engine;
 using Skep.View;
@@ -25,11 +24,8 @@ public static class ImportOperation
         var folder = ImportFolder.Read(request.Folder, cancellation);
         var printer = new PlanPrinter(context);
         using var api = context.Connect();
-        using var engines = new NodeEngines(context, api);
         var import = new VolumeImport(new(api, context.Clock, printer), context.Host, request.Replaces);
         var plan = await import.PlanAsync(request.Volume, request.Node, cancellation);
-        if (plan.Copies.Contains(plan.Hostname))
-            await CheckContainersAsync(engines, plan, printer, cancellation);
         foreach (var line in LinesOf(plan, folder))
             printer.Report(line);
 
@@ -59,26 +55,7 @@ public static class ImportOperation
                 : $"leave   the data in {plan.Volume} on {hostname} behind";
         }
         yield return $"import  {folder.Path}  {Amount(folder.Files, folder.Size)} into {plan.Volume} on {plan.Hostname}";
-    }
-
-    /// <summary>The managers know nothing of plain containers, such as Compose's.</summary>
-    private static async Task CheckContainersAsync(
-        NodeEngines engines, ImportPlan plan, PlanPrinter printer, CancellationToken cancellation)
-    {
-        IReadOnlyList<Types.ContainerSummary> users;
-        try
-        {
-            var engine = await engines.OpenAsync(plan.Node, cancellation);
-            users = await engine.Containers.ListRunningAsync(cancellation, Filter.Volume(plan.Volume));
-        }
-        catch (CommandException e)
-        {
-            printer.Report($"warning: make sure that no container on {plan.Hostname} uses {plan.Volume}. "
-                + $"It could not be asked: {e.Message}");
-            return;
-        }
-        if (users is [var user, ..])
-            throw new CommandException(
-                $"the container {user.Names?[0].TrimStart('/')} on {plan.Hostname} uses {plan.Volume}. Stop it first");
+        if (plan.Stopped.Count > 0)
+            yield return $"stop    {string.Join(", ", plan.Stopped)}  to swap the data";
     }
 }

@@ -65,6 +65,8 @@ public static class VolumeRestores
             running.Count == 0 ? $"{place.VolumeNames} {(place.Names.Count() == 1 ? "is" : "are")} on {node}{data}"
                 : $"{string.Join(", ", running)} run{(running.Count == 1 ? "s" : "")} on {node}{data}{cost}");
         session.Record(new VolumeResult.Restored(plan, result, lost));
+        if (result.DueJobs.Count > 0)
+            session.Report($"note: {string.Join(", ", result.DueJobs)} has not run on this data. To run it: skep deploy");
         if (result.Warning is not null)
             session.Report($"warning: {result.Warning}");
         if (!place.Stays && !place.IsSourceLost && place.Users.Count > 0)

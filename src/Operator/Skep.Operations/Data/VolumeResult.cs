@@ -23,6 +23,8 @@ public abstract record VolumeResult(MovePlan? Place)
     /// <param name="Lost">How much newer than the backup the data may have been.</param>
     public sealed record Restored(RestorePlan Plan, RestoreResult Restore, TimeSpan? Lost) : VolumeResult(Plan.Place);
 
+    public sealed record Confirmed(Docker.VolumeRecord Record, bool IsConfirmed) : VolumeResult(Place: null);
+
     /// <param name="Snapshot">Null if the volume itself is deleted.</param>
     public sealed record Deleted(string Volume, string? Hostname, string? Snapshot) : VolumeResult(Place: null);
 }

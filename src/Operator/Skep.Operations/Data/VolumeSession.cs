@@ -24,6 +24,9 @@ public sealed record VolumeSettings
     public TimeSpan Timeout { get; init; } = DeployOptions.DefaultTimeout;
 
     public bool IsDryRun { get; init; }
+
+    /// <summary>False where nobody has asked for helpers. Without the built-in registry, they then need the nodes' own image.</summary>
+    public bool StartsRegistry { get; init; } = true;
 }
 
 /// <summary>One run of a volume operation: its cluster, its helpers' program, and its results.</summary>
@@ -52,6 +55,16 @@ public sealed class VolumeSession
     internal bool IsDryRun => _settings.IsDryRun;
 
     internal bool HasFailed => _failures.Count > 0;
+
+    /// <returns>Null if the user may not start helpers.</returns>
+    internal static async Task<IVolumeAccess?> AccessAsync(
+        OperationContext operation, DockerApi api, DeployOptions options, CancellationToken cancellation)
+    {
+        var settings = new VolumeSettings { StartsRegistry = false, IsDryRun = options.IsDryRun, Timeout = options.Timeout };
+        return await api.PermitAsync(cancellation) == Docker.Access.Permit.All
+            ? new VolumeAccess(new VolumeSession(operation, api, settings).Context)
+            : null;
+    }
 
     /// <summary>Helpers have a node's Docker socket and the storage's credentials, so only admins start them.</summary>
     /// <param name="isForProjects">Whether the operation has another way for deployers and namespaces.</param>
@@ -127,7 +140,9 @@ public sealed class VolumeSession
     {
         if (_program is not null)
             return _program;
-        var image = await new StoreService(Api, Operation.Host, Report).EnsureImageAsync(_settings.Image, cancellation, IsDryRun);
+        var store = new StoreService(Api, Operation.Host, _settings.StartsRegistry ? Report : _ => { });
+        var onlyNames = IsDryRun || (!_settings.StartsRegistry && await store.FindProgramAsync(cancellation) is null);
+        var image = await store.EnsureImageAsync(_settings.Image, cancellation, onlyNames);
         return _program = new(image.Name, image.Credentials) { Socket = _settings.Socket };
     }
 

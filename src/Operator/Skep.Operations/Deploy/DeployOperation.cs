@@ -64,6 +64,7 @@ public static class DeployOperation
         {
             IsGitOps = request.Commit is not null,
             Commit = request.Commit?.Id ?? await Commit.OfAsync(sources.Folder, cancellation) ?? "",
+            Volumes = await Data.VolumeSession.AccessAsync(context, api, request.Options, cancellation),
             ReplacedNetworks = takeover.Plan.ReplacedNetworks,
             // Compose may have the ports that the reverse proxy needs.
             Preparations = [images, translator, takeover, proxy],

@@ -1,9 +1,11 @@
 using Skep.Client;
+using Skep.Operations.Data;
 using Skep.Operations.GitOps;
 using Skep.Operations.Projects;
 using Skep.Planning;
 using Skep.Planning.Releases;
 using Skep.Stacks.Engine;
+using Skep.Volumes.Restoring;
 
 namespace Skep.Operations.Deploy;
 
@@ -21,11 +23,52 @@ public static class RollbackOperation
         await ProjectContext.RequireAccessAsync(api, project, cancellation);
         var printer = new PlanPrinter(context) { MoreLines = await NotesAsync(api, project, cancellation) };
         var engine = await ProjectContext.EngineOfAsync(context, api, printer, cancellation);
-        options = options with { Approve = (plan, _) => Task.FromResult(context.Proceed(isDryRun: false, asks: !plan.IsEmpty)) };
-        var done = await engine.RollBackAsync(project, release, options, cancellation);
-        if (!options.IsDryRun && !done.IsEmpty)
-            printer.Report($"Rolled {project} back to release {done.Restores!.Number}, as release {done.Number}");
-        return done;
+        var hasData = false;
+        options = options with
+        {
+            Volumes = await VolumeSession.AccessAsync(context, api, options, cancellation),
+            Approve = (plan, _) =>
+            {
+                (release, hasData) = (plan.Restores!.Number, plan.Volumes.Count > 0);
+                return Task.FromResult(context.Proceed(isDryRun: false, asks: !plan.IsEmpty));
+            },
+        };
+        try
+        {
+            var done = await engine.RollBackAsync(project, release, options, cancellation);
+            if (!options.IsDryRun && !done.IsEmpty)
+                printer.Report($"Rolled {project} back to release {done.Restores!.Number}, as release {done.Number}");
+            return done;
+        }
+        catch (DeployFailedException e) when (hasData && !e.IsDeployed && !cancellation.IsCancellationRequested)
+        {
+            throw new DeployFailedException($"{e.Message.TrimEnd('.')}. If release {release} cannot read the present data, "
+                + $"an admin can return to its last backup too: skep rollback {project} --to {release} --with-data")
+            {
+                Details = e.Details,
+                Differences = e.Differences,
+            };
+        }
+    }
+
+    /// <summary>Also restores the project's volumes. See <see cref="DataRollback.RunAsync"/>.</summary>
+    /// <param name="image">That of the helpers; null for the system image.</param>
+    public static async Task<(DeployPlan Plan, IReadOnlyList<VolumeResult> Data)> WithDataAsync(
+        OperationContext context, string project, int? release, SnapshotChoice? choice, string? image, DeployOptions options,
+        CancellationToken cancellation)
+    {
+        using var api = context.Connect();
+        var session = new VolumeSession(context, api, new() { Image = image, Timeout = options.Timeout, IsDryRun = options.IsDryRun });
+        await session.CheckRoleAsync(isForProjects: false, cancellation);
+        await session.ResumeInterruptedAsync(cancellation);
+        var notes = await NotesAsync(api, project, cancellation);
+        var printer = new PlanPrinter(context) { MoreLines = plan => plan.IsEmpty ? [] : notes(plan) };
+        var volumes = session.Context with { Deploy = await ProjectContext.WithUserAsync(context, api, printer, cancellation) };
+        options = options with { Approve = (_, _) => Task.FromResult(context.Proceed(isDryRun: false)) };
+        var (done, restores, result) = await new DataRollback(volumes, project, options).RunAsync(release, choice, cancellation);
+        if (!options.IsDryRun)
+            printer.Report($"Rolled {project} and its data back to release {done.Restores!.Number}, as release {done.Number}");
+        return (done, [.. restores.Select(restore => new VolumeResult.Restored(restore, result, restore.Lost(volumes.Now)))]);
     }
 
     public static string ShortCommit(Release release) => release.Commit[..Math.Min(release.Commit.Length, CommitLength)];

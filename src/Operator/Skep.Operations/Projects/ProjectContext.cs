@@ -15,13 +15,17 @@ public static class ProjectContext
                 : RegistryCredentials.FindAsync(registry, cancellation),
         };
 
-    /// <summary>Its releases name the user of the certificate or token, if there is one.</summary>
     internal static async Task<DeployEngine> EngineOfAsync(
+        OperationContext context, DockerApi api, IDeployProgress progress, CancellationToken cancellation) =>
+        new(await WithUserAsync(context, api, progress, cancellation));
+
+    /// <summary>Its releases name the user of the certificate or token, if there is one.</summary>
+    internal static async Task<DeployContext> WithUserAsync(
         OperationContext context, DockerApi api, IDeployProgress progress, CancellationToken cancellation)
     {
         var deploy = Of(context, api, progress);
         var user = (await api.FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("User");
-        return new(user is null ? deploy : deploy with { User = $"{user}@{Environment.MachineName}" });
+        return user is null ? deploy : deploy with { User = $"{user}@{Environment.MachineName}" };
     }
 
     /// <summary>A deployer sees only an outline of other projects, from which a command would draw wrong conclusions.</summary>

@@ -57,6 +57,7 @@ public sealed class StateRestore(OperationContext context, Action<StockCluster> 
                 saved.SetLabel(Wire.AutomationLabels.Paused, "true", context.Clock.GetUtcNow());
                 saved.SetLabel(Docker.VolumeLabels.Recovery, recovery, context.Clock.GetUtcNow());
             }
+            saved.UnconfirmVolumes(context.Clock.GetUtcNow());
             var made = LoneCluster.Restore(saved, target, listening.ToString(), advertised.ToString(), context.Clock.GetUtcNow(),
                 NullLogger.Instance);
             var (id, services, nodes, isLocked) = saved.Store.Read(state =>

@@ -94,6 +94,11 @@ public sealed class ContainerSummary
 
 public sealed class MountPoint
 {
+    /// <summary>Of a volume.</summary>
+    public string Name { get; set; } = "";
+
+    public bool RW { get; set; }
+
     public string Source { get; set; } = "";
 }
 

@@ -12,6 +12,7 @@ internal static class ConditionTable
         ProxyConditions.Judge,
         RouteConditions.Judge,
         PortConditions.Judge,
+        UnlessDrill(CopyConditions.Judge),
         UnlessDrill(BackupConditions.OfVolumes),
         UnlessDrill(BackupConditions.OfCluster),
         UnlessDrill(ScheduleConditions.Judge),

@@ -39,14 +39,7 @@ internal sealed class TenantSequence
 
     public SequenceResult Run()
     {
-        var isDone = false;
-        _loop.Start(async () =>
-        {
-            await LiveAsync();
-            isDone = true;
-        });
-        if (!_loop.Run(TimeSpan.FromHours(6), () => isDone))
-            _loop.Fail("commands end", "a team's command still runs");
+        _loop.RunToEnd(LiveAsync, TimeSpan.FromHours(6));
         return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { Option = "--tenants" };
     }
 

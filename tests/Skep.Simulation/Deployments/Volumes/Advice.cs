@@ -33,6 +33,7 @@ internal static partial class Advice
     [GeneratedRegex(@"If its data was lost, restore first: skep volume restore (\w+)")]
     private static partial Regex IfLost();
 
-    [GeneratedRegex(@"skep (node recover \w+|volume (?:move|use) \w+ \w+(?: --replace)?|volume (?:backup|restore) \w+(?: --force| --to \w+)?)")]
+    [GeneratedRegex(@"skep (node recover \w+|volume (?:move|use) \w+ \w+(?: --replace)?"
+        + @"|volume (?:backup|restore|confirm) \w+(?: --force| --to \w+)?)")]
     private static partial Regex Command();
 }

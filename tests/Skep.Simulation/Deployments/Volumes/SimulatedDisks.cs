@@ -1,5 +1,6 @@
 using Skep.Simulation.Deployments.Cluster;
 using Skep.Volumes.Files;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 
 namespace Skep.Simulation.Deployments.Volumes;
@@ -10,6 +11,8 @@ internal sealed class DirectoryState(string id)
     public string Id => id;
 
     public List<string>? Incoming { get; set; }
+
+    public DateTimeOffset Changed { get; set; }
 
     public CopyMark? Mark { get; set; }
 
@@ -34,6 +37,9 @@ internal sealed class SimulatedDisks(SimulatedCluster cluster)
 
     public Dictionary<(SimulatedHost Host, string Volume, string Name), List<string>> Kept { get; } = [];
 
+    public Dictionary<SimulatedHost, Dictionary<string, Stamp>> Stamps { get; } =
+        cluster.Hosts.ToDictionary(host => host, _ => new Dictionary<string, Stamp>());
+
     /// <summary>The free bytes of the disks that are nearly full.</summary>
     public Dictionary<SimulatedHost, long> Free { get; } = [];
 
@@ -51,7 +57,7 @@ internal sealed class SimulatedDisks(SimulatedCluster cluster)
         .Concat(Kept.Where(kept => kept.Key.Volume == volume).Select(kept => kept.Value));
 
     public DiskReport Inspect(SimulatedHost host, IEnumerable<VolumeCopy> copies) =>
-        new(Free.GetValueOrDefault(host, DiskSize), 0.5, [.. copies.Select(Inspect)]);
+        new(Free.GetValueOrDefault(host, DiskSize), 0.5, [.. copies.Select(Inspect)]) { Stamps = new(Stamps[host]) };
 
     public VolumeReport Inspect(VolumeCopy copy)
     {
@@ -63,6 +69,7 @@ internal sealed class SimulatedDisks(SimulatedCluster cluster)
             Allocated = SizeOf(copy.Writes),
             Incoming = SizeOf(state.Incoming ?? []),
             Mark = state.Mark,
+            Changed = state.Changed,
         };
     }
 
@@ -72,11 +79,24 @@ internal sealed class SimulatedDisks(SimulatedCluster cluster)
         copy.Writes.Clear();
         copy.Writes.AddRange(content);
         StateOf(copy).Swaps++;
+        StateOf(copy).Changed = cluster.Clock.Wall;
+    }
+
+    /// <returns>What sets the copy's disk back to this moment.</returns>
+    public Action TakeImage(VolumeCopy copy)
+    {
+        var (writes, stamps) = (copy.Writes.ToList(), Stamps[copy.Host].ToDictionary());
+        return () =>
+        {
+            Replace(copy, writes);
+            Stamps[copy.Host] = stamps;
+        };
     }
 
     public void Destroy(SimulatedHost host)
     {
         host.Volumes.Clear();
+        Stamps[host].Clear();
         foreach (var key in Kept.Keys.Where(key => key.Host == host).ToList())
             Kept.Remove(key);
     }

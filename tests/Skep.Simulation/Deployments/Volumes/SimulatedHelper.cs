@@ -47,7 +47,7 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
         if (request is Swap swap)
             return await SwapAsync(swap);
         var before = (request is Receive ? _source! : this)._volumes.ToDictionary(volume => volume.Key, volume => volume.Value.Writes.ToList());
-        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, request is Inspect or Mark ? 0.2 : 4));
+        await world.Cluster.Loop.Delay(world.Cluster.Between(0.01, request is Inspect or Mark or WriteStamp or ListWriters ? 0.2 : 4));
         return IsAlive ? Apply(request, before) : null;
     }
 
@@ -122,6 +122,11 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
             case Mark mark:
                 StateOf(mark.Volume).Mark = mark.As;
                 break;
+            case WriteStamp write:
+                _disks.Stamps[host][write.Volume] = write.Stamp;
+                break;
+            case ListWriters list:
+                return world.PlainMounts.Where(copy => (copy.Host, copy.Name) == (host, list.Volume)).Select(_ => "importer").ToArray();
             case Stage:
                 _staged = before;
                 break;

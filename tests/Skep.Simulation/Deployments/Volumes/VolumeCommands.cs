@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Volumes;
+using Skep.Volumes.Generations;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Restoring;
 using Skep.Volumes.Saving;
@@ -29,6 +30,7 @@ internal static class VolumeCommands
                 var planner = new RestorePlanner(context);
                 var volumes = Option("--project") is { } project ? await planner.VolumesOfAsync(project, cancellation) : [volume];
                 var plans = await planner.PlanAsync(new(volumes, new(Option("--snapshot"))) { Node = Option("--to") }, cancellation);
+                Show(context, plans);
                 await new VolumeRestore(context) { Replaces = replaces }.RunAsync(plans, cancellation);
                 break;
             case ["volume", "use", var volume, var node]:
@@ -41,6 +43,14 @@ internal static class VolumeCommands
                     ? removal.RemoveSnapshotAsync(volume, id, Option("--node"), cancellation)
                     : removal.RemoveVolumeAsync(volume, Option("--node"), cancellation));
                 break;
+            case ["volume", "confirm", var volume, "--force"]:
+                var records = await MoveRecords.ReadAsync(context.Api, cancellation);
+                await new VolumeConfirmation(context).AcceptAsync(records[volume], cancellation);
+                break;
+            case ["volume", "confirm", var volume]:
+                if (await new VolumeConfirmation(context).RunAsync([volume], cancellation) is [{ Fault: { } fault }])
+                    throw new CommandException(fault);
+                break;
             case ["node", "recover", var node]:
                 await RecoverAsync(context, node, cancellation);
                 break;
@@ -48,6 +58,9 @@ internal static class VolumeCommands
                 throw new NotSupportedException(line);
         }
     }
+
+    private static void Show(VolumeContext context, IEnumerable<RestorePlan> plans) =>
+        plans.SelectMany(plan => plan.Lines(context.Now)).ToList().ForEach(context.Report);
 
     private static async Task BackUpAsync(
         VolumeContext context, string volume, string? project, bool isForced, CancellationToken cancellation)
@@ -67,6 +80,7 @@ internal static class VolumeCommands
     {
         var recovery = new NodeRecovery(context);
         var all = await recovery.PlanAsync(node, to: null, cancellation);
+        Show(context, all.Plans);
         foreach (var plan in all.Plans)
             await recovery.RunAsync(all, plan, replaces: false, cancellation);
         if (all.Faults is [var fault, ..])

@@ -27,6 +27,9 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
 
     public Action<VolumeProcess>? Fault { get; init; }
 
+    /// <summary>Gets each line that the command prints.</summary>
+    public Action<string>? OnLine { get; init; }
+
     public Outcome Outcome { get; private set; }
 
     public string Error { get; private set; } = "";
@@ -51,9 +54,13 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
 
     public void Disconnect() => _disconnectedUntil = _cluster.Loop.Now + _cluster.Between(0.1, 45);
 
-    public void Planned(DeployPlan plan) => throw new NotSupportedException();
+    public void Planned(DeployPlan plan) => PlanText.Lines(plan).ToList().ForEach(Report);
 
-    public void Report(string line) => _cluster.Trace.Write($"    {name} prints: {line}");
+    public void Report(string line)
+    {
+        _cluster.Trace.Write($"    {name} prints: {line}");
+        OnLine?.Invoke(line);
+    }
 
     public void Waiting(string line)
     {
@@ -64,6 +71,8 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
         await WaitAsync(_cluster.Loop.Delay(_cluster.Between(0.5, 3)), cancellation);
         var host = _cluster.Hosts.FirstOrDefault(host => host.NodeId == spec.Node.ID && host.TakesTasks)
             ?? throw new CommandException($"the helper does not start on {spec.Node.Description.Hostname}");
+        if (spec.HasStamps)
+            host.EnsureVolume(Docker.VolumeLabels.GenerationsVolume);
         var helper = new SimulatedHelper(world, host, spec);
         _helpers.Add(helper);
         world.Helpers.Add(helper);

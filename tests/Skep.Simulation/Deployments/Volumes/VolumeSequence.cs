@@ -44,14 +44,7 @@ internal sealed class VolumeSequence
 
     public SequenceResult Run()
     {
-        var isDone = false;
-        _loop.Start(async () =>
-        {
-            await LiveAsync();
-            isDone = true;
-        });
-        if (!_loop.Run(TimeSpan.FromHours(6), () => isDone))
-            _loop.Fail("commands end", "a volume command still runs");
+        _loop.RunToEnd(LiveAsync, TimeSpan.FromHours(6));
         return new(_seed, _loop.Failure, _loop.Now, _cluster.Trace.Hash, _counts) { Option = "--volumes" };
     }
 

@@ -31,6 +31,9 @@ internal sealed class VolumeWorld
     /// <summary>All that were ever started.</summary>
     public List<SimulatedHelper> Helpers { get; } = [];
 
+    /// <summary>The copies that a container of docker run mounts.</summary>
+    public List<VolumeCopy> PlainMounts { get; } = [];
+
     public async Task EnableBackupsAsync()
     {
         foreach (var (name, content) in ((string, string)[])[("backup-key", "key"),

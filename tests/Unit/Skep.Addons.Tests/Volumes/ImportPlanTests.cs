@@ -10,12 +10,13 @@ namespace Skep.UnitTests.Volumes;
 public sealed class ImportPlanTests : PlanFixture
 {
     [Fact]
-    public void An_import_needs_stopped_services_and_leave_to_replace_data()
+    public void An_import_needs_leave_to_stop_services_and_to_replace_data()
     {
         Deploy(Wanted("db", "data"));
         string Refused(bool replaces, string? node = null) =>
             Assert.Throws<CommandException>(() => ImportPlan.Of("data", node, replaces, Cluster)).Message;
-        Assert.Contains("docker service scale db=0", Refused(replaces: true), StringComparison.Ordinal);
+        Assert.Contains("db uses data. Add --replace", Refused(replaces: false), StringComparison.Ordinal);
+        Assert.Equal(["db"], ImportPlan.Of("data", node: null, replaces: true, Cluster).Stopped);
 
         Services[0].Spec.Mode.Replicated!.Replicas = 0;
         Assert.Contains("wait until it has ended", Refused(replaces: true), StringComparison.Ordinal);

@@ -103,11 +103,12 @@ public sealed class RecordAccessTests : IAsyncLifetime
         var cancellation = TestContext.Current.CancellationToken;
         using var red = DockerApi.Connect($"unix://{_teams.As("developer@red").SocketPath}", permit: Permit.Parse("developer@red"));
         using var admin = DockerApi.Connect($"unix://{_teams.As("admin").SocketPath}", permit: Permit.Parse("admin"));
-        await new VolumeRecordStore(red).WriteAsync("data", new("data", "id", "n1", "alpha"), cancellation);
+        await new VolumeRecordStore(red).WriteAsync("data", new("data", "id", "n1", "alpha") { Generation = 7 }, cancellation);
 
         var seen = (await new VolumeRecordStore(admin).ReadAllAsync(cancellation))["ns.red.data"];
         await new VolumeRecordStore(admin).WriteAsync(seen.Volume, seen with { NodeId = "n2", Hostname = "beta" }, cancellation);
-        Assert.Equal([new("data", "id", "n2", "beta")], (await new VolumeRecordStore(red).ReadAllAsync(cancellation)).Values);
+        Assert.Equal(
+            [new("data", "id", "n2", "beta") { Generation = 7 }], (await new VolumeRecordStore(red).ReadAllAsync(cancellation)).Values);
         Assert.Single(await ListAsync(_teams.As("admin"), RecordLabels.Volume));
     }
 

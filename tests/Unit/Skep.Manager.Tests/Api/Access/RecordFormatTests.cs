@@ -47,7 +47,7 @@ public sealed class RecordFormatTests : IAsyncLifetime
     [Fact]
     public async Task A_newer_volume_record_is_not_used_changed_or_deleted()
     {
-        var (record, store) = (new VolumeRecord("data", "id", "n1", "alpha"), new VolumeRecordStore(_api));
+        var (record, store) = (new VolumeRecord("data", "id", "n1", "alpha") { Generation = 7 }, new VolumeRecordStore(_api));
         await CreateAsync(record.ConfigName, record.ToLabels(), "2");
 
         var refusal = await Assert.ThrowsAsync<NewerRecordException>(() =>

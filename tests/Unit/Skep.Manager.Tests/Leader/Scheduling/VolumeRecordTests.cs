@@ -3,6 +3,7 @@ using Skep.Api.Swarm;
 using Skep.Api.Swarm.View;
 using Skep.Docker;
 using Skep.Leader.Rebalancing;
+using Skep.Leader.Volumes;
 using Skep.Manager;
 using Skep.State;
 using Skep.UnitTests.Leader.Automation;
@@ -257,6 +258,39 @@ public sealed class VolumeRecordTests
             RebalancePlan.Of(_cluster.State, _cluster.State.Services.Values, new Dictionary<string, Amount>());
     }
 
+    [Fact]
+    public void A_restored_state_doubts_every_volume_that_is_on_one_node()
+    {
+        Record("data", "h2");
+        Start(Specs.Replicated("db", 1, Mounts("data")));
+        Start(Specs.Replicated("stack", 1, Mounts("unrecorded")));
+        Start(Specs.Replicated("spread", 3, Mounts("cache")));
+        using var saved = new MemoryStream();
+        StateSnapshot.Capture(_cluster.State).WriteTo(saved);
+        saved.Position = 0;
+        using var store = new StateStore();
+        store.Reset(StateSnapshot.Read(saved));
+
+        RestoredRecords.Unconfirm(store, DateTimeOffset.UtcNow, () => "new");
+        Assert.Equal(
+            [new("data", IsUrgent: true, IsBusy: false), new("unrecorded", IsUrgent: true, IsBusy: false)],
+            store.Read(state => PendingCheck.In(state, new HashSet<string>(), default)).OrderBy(check => check.Volume));
+    }
+
+    [Fact]
+    public void A_task_waits_until_its_record_is_confirmed()
+    {
+        Record("data", "h2", doubt: VolumeDoubt.Unconfirmed);
+        var db = Start(Specs.Replicated("db", 1, Mounts("data")));
+        _cluster.Advance(TimeSpan.FromMinutes(1));
+        Assert.Empty(_cluster.RunningTasksOf(db));
+        Assert.Contains(Why(db), problem => problem.Remedy.Text.Contains("`skep volume confirm data --force`", StringComparison.Ordinal));
+
+        Record("data", "h3");
+        _cluster.Settle();
+        Assert.Equal("h3", _cluster.NodesOf(db));
+    }
+
     private static Action<Wire.ServiceSpec> Mounts(params string[] volumes) => spec => spec.Task.Container.Mounts.Add(
         volumes.Select((name, index) => new Wire.Mount { Type = Wire.Mount.Types.Type.Volume, Source = name, Target = $"/{index}" }));
 
@@ -271,9 +305,9 @@ public sealed class VolumeRecordTests
     }
 
     /// <summary>Creates or updates a record, and returns the ID of its config.</summary>
-    private string Record(string volume, string node, string space = "", bool isHeld = false)
+    private string Record(string volume, string node, string space = "", bool isHeld = false, VolumeDoubt doubt = default)
     {
-        var record = new VolumeRecord(volume, "id", node, node) { IsHeld = isHeld };
+        var record = new VolumeRecord(volume, "id", node, node) { IsHeld = isHeld, Doubt = doubt };
         var spec = new Wire.ConfigSpec
         {
             Annotations = new() { Name = Wire.FullName.Of(record.ConfigName, space), Labels = { record.ToLabels() } },

@@ -1,0 +1,192 @@
+using Skep.Planning;
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
+using Skep.Volumes.Saving;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>What a rollback with data has done, or in a dry run would do.</summary>
+public sealed record DataRollbackResult(DeployPlan Plan, IReadOnlyList<RestorePlan> Restores, RestoreResult Result);
+
+/// <summary>
+/// Returns a project's data and release together. The services stay stopped in between, so that no version meets the
+/// other's data. If the release does not start, both are undone. A killed command continues when it is repeated.
+/// </summary>
+public sealed class DataRollback(VolumeContext context, string project, DeployOptions options)
+{
+    private readonly DockerApi _api = context.Api;
+
+    /// <param name="release">Null for the previous one, or with a choice, for that of the chosen snapshot.</param>
+    /// <param name="choice">Null for the last snapshot of the release.</param>
+    public async Task<DataRollbackResult> RunAsync(int? release, SnapshotChoice? choice, CancellationToken cancellation)
+    {
+        var engine = new DeployEngine(context.Deploy);
+        var history = await engine.ReleasesAsync(project, cancellation);
+        var named = release is null && choice is not null ? null : DeployEngine.TargetOf(history, project, release);
+        var restores = await PlanAsync(choice ?? LastOf(named!, history, context.Now), named ?? history.Current, cancellation);
+        var source = RestorePlan.ReleaseOf(restores, history);
+        var target = named ?? source ?? throw new CommandException(
+            $"the release of that snapshot is not known, or no longer kept. Name one with --to. See: skep releases {project}");
+
+        var replaced = restores.SelectMany(restore => restore.Sources.Keys).ToHashSet();
+        var preview = new DataReplacement(replaced, source is null ? 0 : history.OriginOf(source));
+        var plan = await engine.RollBackAsync(
+            project, target.Number, options with { IsDryRun = true, Replacement = preview }, cancellation);
+        foreach (var line in restores.SelectMany(restore => restore.Lines(context.Now)).Distinct())
+            context.Report(line);
+        if (options.IsDryRun)
+            return new(plan, restores, new(TimeSpan.Zero, new Dictionary<string, string>(), Warning: null));
+        await options.Approve(plan, cancellation);
+        var done = await ApplyAsync(plan, restores, history.NextNumber, cancellation);
+        if (done.Result.Kept.Values.Distinct().ToList() is [var kept] && !IsRepeated(plan))
+        {
+            context.Report("To return to both the former data and release: "
+                + $"skep rollback {project} --to {history.Current?.Number} --with-data --snapshot {kept}");
+        }
+        return done;
+    }
+
+    /// <summary>For a restore that has failed: the command that brings the snapshot's release too, if another one runs.</summary>
+    internal static async Task<string> AdviceAsync(DockerApi api, IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
+    {
+        if (plans[0].Sources.Values.FirstOrDefault() is not RestoreSource.Backup { Snapshot: var snapshot }
+            || (snapshot.Tags.Release?.Project ?? plans[0].Place.Users.Select(user => user.Spec.Stack()).FirstOrDefault())
+                is not { } project)
+            return "";
+        var history = await new ReleaseStore(api).ReadAsync(project, cancellation);
+        return ReleaseTag.Find(snapshot, history) is { Outcome: Release.Succeeded } release && release != history.Current
+            ? $". The snapshot is from release {release.Number}. "
+                + $"To return to both: skep rollback {project} --with-data --snapshot {snapshot.ShortId}"
+            : "";
+    }
+
+    /// <summary>The last snapshot before the release was replaced. A later attempt may have changed the data although it failed.</summary>
+    internal static SnapshotChoice LastOf(Release release, ReleaseHistory history, DateTimeOffset now)
+    {
+        var later = history.All.Where(other => other.Number > release.Number).ToList();
+        var end = later.Find(other => other.Outcome == Release.Succeeded) ?? later.Find(other => other.Action == Release.Deploy);
+        return new(Until: end?.Time ?? now)
+        {
+            Accepts = snapshot => snapshot.Tags.Release is not { } tag || tag.Project != release.Project
+                || (tag.Number <= release.Number && tag.Time <= release.Time.ToUnixTimeSeconds()),
+        };
+    }
+
+    private async Task<IReadOnlyList<RestorePlan>> PlanAsync(SnapshotChoice choice, Release? release, CancellationToken cancellation)
+    {
+        var planner = new RestorePlanner(context);
+        var written = release?.Content?.Services.SelectMany(service => service.Spec.TaskTemplate.WrittenSources()) ?? [];
+        return (await planner.VolumesOfAsync(project, cancellation)).Intersect(written).ToList() is [_, ..] volumes
+            ? await planner.PlanAsync(new(volumes, choice), cancellation)
+            : throw new CommandException($"that release of {project} writes to no volume with backups. Leave out --with-data");
+    }
+
+    private async Task<DataRollbackResult> ApplyAsync(
+        DeployPlan plan, IReadOnlyList<RestorePlan> restores, int next, CancellationToken cancellation)
+    {
+        var stopped = ToStop(plan, restores);
+        var restore = new VolumeRestore(context) { BeforeStop = _ => ScaleAsync(stopped, stopsFor: plan.Restores) };
+        RestoreResult? result = null;
+        try
+        {
+            await using (var leases = new Leases(context.Deploy, "skep rollback"))
+            {
+                await leases.LockProjectAsync(project, options.Timeout, cancellation);
+                if ((await new DeployEngine(context.Deploy).ReleasesAsync(project, cancellation)).NextNumber != next)
+                {
+                    stopped.Clear();
+                    throw new CommandException($"{project} was deployed meanwhile, so nothing was changed. Try again");
+                }
+                result = await leases.KeepDuringAsync(locked => restore.RunAsync(restores, locked), cancellation);
+            }
+            var done = await new DeployEngine(context.Deploy with { Progress = new WithoutPlans(context.Deploy.Progress) })
+                .RollBackAsync(project, plan.Restores!.Number, options with { Approve = (_, _) => Task.CompletedTask }, cancellation);
+            return new(done, restores, result);
+        }
+        catch (Exception e) when (e is (CommandException and not DeployFailedException { IsDeployed: true }) or OperationCanceledException)
+        {
+            var reason = (e as CommandException)?.Reason.TrimEnd('.') ?? "interrupted";
+            // Without a cause of its own, the failure was not undone, and the old release may run.
+            if (result is not null && e is not DeployFailedException { Cause: null })
+                await UndoAsync(restore, restores, result, reason);
+            var isBack = !restore.HasReplaced && !IsRepeated(plan);
+            if (isBack)
+                await ScaleAsync(stopped, stopsFor: null);
+            if (isBack && result is null)
+                throw;
+            var state = isBack
+                ? "The former data and release are back, and starting"
+                : "The rollback is unfinished, and the data may be replaced already. Repeat the command. "
+                    + $"For the kept copies of the former data: skep volume snapshots {restores[0].Place.Group.Volume}";
+            throw new CommandException($"{reason}. {state}") { Details = (e as CommandException)?.Details ?? [] };
+        }
+    }
+
+    /// <summary>Whether an interrupted run has stopped the services, and may have replaced the data.</summary>
+    private static bool IsRepeated(DeployPlan plan) => plan.Services.Select(step => step.Present).Concat(plan.Removed)
+        .Any(service => service?.Spec.Labels?.ContainsKey(VolumeLabels.DataRollback) == true && service.Spec.Replicas() == 0);
+
+    private async Task UndoAsync(VolumeRestore restore, IReadOnlyList<RestorePlan> restores, RestoreResult result, string reason)
+    {
+        context.Report("Returning to the former data and release");
+        try
+        {
+            await restore.UndoAsync(restores, result, CancellationToken.None);
+        }
+        catch (CommandException e)
+        {
+            throw new CommandException($"{reason}. Returning to the former data has failed too: {e.Message.TrimEnd('.')}. "
+                + "The services stay stopped. Repeat the command, or restore the kept copy and deploy");
+        }
+    }
+
+    /// <summary>The rollback starts them again. It would leave an autoscaled service at 0 replicas.</summary>
+    private static List<Types.Service> ToStop(DeployPlan plan, IReadOnlyList<RestorePlan> restores)
+    {
+        var users = restores.SelectMany(restore => restore.Place.Users).Select(user => user.Spec.Name).ToHashSet();
+        return
+        [
+            .. plan.Services.Where(step => step.RestartsTasks || users.Contains(step.Name)).Select(step => step.Present)
+                .OfType<Types.Service>().Concat(plan.Removed)
+                .Where(service => service.Spec.Mode.Replicated?.Replicas > 0
+                    || service.Spec.Labels?.ContainsKey(VolumeLabels.DataRollback) == true)
+                .Where(service => !Labels.HasAutomaticReplicas(service.Spec.Labels)),
+        ];
+    }
+
+    /// <param name="stopsFor">Null to give them their former replicas.</param>
+    private async Task ScaleAsync(List<Types.Service> services, Release? stopsFor)
+    {
+        // An undone rollback may have created a service again, under a new ID.
+        foreach (var service in services)
+        {
+            await _api.Services.UpdateAsync(service.Spec.Name, spec =>
+            {
+                var labels = spec.Labels ??= [];
+                if (stopsFor is not null)
+                {
+                    labels[VolumeLabels.DataRollback] = $"{stopsFor.Number}";
+                    spec.Mode.Replicated?.Replicas = 0;
+                }
+                // Stock managers would start it on half restored data.
+                else if (!labels.ContainsKey(VolumeLabels.Restoring))
+                {
+                    labels.Remove(VolumeLabels.DataRollback);
+                    spec.Mode.Replicated?.Replicas = service.Spec.Replicas();
+                }
+            }, CancellationToken.None);
+        }
+    }
+
+    /// <summary>The user has seen the plan.</summary>
+    private sealed class WithoutPlans(IDeployProgress inner) : IDeployProgress
+    {
+        public void Planned(DeployPlan plan) => inner.Report($"starting release {plan.Restores?.Number} on the restored data");
+
+        public void Report(string line) => inner.Report(line);
+
+        public void Waiting(string line) => inner.Waiting(line);
+    }
+}

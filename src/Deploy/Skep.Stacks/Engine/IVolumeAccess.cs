@@ -1,0 +1,21 @@
+namespace Skep.Stacks.Engine;
+
+/// <summary>What a node has of a volume.</summary>
+public enum CopyContent
+{
+    /// <summary>Also if the node could not be asked.</summary>
+    Data,
+    Empty,
+
+    /// <summary>A move or restore has left it behind, and it has not changed since.</summary>
+    OldCopy,
+}
+
+/// <summary>What a deployment can have the volume helpers do, instead of refusing.</summary>
+public interface IVolumeAccess
+{
+    /// <summary>Starts the services that a killed move or backup has left stopped.</summary>
+    Task ResumeAsync(IReadOnlySet<string> volumes, CancellationToken cancellation);
+
+    Task<CopyContent> InspectAsync(string volume, Types.Node node, CancellationToken cancellation);
+}

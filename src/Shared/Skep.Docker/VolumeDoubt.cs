@@ -1,0 +1,53 @@
+namespace Skep.Docker;
+
+/// <summary>Why the copy that a volume's record names may not be the current one.</summary>
+public enum VolumeDoubt
+{
+    None,
+
+    /// <summary>The cluster's state was restored, and the nodes have not been asked yet.</summary>
+    Unconfirmed,
+
+    /// <summary>The copy is older than a generation that is known, as after its disk was restored from an image.</summary>
+    Outdated,
+
+    /// <summary>Another copy was written to later, and no generation says which one is current.</summary>
+    Disputed,
+}
+
+/// <summary>Explains a record's doubt, in the same words for errors and for skep status.</summary>
+/// <param name="Choices">Each with its purpose, such as "to ask the nodes".</param>
+public sealed record DoubtText(string Problem, IReadOnlyList<(string Purpose, string Command)> Choices)
+{
+    /// <returns>Null if the record is not in doubt.</returns>
+    public static DoubtText? Of(VolumeRecord record)
+    {
+        var (volume, host) = (record.Volume, record.Hostname);
+        var accept = ($"to continue with the copy on {host} as it is", $"skep volume confirm {volume} --force");
+        var others = record.Diverged.Names.Select(other => ($"to use the copy on {other}", $"skep volume use {volume} {other}"));
+        return record.Doubt switch
+        {
+            VolumeDoubt.None => null,
+            VolumeDoubt.Unconfirmed => new(
+                $"{volume} may have moved since the cluster's state was saved, and {host} has not confirmed its copy yet",
+                [("to ask the nodes, if the managers have not done so within two minutes", $"skep volume confirm {volume}"), accept]),
+            VolumeDoubt.Disputed => new(
+                $"{volume} is recorded on {host}, but its copy on {string.Join(", ", record.Diverged.Names)} was written to later",
+                [.. others, accept]),
+            _ => new(
+                $"{volume} on {host} is older than its last backup, move or restore, so it lacks later writes",
+                [.. others, ("to restore the newest backup", $"skep volume restore {volume}"), accept]),
+        };
+    }
+
+    /// <returns>Null unless the first start on the data has failed.</returns>
+    public static DoubtText? OfFirstStart(VolumeRecord record) => record.FirstStart != FirstStart.Failed ? null : new(
+        $"{record.Volume} may be half initialised, because a task failed during its first start on that data",
+        [
+            ("to find a backup that you can restore", $"skep volume snapshots {record.Volume}"),
+            ("to use the data as it is", $"skep volume confirm {record.Volume} --force"),
+        ]);
+
+    public override string ToString() =>
+        string.Join(". ", Choices.Select(choice => $"T{choice.Purpose[1..]}: {choice.Command}").Prepend(Problem));
+}

@@ -1,0 +1,63 @@
+using Skep.Docker;
+
+namespace Skep.View.Health;
+
+/// <summary>Whether the recorded copy of each volume is the current one, and the only one with writes of its own.</summary>
+internal static class CopyConditions
+{
+    private static readonly Cause s_inDoubt = new("copy-in-doubt");
+    private static readonly Cause s_diverged = new("copy-diverged");
+    private static readonly Cause s_halfInitialised = new("first-start-failed");
+
+    public static IEnumerable<Condition> Judge(HealthFacts facts) =>
+        from record in RecordsIn(facts.Configs)
+        where record.Doubt != VolumeDoubt.None || record.Diverged.Names.Count > 0 || record.FirstStart == FirstStart.Failed
+        let user = facts.Data.Volumes.FirstOrDefault(volume => volume.Name == record.Volume)
+        // A failed first deployment leaves no service, and its error has said what to do.
+        where user is not null || record.FirstStart != FirstStart.Failed
+        let service = user is null ? null : facts.ServicesById[user.ServiceId]
+        // A service that waits for the volume has this problem already.
+        let waiting = facts.Causes[service?.Id ?? ""].FirstOrDefault(problem => problem.Cause == s_inDoubt)
+        let problem = waiting ?? ProblemOf(record, service is null ? Subject.Cluster : Subject.Of(service))
+        select Condition.Of("volume", record.Volume, service?.Application ?? "", [problem], doubt: null, "", facts.Now);
+
+    /// <inheritdoc cref="ServiceCase.DoubtOf"/>
+    public static Problem? DoubtOf(string volume, ServiceRow service, IEnumerable<ConfigRow> configs)
+    {
+        var name = RecordLabels.NameOf(volume, RecordLabels.Volume) + HealthFacts.Split(service.Name).Suffix;
+        return RecordsIn(configs.Where(config => config.Name == name)).FirstOrDefault() is { Doubt: not VolumeDoubt.None } record
+            ? ProblemOf(record, Subject.Of(service))
+            : null;
+    }
+
+    /// <summary>With their names on the engines.</summary>
+    private static IEnumerable<VolumeRecord> RecordsIn(IEnumerable<ConfigRow> configs) =>
+        from config in configs
+        let record = VolumeRecord.Parse(config.Labels)
+        let name = HealthFacts.Split(config.Name)
+        where record is not null && record.ConfigName == name.Name && RecordLabels.IsPlainName(record.Volume)
+        select name.Suffix.Length == 0 ? record : record with { Volume = $"ns.{name.Suffix[1..]}.{record.Volume}" };
+
+    private static Problem ProblemOf(VolumeRecord record, Subject subject)
+    {
+        var doubt = DoubtText.Of(record);
+        var failed = DoubtText.OfFirstStart(record);
+        var text = doubt ?? failed ?? Divergence(record);
+        var remedy = text.Choices.Select(choice => Remedy.Of($"{choice.Purpose}, {Run.AsAdmin(choice.Command)}"))
+            .Aggregate((first, second) => $"{first}; {second}");
+        return doubt is null
+            ? new(failed is null ? s_diverged : s_halfInitialised, Severity.Warning, subject, $"{text.Problem}.", remedy)
+            : new(s_inDoubt, Severity.Critical, subject, $"{text.Problem}. No new task starts on it.", remedy);
+    }
+
+    private static DoubtText Divergence(VolumeRecord record)
+    {
+        var (volume, host) = (record.Volume, record.Diverged.Names[0]);
+        return new($"{host} has returned with a copy of {volume}, which may have writes that the current copy on {record.Hostname} lacks",
+        [
+            ($"to stay on {record.Hostname}, keep both copies and end this warning", $"skep volume confirm {volume} --force"),
+            ($"to switch to {host}, without the writes on {record.Hostname}", $"skep volume use {volume} {host}"),
+            ($"to delete the copy on {host}", $"skep volume rm {volume} --node {host}"),
+        ]);
+    }
+}
