@@ -62,8 +62,16 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
                 faults?.Failures.Note(entry.Name, entry.At);
         };
         using var loads = new LoadSource(new(serviceLogs, TimeProvider.System));
-        var repositories = new SkepRepositories(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString());
-        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), new ManagerOptions { Faults = faults, Loads = loads, Repositories = repositories, Requests = history.Copier }, TimeProvider.System, logs);
+        var skep = new SkepProgram(options.Hosts.OfType<ListenAddress.Unix>().FirstOrDefault()?.ToString());
+        var managerOptions = new ManagerOptions
+        {
+            Faults = faults,
+            Loads = loads,
+            Repositories = skep,
+            Volumes = skep.ConfirmVolumesAsync,
+            Requests = history.Copier,
+        };
+        await using var node = new SwarmLifecycle(options.DataDir, new LocalEngine(engine), managerOptions, TimeProvider.System, logs);
         manager = node;
         node.Failed += fault =>
         {

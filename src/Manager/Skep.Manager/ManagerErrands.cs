@@ -2,6 +2,7 @@ using Skep.Errands.Faults;
 using Skep.Errands.Load;
 using Skep.Errands.Membership;
 using Skep.Errands.Repositories;
+using Skep.Errands.Volumes;
 using Skep.Leader.Errands;
 
 namespace Skep.Manager;
@@ -15,5 +16,6 @@ internal static class ManagerErrands
         .. world.Faults is { } outlet ? [new ReportFaults(outlet, world.Time, world.Loggers.CreateLogger<ReportFaults>())] : (IErrand[])[],
         .. world.Loads is { } loads ? [new Rebalance(loads, world.Time), new FollowLoad(loads, world.Time)] : (IErrand[])[],
         .. world.Repositories is { } repositories ? [new FollowRepositories(repositories, world.Time)] : (IErrand[])[],
+        .. world.Volumes is { } confirm ? [new ConfirmVolumes(confirm, world.Time)] : (IErrand[])[],
     ];
 }

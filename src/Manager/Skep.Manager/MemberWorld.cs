@@ -3,6 +3,7 @@ using Skep.Dispatch;
 using Skep.Errands.Faults;
 using Skep.Errands.Load;
 using Skep.Errands.Repositories;
+using Skep.Errands.Volumes;
 
 namespace Skep.Manager;
 
@@ -41,4 +42,7 @@ public sealed record MemberWorld
 
     /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
     public IRepositories? Repositories { get; init; }
+
+    /// <summary>Null if volume records are confirmed only by hand.</summary>
+    public VolumeConfirmer? Volumes { get; init; }
 }

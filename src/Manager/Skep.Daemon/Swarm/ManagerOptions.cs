@@ -2,6 +2,7 @@ using Skep.Dispatch;
 using Skep.Errands.Faults;
 using Skep.Errands.Load;
 using Skep.Errands.Repositories;
+using Skep.Errands.Volumes;
 
 namespace Skep.Daemon.Swarm;
 
@@ -19,6 +20,9 @@ internal sealed record ManagerOptions
 
     /// <summary>Who deploys the repositories that are followed; null: nobody.</summary>
     public IRepositories? Repositories { get; init; }
+
+    /// <inheritdoc cref="Manager.MemberWorld.Volumes"/>
+    public VolumeConfirmer? Volumes { get; init; }
 
     /// <summary>Shares the audit log with the other managers; null: there is none.</summary>
     public History.RequestCopier? Requests { get; init; }

@@ -46,6 +46,7 @@ internal sealed class RunningManager : IOpenMember
             Faults = options.Faults,
             Loads = options.Loads,
             Repositories = options.Repositories,
+            Volumes = options.Volumes,
         });
         Peers = new ManagerPeers(notes.Present, Member.Store, certificate, new ClusterTrust(certificate, time));
         _transport = new GrpcTransport(Peers.ChannelOf, time, loggers.CreateLogger<GrpcTransport>());

@@ -6,23 +6,33 @@ using Skep.Leader.Errands;
 
 namespace Skep.Daemon.Swarm;
 
-/// <summary>Lets the program skep read and deploy repositories. So a deployment is the same as one by hand, and no file of a repository is parsed in the manager's process.</summary>
+/// <summary>
+/// Runs skep for the leader's background jobs. So a deployment is the same as one by hand, and no file of a repository is
+/// parsed in the manager's process.
+/// </summary>
 /// <param name="socket">Where this skepd serves the Docker API; null if it has no unix socket.</param>
-internal sealed class SkepRepositories(string? socket) : IRepositories
+internal sealed class SkepProgram(string? socket) : IRepositories
 {
-    public async Task<string> HeadAsync(ByteString settings, CancellationToken cancellation) => (await RunAsync(settings, [], TimeSpan.FromMinutes(1), cancellation)).Trim();
+    public async Task<string> HeadAsync(ByteString settings, CancellationToken cancellation) =>
+        (await RunAsync(settings, ["follow"], TimeSpan.FromMinutes(1), cancellation)).Trim();
 
     public async Task<(bool Runs, string Why)> DeployAsync(ByteString settings, string commit, CancellationToken cancellation) =>
-        (await RunAsync(settings, [commit], TimeSpan.FromHours(3), cancellation)).Split('\n', 2) is [var state, var why] ? (state == Wire.FollowedRepository.Deployed, why) : throw new ErrandException("skep did not say how the deployment ended");
+        (await RunAsync(settings, ["follow", commit], TimeSpan.FromHours(3), cancellation)).Split('\n', 2) is [var state, var why]
+            ? (state == Wire.FollowedRepository.Deployed, why)
+            : throw new ErrandException("skep did not say how the deployment ended");
+
+    public Task ConfirmVolumesAsync(IReadOnlyList<string> volumes, CancellationToken cancellation) =>
+        RunAsync(ByteString.Empty, ["volume", "confirm", "--background", "--", .. volumes], TimeSpan.FromHours(1), cancellation);
 
     private async Task<string> RunAsync(ByteString settings, string[] arguments, TimeSpan limit, CancellationToken cancellation)
     {
         var beside = Path.Combine(AppContext.BaseDirectory, "skep");
-        var start = new ProcessStartInfo(File.Exists(beside) ? beside : "skep", ["follow", .. arguments]);
+        var start = new ProcessStartInfo(File.Exists(beside) ? beside : "skep", arguments);
         // Compose files read variables, and skepd's settings are none of their business.
         foreach (var name in start.Environment.Keys.Where(name => name.Split('_')[0] is "SKEPD" or "DOCKER" or "COMPOSE" or "LISTEN" or "NOTIFY").ToList())
             start.Environment.Remove(name);
-        start.Environment["DOCKER_HOST"] = socket ?? throw new ErrandException("the leader serves no unix socket, which deployments need: give skepd one with -H");
+        start.Environment["DOCKER_HOST"] = socket
+            ?? throw new ErrandException("the leader serves no unix socket, which skep needs: give skepd one with -H");
         start.Environment["HOME"] = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         // A process that is killed cannot remove what it has decrypted.
         var folder = Directory.CreateTempSubdirectory("skepd-");
