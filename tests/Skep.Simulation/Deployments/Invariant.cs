@@ -25,6 +25,12 @@ internal static class Invariant
     public const string SafeAdvice = "following Skep's advice never loses data";
     public const string RunsAgain = "following Skep's advice gets the services running again";
 
+    public const string CurrentWrites = "an acknowledged write is in the current copy, unless an approved plan said otherwise";
+    public const string KeptByPolicy = "no snapshot that the user keeps disappears";
+    public const string SchemaMatches = "exit 0 means that the data is initialised, and has the release's schema";
+    public const string NoOldBackup = "a copy that went back in time is reported, and not backed up";
+    public const string NoFlag = "every safe sequence of data commands succeeds without a flag";
+
     public const string Repeatable = "a command on hosts that is repeated without faults finishes";
     public const string NoUnaskedLoss = "no machine or volume with data is destroyed unasked";
     public const string Quorum = "no step loses the quorum";

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Skep.Simulation.Deployments.Data;
 using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Deployments.Tenants;
@@ -14,7 +15,7 @@ internal static class SimulateDeployments
         simulate deployments: runs random sequences of deployments, rollbacks and faults, and checks the invariants.
 
           ./test simulate deployments [--seeds N] [--seed S] [--trace FILE] [--mutant NAME] [--keep-going]
-                                      [--nodes|--volumes|--lifecycle|--tenants]
+                                      [--nodes|--volumes|--data|--lifecycle|--tenants]
 
           --seeds N      the number of sequences (default 100)
           --seed S       the first seed (default: random). Odd seeds run without the scheduler's enforcement
@@ -22,6 +23,7 @@ internal static class SimulateDeployments
           --mutant NAME  inject a bug (Deployments/Mutant.cs), which must be found
           --nodes        run the commands that drain, remove and destroy nodes, instead of deployments
           --volumes      run backups, restores, moves and recoveries, instead of deployments
+          --data         run deployments and rollbacks across moves, restores, and restores of the cluster's state
           --lifecycle    run apply, upgrade, cluster recover and uninstall, instead of deployments
           --tenants      run the commands and requests of two deployers and a namespace
           --keep-going   report every sequence that fails, not only the first
@@ -45,7 +47,7 @@ internal static class SimulateDeployments
                 "--trace" => (trace = value).Length > 0 && ++i > 0,
                 "--mutant" => Mutant.All.ContainsKey(mutant = value) && ++i > 0,
                 "--keep-going" => keepsGoing = true,
-                "--nodes" or "--volumes" or "--lifecycle" or "--tenants" => (kind = args[i]).Length > 0,
+                "--nodes" or "--volumes" or "--data" or "--lifecycle" or "--tenants" => (kind = args[i]).Length > 0,
                 _ => false,
             };
             if (!isValid)
@@ -62,6 +64,7 @@ internal static class SimulateDeployments
             {
                 "--nodes" => new NodeMutant(),
                 "--volumes" => new VolumeMutant(),
+                "--data" => new DataMutant(),
                 "--lifecycle" => new LifecycleMutant(),
                 "--tenants" => new TenantMutant(),
                 _ => null,
@@ -73,6 +76,7 @@ internal static class SimulateDeployments
     public static SequenceResult RunOne(int seed, Mutant? mutant, TextWriter? trace = null) => mutant switch
     {
         NodeMutant ofNodes => new NodeSequence(seed, ofNodes, trace).Run(),
+        DataMutant ofData => new DataSequence(seed, ofData, trace).Run(),
         VolumeMutant ofVolumes => new VolumeSequence(seed, ofVolumes, trace).Run(),
         LifecycleMutant ofHosts => new LifecycleSequence(seed, ofHosts, trace).Run(),
         TenantMutant ofTeams => new TenantSequence(seed, ofTeams, trace).Run(),

@@ -1,4 +1,5 @@
 using Skep.Simulation.Deployments;
+using Skep.Simulation.Deployments.Data;
 using Skep.Simulation.Deployments.Lifecycle;
 using Skep.Simulation.Deployments.Nodes;
 using Skep.Simulation.Deployments.Tenants;
@@ -53,6 +54,13 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "slow")]
     public void Fixed_sequences_of_volume_commands_hold() => Hold(7, 44, () => new VolumeMutant());
+
+    [Fact]
+    public void A_few_histories_of_data_hold() => Hold(1, 6, () => new DataMutant());
+
+    [Fact]
+    [Trait("Category", "slow")]
+    public void Fixed_histories_of_data_hold() => Hold(7, 54, () => new DataMutant());
 
     [Fact]
     public void A_few_lives_of_a_cluster_hold() => Hold(1, 6, () => new LifecycleMutant());

@@ -4,6 +4,10 @@ using TaskState = Skep.Wire.TaskState;
 
 namespace Skep.Simulation.Deployments.Cluster;
 
+/// <summary>What a container's program does before it is healthy.</summary>
+/// <param name="Finish">Returns false for a crash.</param>
+internal sealed record Startup(double Seconds, Func<bool> Finish);
+
 /// <summary>A task on its host. It takes time to start and to stop, and writes to its volumes while it runs.</summary>
 internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, TaskRecord task)
 {
@@ -70,7 +74,7 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
         else if (State == TaskState.Assigned)
             After(0.05, 1.5, Prepare);
         else if (State == TaskState.Ready && _desired >= TaskState.Running)
-            After(0.1, 0.8, Start);
+            After(0.1, 0.8, Boot);
         else if (IsRunning)
             ScheduleExit();
     }
@@ -104,6 +108,30 @@ internal sealed class Container(SimulatedCluster cluster, SimulatedHost host, Ta
                 mount.Source.Replace("{{.Task.Slot}}", $"{task.Slot}", StringComparison.Ordinal))));
             Become(TaskState.Ready);
         }
+    }
+
+    /// <summary>An engine kills a container whose health check has not passed in time.</summary>
+    private void Boot()
+    {
+        if (cluster.StartupOf(this) is not { } startup)
+        {
+            Start();
+            return;
+        }
+        Become(TaskState.Starting);
+        var limit = Spec.Healthcheck is { Interval: not null } check
+            ? (check.StartPeriod?.Seconds ?? 0) + (check.Interval.Seconds * check.Retries)
+            : long.MaxValue;
+        var seconds = Math.Min(limit, startup.Seconds);
+        After(seconds, seconds, () =>
+        {
+            if (startup.Seconds > limit)
+                Become(TaskState.Failed, "task: non-zero exit (137): dockerexec: unhealthy container");
+            else if (startup.Finish())
+                Start();
+            else
+                Become(TaskState.Failed, "task: non-zero exit (1)");
+        });
     }
 
     private void Start()

@@ -68,6 +68,7 @@ internal sealed class InMemoryApi : ISwarmLifecycle, IManager
     public InMemoryApi(SimulatedCluster cluster, bool isStock)
     {
         (_cluster, _isStock) = (cluster, isStock);
+        _ = Store.Subscribe(_ => { }, onReset: _reads.Clear);
         var routes = new ApiRoutes();
         var swarm = new SwarmApi(this, routes, time: cluster.Clock.ForProcess(() => true), volumes: new HostVolumes(cluster));
         new SystemEndpoints(s_noEngine, swarm.Info, ApiHost.ProductVersion).Map(routes);

@@ -60,6 +60,12 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
     /// <summary>Every container that has started, oldest first.</summary>
     public List<Container> Containers { get; } = [];
 
+    /// <summary>Volumes on a file server, which are the same on every host.</summary>
+    public Dictionary<string, VolumeCopy> SharedVolumes { get; } = [];
+
+    /// <summary>Returns null for a container that is healthy at once.</summary>
+    public Func<Container, Startup?> StartupOf { get; set; } = _ => null;
+
     /// <summary>A mutant's nodes deny that they have volumes.</summary>
     public bool DeniesVolumes { get; set; }
 
@@ -93,6 +99,24 @@ internal sealed class SimulatedCluster : IProposer, IProposalSequence
         await Manager.SubmitAsync(new InitCluster(
             new() { Id = Self, Spec = spec, RootCa = new() { JoinTokens = new() } },
             new() { Id = Self, RaftId = 1, Addr = "10.0.0.1:2377", Run = Self, FormatRun = Self, Format = ClusterState.Format }));
+    }
+
+    public byte[] SaveState()
+    {
+        using var stream = new MemoryStream();
+        _store.Capture().WriteTo(stream);
+        return stream.ToArray();
+    }
+
+    /// <param name="prepare">What a restore does to the state before a manager opens it.</param>
+    public async Task RestoreStateAsync(byte[] saved, Action<StateStore> prepare)
+    {
+        await Manager.StopLeadingAsync();
+        _store.Reset(StateSnapshot.Read(new MemoryStream(saved)));
+        prepare(_store);
+        Manager.StartLeading();
+        foreach (var host in Hosts)
+            await (host.IsUp ? host.ReconnectAsync() : Manager.SubmitAsync(new NodeLost(host.NodeId, host.NodeId, "timeout")));
     }
 
     public Task ArriveAsync(string nodeId, Wire.NodeDescription description) =>

@@ -56,6 +56,23 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
     {
         Boots++;
         IsUp = true;
+        await ConnectAsync();
+    }
+
+    /// <summary>The engine stops the tasks that its manager does not know, and reports the others.</summary>
+    public async Task ReconnectAsync()
+    {
+        foreach (var id in _containers.Keys.Where(id => cluster.State.Tasks.Find(id) is null).ToList())
+            Assign(id, null);
+        var gone = cluster.State.Tasks.OnNode(NodeId).OrderBy(task => task.Id, StringComparer.Ordinal)
+            .Where(task => task.State == Wire.TaskState.Running && !_containers.ContainsKey(task.Id));
+        foreach (var task in gone)
+            (_containers[task.Id] = new Container(cluster, this, task)).Kill();
+        await ConnectAsync();
+    }
+
+    private async Task ConnectAsync()
+    {
         var tasks = cluster.State.Tasks.OnNode(NodeId).OrderBy(task => task.Id, StringComparer.Ordinal).ToList();
         await cluster.ArriveAsync(NodeId, new()
         {
@@ -116,5 +133,6 @@ internal sealed class SimulatedHost(SimulatedCluster cluster, string name)
 
     /// <summary>Engines create a missing volume without a word.</summary>
     public VolumeCopy EnsureVolume(string volume) =>
-        Volumes.TryGetValue(volume, out var copy) ? copy : Volumes[volume] = new(volume, this);
+        Volumes.TryGetValue(volume, out var copy) ? copy
+            : Volumes[volume] = cluster.SharedVolumes.GetValueOrDefault(volume) ?? new(volume, this);
 }
