@@ -77,6 +77,16 @@ public sealed class VolumeCluster : IAsyncDisposable
         await CreateSwarmAsync();
     }
 
+    /// <summary>All managers are lost, and h1 goes on alone from a backup.</summary>
+    public async Task RestoreStateAsync(string file)
+    {
+        foreach (var host in s_managers)
+            await SkepdPeer.StopAndForget(Hosts, host);
+        (await Hosts.Exec("h1", SkepTool.Program, "cluster", "restore", file, "--data-dir", $"{Hosts.Folder}/h1/skep")).OrFail();
+        foreach (var host in s_managers)
+            await SkepdPeer.StartBeside(Hosts, host);
+    }
+
     /// <summary>The worker leaves the cluster, and joins it again as a new node.</summary>
     public async Task RejoinWorkerAsync()
     {
