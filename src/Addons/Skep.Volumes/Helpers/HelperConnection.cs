@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using System.Text.Json;
 
 namespace Skep.Volumes.Helpers;
@@ -14,7 +16,10 @@ internal sealed class HelperConnection(Stream stream, HelperAddress address, Fun
     public const string Reply = "done";
     public const string Fault = "fault";
 
-    private readonly StreamReader _input = new(stream, leaveOpen: true);
+    /// <summary>Managers talk to helpers too, and a worker must not fill their memory.</summary>
+    internal const int MaxLineBytes = 64 << 20;
+
+    private readonly PipeReader _input = PipeReader.Create(stream, new(bufferSize: 64 << 10, leaveOpen: true));
     private bool _awaitsReply;
 
     public HelperAddress Address => address;
@@ -29,7 +34,7 @@ internal sealed class HelperConnection(Stream stream, HelperAddress address, Fun
         var json = JsonSerializer.Serialize(request, HelperJson.Default.HelperRequest);
         await stream.WriteAsync(Encoding.UTF8.GetBytes($"{json}\n"), cancellation);
         await stream.FlushAsync(cancellation);
-        while (await _input.ReadLineAsync(cancellation) is { } line)
+        while (await ReadLineAsync(cancellation) is { } line)
         {
             switch (line.Split(' ', 2))
             {
@@ -56,13 +61,32 @@ internal sealed class HelperConnection(Stream stream, HelperAddress address, Fun
     {
         try
         {
-            _input.Dispose();
             await stream.DisposeAsync();
         }
         finally
         {
             await remove();
         }
+    }
+
+    /// <returns>Null at the end of the stream.</returns>
+    private async Task<string?> ReadLineAsync(CancellationToken cancellation)
+    {
+        for (long searched = 0; searched <= MaxLineBytes;)
+        {
+            var read = await _input.ReadAsync(cancellation);
+            if (read.Buffer.Slice(searched).PositionOf((byte)'\n') is { } end)
+            {
+                var line = Encoding.UTF8.GetString(read.Buffer.Slice(0, end));
+                _input.AdvanceTo(read.Buffer.GetPosition(1, end));
+                return line;
+            }
+            searched = read.Buffer.Length;
+            _input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            if (read.IsCompleted)
+                return null;
+        }
+        throw new CommandException($"the helper's reply is larger than {MaxLineBytes >> 20} MiB");
     }
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
