@@ -15,9 +15,7 @@ public sealed class VolumeAccess(VolumeContext context) : IVolumeAccess
     {
         try
         {
-            await using var helper = await Helper.StartAsync(
-                context, new(node) { Volumes = [HelperSpec.MountOf(VolumeUse.Plain(volume))] }, cancellation);
-            var copy = NodeCopy.Of(node, await helper.AskAsync(new HelperRequest.Inspect(), cancellation), volume);
+            var copy = NodeCopy.Of(node, await Helper.InspectAsync(context, node, [VolumeUse.Plain(volume)], cancellation), volume);
             return !copy.HasData ? CopyContent.Empty : copy.IsAsLeft ? CopyContent.OldCopy : CopyContent.Data;
         }
         catch (Exception e) when (e is CommandException or IOException)

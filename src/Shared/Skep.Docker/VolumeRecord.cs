@@ -53,7 +53,7 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// </summary>
     public long Generation { get; init; }
 
-    /// <summary>Whether the node has stored <see cref="Generation"/> beside the volume.</summary>
+    /// <summary>Whether the current copy has <see cref="Generation"/> stored beside it.</summary>
     public bool IsStamped { get; init; }
 
     /// <summary>The generation at which the services last got other data; 0 if they never did.</summary>
@@ -109,6 +109,9 @@ public sealed record VolumeRecord(string Volume, string Id, string NodeId, strin
     /// <summary>The record of a new generation, which no node has stored yet.</summary>
     public VolumeRecord Advance(DateTimeOffset now) =>
         this with { Generation = Math.Max(Generation + 1, now.ToUnixTimeSeconds()), IsStamped = false, Doubt = VolumeDoubt.None };
+
+    /// <summary>The record of a copy that lacks a generation. It stays outdated until its node shows that one.</summary>
+    public VolumeRecord Behind(long generation) => this with { Generation = generation, IsStamped = true, Doubt = VolumeDoubt.Outdated };
 
     /// <summary>The record once another node has the current copy. The former host is yet to be told.</summary>
     public VolumeRecord On(string nodeId, string hostname) => this with

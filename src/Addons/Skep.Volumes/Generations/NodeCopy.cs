@@ -18,8 +18,10 @@ internal sealed record NodeCopy(Types.Node Node, VolumeReport? Report, Stamp? St
     /// <summary>Whether it may have writes of which Skep knows nothing.</summary>
     public bool HasUnknownWrites => HasData && !IsAsLeft && !Report!.IsIncomplete;
 
-    public static NodeCopy Of(Types.Node node, DiskReport disk, string volume) =>
-        new(node, disk.Volumes.FirstOrDefault(report => report.Volume == volume), disk.Stamps?.GetValueOrDefault(volume));
+    public static NodeCopy Of(Types.Node node, DiskReport disk, string volume) => new(
+        node,
+        disk.Volumes.FirstOrDefault(report => report.Volume == volume),
+        disk.Stamps?.GetValueOrDefault(volume) is { } stamp && stamp.IsWellFormed() ? stamp : null);
 
     /// <summary>The record of this node's copy, in doubt if the generations show that the copy is old.</summary>
     /// <param name="backedUp">The generation of the newest snapshot, if it is known.</param>
@@ -29,6 +31,6 @@ internal sealed record NodeCopy(Types.Node Node, VolumeReport? Report, Stamp? St
         if (stored > record.Generation && Stamp!.Fingerprint is not null)
             return record with { Doubt = VolumeDoubt.Outdated, Diverged = record.Diverged.With(Stamp.Hostname) };
         var isBehind = (record.IsStamped && stored < record.Generation) || Math.Max(stored, record.Generation) < backedUp;
-        return isBehind ? record with { Doubt = VolumeDoubt.Outdated } : record;
+        return isBehind ? record.Behind(Math.Max(record.Generation, backedUp)) : record;
     }
 }

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Skep.Volumes.Generations;
 
 /// <summary>
@@ -9,6 +12,25 @@ namespace Skep.Volumes.Generations;
 /// <param name="Fingerprint">Of this node's own copy when it was left; null for the current copy.</param>
 internal sealed record Stamp(long Generation, string NodeId, string Hostname, long Replaced, string DirectoryId, string? Fingerprint)
 {
+    private const int MaxLength = 1024;
+
     /// <inheritdoc cref="Docker.VolumeRecord.Lineage"/>
     public string? Lineage { get; init; }
+
+    /// <summary>An HMAC whose key is the volume's ID. Workers cannot read records, so they cannot make up a generation.</summary>
+    public string? Signature { get; init; }
+
+    public Stamp SignedFor(VolumeRecord record) => this with
+    {
+        Signature = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(record.Id), Encoding.UTF8.GetBytes(Content()))),
+    };
+
+    public bool IsSignedFor(VolumeRecord record) => record.Id.Length > 0 && this == SignedFor(record);
+
+    /// <summary>Whether a record can take its values.</summary>
+    public bool IsWellFormed() => Math.Max(Generation, Replaced) < DateTimeOffset.MaxValue.ToUnixTimeSeconds()
+        && NodeId is [_, ..] && Hostname is [_, ..] && Content().Length <= MaxLength;
+
+    private string Content() => FormattableString.Invariant(
+        $"{Generation}\n{NodeId}\n{Hostname}\n{Replaced}\n{DirectoryId}\n{Fingerprint is null}\n{Fingerprint}\n{Lineage}");
 }

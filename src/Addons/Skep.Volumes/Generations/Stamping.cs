@@ -20,7 +20,7 @@ internal sealed class Stamping(VolumeContext context)
         {
             Lineage = record.Lineage,
         };
-        await helper.AskAsync(new HelperRequest.WriteStamp(record.Volume, stamp), cancellation);
+        await helper.AskAsync(new HelperRequest.WriteStamp(record.Volume, stamp.SignedFor(record)), cancellation);
         return isCurrent ? record with { IsStamped = true } : record with { Unchecked = record.Unchecked.Without(copy.Hostname) };
     }
 

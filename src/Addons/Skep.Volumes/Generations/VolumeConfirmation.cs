@@ -21,11 +21,7 @@ public sealed class VolumeConfirmation(VolumeContext context)
     {
         var results = new List<Confirmed>();
         foreach (var batch in volumes.Order(StringComparer.Ordinal).Chunk(BatchSize))
-        {
-            await using var leases = new Leases(context.Deploy, Activity);
-            await leases.LockDataAsync(batch, context.Timeout, cancellation);
-            results.AddRange(await leases.KeepDuringAsync(locked => RunLockedAsync(batch, locked), cancellation));
-        }
+            results.AddRange(await DataLock.RunAsync(context, Activity, batch, locked => RunLockedAsync(batch, locked), cancellation));
         return results;
     }
 
@@ -40,14 +36,12 @@ public sealed class VolumeConfirmation(VolumeContext context)
         var accepted = (isInDoubt ? record.Advance(context.Now) with { Lineage = null } : record) with { Diverged = default };
         if (hasFailed)
             accepted = accepted with { FirstStart = FirstStart.Passed };
-        await WriteAsync(record, accepted, cancellation);
+        await WriteAsync(record, CopyVerdict.KeepsRecord(record, accepted) ? accepted : null, cancellation);
         return new(accepted, null);
     }
 
     private async Task<List<Confirmed>> RunLockedAsync(string[] volumes, CancellationToken cancellation)
     {
-        await context.Helpers.RemoveAsync(volumes, cancellation);
-        await new PauseRecovery(context).RunAsync(volumes.ToHashSet(), cancellation);
         var records = await MoveRecords.ReadAsync(_api, cancellation);
         var present = volumes.Select(records.GetValueOrDefault).OfType<VolumeRecord>().ToList();
         var nodes = await ConnectedNodesAsync(cancellation);
@@ -101,7 +95,7 @@ public sealed class VolumeConfirmation(VolumeContext context)
         VolumeRecord record, IReadOnlyList<Types.Node> nodes, CopySurvey survey, CancellationToken cancellation)
     {
         var volume = record.Volume;
-        var space = volume.Split('.') is ["ns", var name, _, ..] ? name : null;
+        var space = NamespaceVolumes.Split(volume)?.Namespace;
         var candidates = nodes
             .Where(node => IsNamed(record, node) || node.Description.Hostname == record.Hostname
                 || (record.Doubt != VolumeDoubt.None && DockerLabels.NamespaceOf(node) == space))
@@ -113,23 +107,20 @@ public sealed class VolumeConfirmation(VolumeContext context)
         var isUntouched = !record.IsStamped && asked is [var only] && only.ID == record.NodeId
             && survey.Lacks(only, VolumeLabels.GenerationsVolume);
         var copies = isUntouched ? [] : await AskAsync(record, asked, survey, cancellation);
-        var verdict = isUntouched
-            ? record with { Doubt = VolumeDoubt.None }
-            : CopyVerdict.Of(record, copies, id => nodes.All(node => node.ID != id || node.Status.State != NodeState.Ready));
+        var without = nodes.Where(node => survey.Lacks(node, volume)).Select(node => node.Description.Hostname).ToList();
+        var verdict = record with { Diverged = record.Diverged.Without(without) };
+        verdict = isUntouched
+            ? verdict with { Doubt = VolumeDoubt.None }
+            : CopyVerdict.Of(verdict, copies, id => nodes.All(node => node.ID != id));
 
         if (verdict.Doubt == VolumeDoubt.None && asked.Exists(node => node.ID == verdict.NodeId))
         {
-            var without = nodes.Where(node => survey.Lacks(node, volume)).Select(node => node.Description.Hostname).ToList();
             var silent = candidates[false].Select(node => node.Description.Hostname).Where(_ => record.Doubt != VolumeDoubt.None);
-            verdict = verdict with
-            {
-                Unchecked = verdict.Unchecked.With(silent).Without([.. without, verdict.Hostname]),
-                Diverged = verdict.Diverged.Without(without),
-            };
+            verdict = verdict with { Unchecked = verdict.Unchecked.With(silent).Without([.. without, verdict.Hostname]) };
             if (!isUntouched)
                 verdict = await AdoptAsync(verdict, copies, survey, cancellation);
         }
-        await WriteAsync(record, verdict, cancellation);
+        await WriteAsync(record, CopyVerdict.KeepsRecord(record, verdict) ? verdict : null, cancellation);
         return verdict;
     }
 
@@ -190,18 +181,15 @@ public sealed class VolumeConfirmation(VolumeContext context)
     }
 
     /// <summary>The services follow first, so that an interrupted command leaves the record in doubt.</summary>
-    private async Task WriteAsync(VolumeRecord old, VolumeRecord record, CancellationToken cancellation)
+    private async Task WriteAsync(VolumeRecord old, VolumeRecord? record, CancellationToken cancellation)
     {
-        // See RestoredRecords.Unrecorded.
-        var isNeeded = old.Id.Length > 0 || record.NodeId != old.NodeId || (record.IsStamped && record.Doubt != VolumeDoubt.None)
-            || record.Doubt is VolumeDoubt.Outdated or VolumeDoubt.Disputed;
-        if (record == old && isNeeded)
+        if (record == old)
             return;
         await using var leases = new Leases(context.Deploy, Activity);
         await leases.LockVolumesAsync([old.Volume], context.Timeout, cancellation);
         if ((await MoveRecords.ReadAsync(_api, cancellation)).GetValueOrDefault(old.Volume) != old)
             throw new CommandException($"another command has changed the record of {old.Volume} meanwhile. Try again");
-        if (record.NodeId != old.NodeId)
+        if (record is not null && record.NodeId != old.NodeId)
         {
             context.Report($"the current copy of {record.Volume} is on {record.Hostname}, and its services follow");
             var users = await UsersOfAsync(record, cancellation);
@@ -212,7 +200,7 @@ public sealed class VolumeConfirmation(VolumeContext context)
                 await new ServicePlaces(context).PlaceAsync(service.ID, constraints, cancellation);
             }
         }
-        await new VolumeRecordStore(_api, context.Deploy.NewId).WriteAsync(old.Volume, isNeeded ? record : null, cancellation);
+        await new VolumeRecordStore(_api, context.Deploy.NewId).WriteAsync(old.Volume, record, cancellation);
     }
 
     private async Task<List<Types.Service>> UsersOfAsync(VolumeRecord record, CancellationToken cancellation) =>

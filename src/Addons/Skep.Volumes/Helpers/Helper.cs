@@ -18,6 +18,14 @@ internal sealed class Helper(VolumeContext context, Types.Node node, IHelperConn
             context, [spec.Node], stop => context.Helpers.StartAsync(spec, stop), cancellation));
     }
 
+    /// <summary>Looks at volumes that a node has. A missing one would be created.</summary>
+    public static async Task<DiskReport> InspectAsync(
+        VolumeContext context, Types.Node node, IEnumerable<Types.Mount> volumes, CancellationToken cancellation)
+    {
+        await using var helper = await StartAsync(context, new(node) { Volumes = [.. volumes.Select(HelperSpec.MountOf)] }, cancellation);
+        return await helper.AskAsync(new HelperRequest.Inspect(), cancellation);
+    }
+
     /// <summary>The API hands out no secret, so a helper reads them.</summary>
     /// <returns>Their contents, in the same order.</returns>
     public static async Task<List<string>> ReadSecretsAsync(

@@ -101,7 +101,7 @@ public sealed class VolumeImport(DeployContext context, string? host, bool repla
             await backups.AddSourceAsync(_api, disk.Of(plan.Volume).DirectoryId, hasDiverged: true, cancellation);
 
         var store = new VolumeRecordStore(_api);
-        var record = new VolumeRecord(plan.Volume, "", plan.Node.ID, plan.Hostname)
+        var record = new VolumeRecord(plan.Volume, plan.Record?.Id is [_, ..] id ? id : context.NewId(), plan.Node.ID, plan.Hostname)
         {
             FirstStart = FirstStart.Pending,
             Generation = plan.Record?.Generation ?? 0,

@@ -1,6 +1,4 @@
 using Skep.Planning;
-using Skep.Stacks.Engine;
-using Skep.Stacks.Records;
 using Skep.Volumes.Generations;
 using Skep.Volumes.Helpers;
 using Skep.Volumes.Moving;
@@ -123,13 +121,10 @@ public sealed class NodeRecovery(VolumeContext context)
     private async Task<DiskReport?> InspectAsync(MovePlan place, Types.Node node, CancellationToken cancellation)
     {
         // A helper would create the volumes, and skep deploy would then take the empty ones for the data.
-        await using var leases = new Leases(context.Deploy, "");
-        var searches = await new VolumeProbe(context.Deploy, leases).SearchAsync([.. place.Names], new ClusterFacts { Nodes = [node] }, cancellation);
-        if (searches.Values.Any(search => search.Missing.Contains(node.ID)))
-            return null;
-        await using var helper = await Helper.StartAsync(context,
-            new(node) { Volumes = [.. place.Volumes.Select(HelperSpec.MountOf)] }, cancellation);
-        return await helper.AskAsync(new HelperRequest.Inspect(), cancellation);
+        await using var survey = await CopySurvey.StartAsync(context, [.. place.Names], [node], (_, _) => true, cancellation);
+        return place.Names.Any(volume => survey.Lacks(node, volume))
+            ? null
+            : await Helper.InspectAsync(context, node, place.Volumes, cancellation);
     }
 
     /// <returns>A plan that leads to the host's new node; null if the host has lost the data.</returns>

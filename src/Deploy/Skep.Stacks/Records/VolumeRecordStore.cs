@@ -21,7 +21,7 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
                 api.ConfigRecords.Checked(config);
 
             // An admin also sees those of namespaces, and knows their volumes by their names on the engines.
-            if (name is [_, var space] && $"ns.{space}.{record.Volume}" is var onEngines)
+            if (NamespaceVolumes.OnEngines(record.Volume, config.Spec.Name) is var onEngines && onEngines != record.Volume)
                 records[onEngines] = record with { Volume = onEngines };
             else
                 records.TryAdd(record.Volume, record);
@@ -33,7 +33,7 @@ public sealed class VolumeRecordStore(DockerApi api, Func<string>? newId = null)
     public async Task WriteAsync(string volume, VolumeRecord? record, CancellationToken cancellation)
     {
         var name = RecordLabels.NameOf(volume, RecordLabels.Volume);
-        if (volume.Split('.', 3) is ["ns", var space, var inside]
+        if (NamespaceVolumes.Split(volume) is var (space, inside)
             && $"{RecordLabels.NameOf(inside, RecordLabels.Volume)}@{space}" is var theirs
             && await api.ConfigRecords.FindAsync(theirs, cancellation) is not null)
         {

@@ -36,7 +36,7 @@ internal static class CopyConditions
         let record = VolumeRecord.Parse(config.Labels)
         let name = HealthFacts.Split(config.Name)
         where record is not null && record.ConfigName == name.Name && RecordLabels.IsPlainName(record.Volume)
-        select name.Suffix.Length == 0 ? record : record with { Volume = $"ns.{name.Suffix[1..]}.{record.Volume}" };
+        select record with { Volume = NamespaceVolumes.OnEngines(record.Volume, config.Name) };
 
     private static Problem ProblemOf(VolumeRecord record, Subject subject)
     {

@@ -62,6 +62,64 @@ public sealed class CopyVerdictTests
     }
 
     [Fact]
+    public void A_hostname_alone_does_not_get_a_stamped_volume()
+    {
+        var record = s_trusted with { NodeId = "former", IsStamped = true };
+        string NodeFor(NodeCopy copy) => CopyVerdict.Of(record, [copy], _ => true).NodeId;
+        Assert.Equal("id-w1", NodeFor(Stamped(Copy("w1"), 10, "w1")));
+        Assert.All([Copy("w1"), Stamped(Copy("w1"), 10, "w1", "guess"), Stamped(Copy("w1"), 10, "w2")],
+            copy => Assert.Equal("former", NodeFor(copy)));
+    }
+
+    [Fact]
+    public void A_worker_cannot_attract_a_service_with_a_stamp_of_its_own()
+    {
+        var old = Stamped(Copy("w2"), 9, "w2");
+        foreach (var forged in new[] { Stamped(Copy("w2"), 11, "w2", "guess"), old with { Stamp = old.Stamp! with { Generation = 11 } } })
+        {
+            Assert.Equal(("w1", VolumeDoubt.Disputed), Judge(s_restored, Copy("w1", changed: 9), forged));
+            Assert.Equal(("w1", VolumeDoubt.Disputed), Judge(s_restored, forged));
+        }
+        Assert.Equal(("w1", VolumeDoubt.Disputed), Judge(s_restored with { Id = "" }, Copy("w1"), Stamped(Copy("w2"), 11, "w2", "")));
+        Assert.Equal(("w1", VolumeDoubt.Disputed), Judge(s_restored, Copy("w1") with { Report = null }, Copy("w2")));
+    }
+
+    [Fact]
+    public void A_volume_without_a_record_is_followed_from_node_to_node()
+    {
+        var record = s_restored with { Id = "" };
+        NodeCopy[] copies = [Stamped(Copy("w1"), 11, "w2"), Stamped(Copy("w2"), 12, "w3"), Stamped(Copy("w3"), 13, "w3")];
+        Assert.Equal(("w3", VolumeDoubt.None), Judge(record, copies));
+        Assert.True(CopyVerdict.KeepsRecord(record, CopyVerdict.Of(record, copies, _ => false)));
+        Assert.False(CopyVerdict.KeepsRecord(record, CopyVerdict.Of(record, [Copy("w1")], _ => false)));
+    }
+
+    [Fact]
+    public void A_malformed_stamp_is_ignored()
+    {
+        var good = Stamped(Copy("w1"), 11, "w1").Stamp!;
+        static Stamp? Read(Stamp stamp) =>
+            NodeCopy.Of(new(), new(0, 0, []) { Stamps = new Dictionary<string, Stamp> { ["data"] = stamp } }, "data").Stamp;
+        Assert.Equal(good, Read(good));
+        Assert.All([good with { Generation = long.MaxValue }, good with { Lineage = new('x', 2000) }, good with { NodeId = "" }],
+            stamp => Assert.Null(Read(stamp)));
+    }
+
+    [Fact]
+    public void Asking_again_releases_no_copy()
+    {
+        var (old, marked) = (Stamped(Copy("w1"), 10, "w1"), Marked(Copy("w1")));
+        var behindBackup = old.Judge(s_trusted, backedUp: 11);
+        Assert.Equal(("w1", VolumeDoubt.Outdated), Judge(behindBackup, old));
+        Assert.Equal(("w1", VolumeDoubt.Outdated), Judge(behindBackup with { Doubt = VolumeDoubt.Unconfirmed }, old));
+        Assert.Equal(("w1", VolumeDoubt.Outdated), Judge(CopyVerdict.Of(s_restored, [marked], _ => false), marked));
+        var disputed = CopyVerdict.Of(s_restored, [Copy("w1"), Copy("w2", changed: 9)], _ => false);
+        Assert.Equal(("w1", VolumeDoubt.Disputed), Judge(disputed, Copy("w1", changed: 10), Copy("w2", changed: 9)));
+        // The right disk is back.
+        Assert.Equal(("w1", VolumeDoubt.None), Judge(behindBackup, Stamped(Copy("w1"), 11, "w1")));
+    }
+
+    [Fact]
     public void A_deletion_says_whether_the_copy_has_changed()
     {
         var left = Stamped(Copy("w2"), 10, "w1");
@@ -101,6 +159,9 @@ public sealed class CopyVerdictTests
 
     private static NodeCopy Marked(NodeCopy copy) => copy with { Report = copy.Report! with { Mark = new("lineage", "content") } };
 
-    private static NodeCopy Stamped(NodeCopy copy, long generation, string current) =>
-        copy with { Stamp = new(generation, $"id-{current}", current, 0, copy.Hostname, current == copy.Hostname ? null : "content") };
+    private static NodeCopy Stamped(NodeCopy copy, long generation, string current, string key = "id") => copy with
+    {
+        Stamp = new Stamp(generation, $"id-{current}", current, 0, copy.Hostname, current == copy.Hostname ? null : "content")
+            .SignedFor(s_trusted with { Id = key }),
+    };
 }
