@@ -74,7 +74,9 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
     /// <returns>Null unless a skep volume command has left the service stopped, or may have.</returns>
     internal Problem? Stopped(ServiceRow service) => _services.GetValueOrDefault(service.Id) is not { } own ? null
         : (service.Wanted == 0 ? RollingBack(service.Id) : null) ?? Restoring(own)
-            ?? (now - service.UpdatedAt > LongestPause && Paused(service.Id) is { } paused ? paused with { Since = service.UpdatedAt } : null);
+            ?? (now - service.UpdatedAt > LongestPause && Paused(service.Id) is { } paused
+                ? paused with { Since = service.UpdatedAt }
+                : null);
 
     /// <summary>Not for the first screen, because replicas may share a folder of uploads on purpose.</summary>
     /// <param name="tasks">Those of the service.</param>
@@ -122,7 +124,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
             $"{service.Name} cannot start: its data is on {name}, which is "
             + $"{(node is null ? "no longer in the cluster" : "down")}. "
             + $"{(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "Not all of its data has a backup.")}",
-            node is null ? recover : Remedy.Of($"start {name} again{Remedy.If(isSaved, $"; if it is permanently lost, {recover}")}"))
+            node is null ? recover : Remedy.Of($"start {name} again; if it is permanently lost, {recover}"))
         { LostNode = node?.Name, DataNode = name };
     }
 

@@ -39,6 +39,9 @@ internal static class FailedTasks
         // A task that has failed once is started again, and that is no problem yet: its node may have had to restart. An update that stands still has a reason, though.
         if (group.Repeats == 1)
             return service.IsStandingStill;
+        // The managers have moved the task, which says nothing about its successor.
+        if (service.IsWhole && Docker.TaskErrors.Classify(group.Error) == Docker.TaskError.Evicted)
+            return false;
         // SIGTERM comes from an engine that stops, and maintenance may take two restarts.
         if (service.IsWhole && group is { Repeats: 2, Newest.ExitCode: 143 })
             return false;

@@ -39,11 +39,13 @@ public sealed class DataProblemsTests
     }
 
     [Fact]
-    public void Only_saved_data_of_a_lost_node_can_be_recovered()
+    public void A_recovery_is_advised_without_a_backup_too_since_it_finds_old_copies()
     {
         Assert.Null(Of(Good).LostNode("s"));
         Assert.Contains("`skep node recover w1`", Of(Good, "down").LostNode("s")!.Remedy.Text, StringComparison.Ordinal);
-        Assert.Equal("start w1 again", Of(null, "down").LostNode("s")!.Remedy.Text);
+        var unsaved = Of(null, "down").LostNode("s")!;
+        Assert.EndsWith("Not all of its data has a backup.", unsaved.Text, StringComparison.Ordinal);
+        Assert.Equal("start w1 again; if it is permanently lost, `skep node recover w1`", unsaved.Remedy.Text);
     }
 
     [Fact]

@@ -309,6 +309,15 @@ public sealed class ServiceProblemsTests
     }
 
     [Fact]
+    public void Evictions_are_no_problem_once_all_tasks_run()
+    {
+        var evicted = Group("rejected", "assigned node no longer meets constraints", times: 3) with { Began = Now.AddMinutes(-20) };
+        var about = Case(evicted) with { IsVerbose = false };
+        Assert.NotEmpty(ServiceProblems.Of(about));
+        Assert.Empty(ServiceProblems.Of(about with { Service = Web with { Running = 3 } }));
+    }
+
+    [Fact]
     public void A_global_service_misses_no_task_on_a_drained_node()
     {
         var task = Group("failed", "task: non-zero exit (143)").Newest with { DesiredState = "shutdown" };
