@@ -174,7 +174,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         else if (volume.External)
         {
             context.Note("volumes", isPinned
-                ? $"the volume {volume.Name} is that of the node which gets this service, and made empty there if it is missing"
+                ? $"{volume.Name} is a local volume of the service's node. It is created empty if that node lacks it"
                 : $"a node that lacks the volume {volume.Name} creates an empty local one. To check all nodes: skep doctor");
         }
     }
