@@ -160,13 +160,11 @@ internal static class ServiceSteps
         return kept;
     }
 
-    /// <summary>An autoscaler or a cron schedule decides the replicas of its service.</summary>
     private static List<string> KeepReplicas(ServiceSpec spec, Service present)
     {
-        if (!Labels.HasAutomaticReplicas(spec.Labels) || spec.Mode.Replicated is null
-            || present.Spec.Mode.Replicated is null || spec.Replicas() == present.Spec.Replicas())
+        if (!spec.KeepsReplicasOf(present.Spec) || spec.Replicas() == present.Spec.Replicas())
             return [];
-        spec.Mode.Replicated.Replicas = present.Spec.Replicas();
+        spec.Mode.Replicated!.Replicas = present.Spec.Replicas();
         return [FormattableString.Invariant($"replicas: {spec.Replicas()} (autoscaled)")];
     }
 

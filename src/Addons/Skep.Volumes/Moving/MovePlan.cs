@@ -47,6 +47,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
 
     public string VolumeNames => string.Join(", ", Names);
 
+    /// <summary>The service whose release the data belongs to. Other projects may only read it.</summary>
+    internal Types.Service? Writer => Users.OrderBy(user => VolumeUse.Volumes(user).All(mount => mount.ReadOnly)).FirstOrDefault();
+
     public string ServiceNames => string.Join(", ", Services.Count > 0 ? Services.Select(service => service.Name) : Users.Select(job => job.Spec.Name));
 
     /// <summary>Whether the node that had the data is lost, so that nothing can be asked of it.</summary>

@@ -1,4 +1,5 @@
 using Skep.Planning;
+using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
@@ -113,12 +114,13 @@ internal sealed class RestoredStart
     private static async Task<List<WantedService>> ReleasedAsync(
         VolumeContext context, IReadOnlyList<Types.Service> services, CancellationToken cancellation)
     {
-        var released = new List<WantedService>();
+        var released = new Dictionary<string, Release?>();
         foreach (var project in services.Select(service => service.Spec.Stack()).OfType<string>().Distinct())
-            released.AddRange((await new ReleaseStore(context.Api).ReadAsync(project, cancellation)).Current?.Content?.Services ?? []);
+            released[project] = (await new ReleaseStore(context.Api).OfStackAsync(project, cancellation)).Current;
+        WantedService? Find(Types.ServiceSpec spec) => released.GetValueOrDefault(spec.Stack() ?? "")?.FindService(spec.Name.Split('@')[0]);
         return
         [
-            .. services.Select(service => released.Find(one => one.Name == service.Spec.Name) is { } recorded
+            .. services.Select(service => Find(service.Spec) is { } recorded
                 ? recorded with { Spec = service.Spec }
                 : new(service.Spec.Name, service.Spec, new Dictionary<string, Readiness>(), [])),
         ];

@@ -3,6 +3,7 @@ using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
+using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Restoring;
@@ -36,6 +37,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
             project, target.Number, options with { IsDryRun = true, Replacement = preview }, cancellation);
         foreach (var line in restores.SelectMany(restore => restore.Lines(context.Now)).Distinct())
             context.Report(line);
+        foreach (var step in plan.Services.Where(step => step is { RestartsTasks: true, Present.Spec.Mode.Global: not null }))
+            context.Report($"warning: the global service {step.Name} is not stopped, so its present version may use the restored data");
         if (options.IsDryRun)
             return new(plan, restores, new(TimeSpan.Zero, new Dictionary<string, string>(), Warning: null));
         await options.Approve(plan, cancellation);
@@ -52,14 +55,15 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
     internal static async Task<string> AdviceAsync(DockerApi api, IReadOnlyList<RestorePlan> plans, CancellationToken cancellation)
     {
         if (plans[0].Sources.Values.FirstOrDefault() is not RestoreSource.Backup { Snapshot: var snapshot }
-            || (snapshot.Tags.Release?.Project ?? plans[0].Place.Users.Select(user => user.Spec.Stack()).FirstOrDefault())
-                is not { } project)
+            || plans[0].Place.Writer?.Spec.Stack() is not { } project)
             return "";
-        var history = await new ReleaseStore(api).ReadAsync(project, cancellation);
-        return ReleaseTag.Find(snapshot, history) is { Outcome: Release.Succeeded } release && release != history.Current
-            ? $". The snapshot is from release {release.Number}. "
-                + $"To return to both: skep rollback {project} --with-data --snapshot {snapshot.ShortId}"
-            : "";
+        var history = await new ReleaseStore(api).OfStackAsync(project, cancellation);
+        if (ReleaseTag.Find(snapshot, history) is not { Outcome: Release.Succeeded } release || release == history.Current)
+            return "";
+        // Only admins restore, and only a namespace's users deploy its releases.
+        return $". The snapshot is from release {release.Number}. To return to both" + (project.Split('@') is [var name, _]
+            ? $", scale its services to 0, restore again, and have the team run: skep rollback {name} --to {release.Number}"
+            : $": skep rollback {project} --with-data --snapshot {snapshot.ShortId}");
     }
 
     /// <summary>The last snapshot before the release was replaced. A later attempt may have changed the data although it failed.</summary>
@@ -87,7 +91,7 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         DeployPlan plan, IReadOnlyList<RestorePlan> restores, int next, CancellationToken cancellation)
     {
         var stopped = ToStop(plan, restores);
-        var restore = new VolumeRestore(context) { BeforeStop = _ => ScaleAsync(stopped, stopsFor: plan.Restores) };
+        var restore = new VolumeRestore(context) { BeforeStop = stop => StopAsync(stopped, plan.Restores!, stop) };
         RestoreResult? result = null;
         try
         {
@@ -126,7 +130,7 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
 
     /// <summary>Whether an interrupted run has stopped the services, and may have replaced the data.</summary>
     private static bool IsRepeated(DeployPlan plan) => plan.Services.Select(step => step.Present).Concat(plan.Removed)
-        .Any(service => service?.Spec.Labels?.ContainsKey(VolumeLabels.DataRollback) == true && service.Spec.Replicas() == 0);
+        .Any(service => service?.Spec.AwaitedRollback() is not null);
 
     private async Task UndoAsync(VolumeRestore restore, IReadOnlyList<RestorePlan> restores, RestoreResult result, string reason)
     {
@@ -142,7 +146,7 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         }
     }
 
-    /// <summary>The rollback starts them again. It would leave an autoscaled service at 0 replicas.</summary>
+    /// <summary>The rollback starts them again.</summary>
     private static List<Types.Service> ToStop(DeployPlan plan, IReadOnlyList<RestorePlan> restores)
     {
         var users = restores.SelectMany(restore => restore.Place.Users).Select(user => user.Spec.Name).ToHashSet();
@@ -150,10 +154,18 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         [
             .. plan.Services.Where(step => step.RestartsTasks || users.Contains(step.Name)).Select(step => step.Present)
                 .OfType<Types.Service>().Concat(plan.Removed)
-                .Where(service => service.Spec.Mode.Replicated?.Replicas > 0
-                    || service.Spec.Labels?.ContainsKey(VolumeLabels.DataRollback) == true)
-                .Where(service => !Labels.HasAutomaticReplicas(service.Spec.Labels)),
+                .Where(service => service.Spec.Mode.Replicated?.Replicas > 0 || service.Spec.AwaitedRollback() is not null),
         ];
+    }
+
+    private async Task StopAsync(List<Types.Service> services, Release target, CancellationToken cancellation)
+    {
+        await ScaleAsync(services, stopsFor: target);
+        foreach (var service in services)
+        {
+            context.Show($"stopping {service.Spec.Name}");
+            await new ServicePlaces(context).WaitUntilStoppedAsync(service.ID, service.Spec.Name, cancellation);
+        }
     }
 
     /// <param name="stopsFor">Null to give them their former replicas.</param>

@@ -157,8 +157,7 @@ internal sealed class BackupRun(
     public async Task UploadAsync(DateTimeOffset time, CancellationToken cancellation)
     {
         var excluded = _policies.SelectMany(one => one.Policy.ExcludedOf(one.Service)).ToList();
-        var writer = plan.Users.OrderBy(user => VolumeUse.Volumes(user).All(mount => mount.ReadOnly)).FirstOrDefault();
-        if (writer?.Spec.Stack() is { } project)
+        if (plan.Writer?.Spec.Stack() is { } project)
             _releases = await new ReleaseStore(context.Api).OfStackAsync(project, cancellation);
         foreach (var volume in _volumes)
         {

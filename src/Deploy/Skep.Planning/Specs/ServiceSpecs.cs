@@ -33,6 +33,14 @@ public static class ServiceSpecs
     public static ulong? Replicas(this ServiceSpec spec) =>
         spec.IsGlobal() ? null : spec.Mode.ReplicatedJob?.MaxConcurrent ?? spec.Mode.Replicated?.Replicas ?? 1;
 
+    /// <returns>The number of the release for which a rollback with data has stopped it; null if none has.</returns>
+    public static string? AwaitedRollback(this ServiceSpec spec) =>
+        spec.Replicas() == 0 ? spec.Labels?.GetValueOrDefault(VolumeLabels.DataRollback) : null;
+
+    /// <summary>Whether an autoscaler or a cron schedule decides the replicas, so that an update leaves them as they are.</summary>
+    public static bool KeepsReplicasOf(this ServiceSpec spec, ServiceSpec present) => Labels.HasAutomaticReplicas(spec.Labels)
+        && new[] { spec, present }.All(one => one.Mode.Replicated is not null && one.AwaitedRollback() is null);
+
     public static string Image(this ServiceSpec spec) => spec?.TaskTemplate.ContainerSpec?.Image ?? "";
 
     /// <summary>Its image without tag and digest.</summary>

@@ -24,8 +24,8 @@ internal static class DataNotes
     /// <summary>Any other release could start on the restored data.</summary>
     private static IEnumerable<Finding> UnfinishedRollback(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
         from spec in cluster.Services.Select(service => service.Spec)
-        let release = spec.Labels?.GetValueOrDefault(VolumeLabels.DataRollback)
-        where release is not null && spec.Replicas() == 0 && options.Replacement is null && release != $"{plan.Restores?.Number}"
+        let release = spec.AwaitedRollback()
+        where release is not null && options.Replacement is null && release != $"{plan.Restores?.Number}"
         group $"{spec.Name}=1" by release into stopped
         select new Finding(
             "volumes",

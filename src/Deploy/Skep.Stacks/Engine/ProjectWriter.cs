@@ -77,8 +77,8 @@ internal sealed class ProjectWriter(DeployContext context, string project, Lease
             if (present is null || IsChanged(expected.Spec, present.Spec, cluster))
                 throw new CommandException(
                     $"somebody else has {(present is null ? "removed" : "changed")} {spec.Name} during the deployment");
-            if (Labels.IsScaled(spec.Labels) && spec.Mode.Replicated is not null)
-                spec.Mode.Replicated = present.Spec.Mode.Replicated ?? spec.Mode.Replicated;
+            if (Labels.IsScaled(spec.Labels) && spec.KeepsReplicasOf(present.Spec))
+                spec.Mode.Replicated = present.Spec.Mode.Replicated;
             spec.TaskTemplate.ForceUpdate = present.Spec.TaskTemplate.ForceUpdate + (restartsTasks ? 1u : 0u);
             // A stock manager crashes (seen with 20.10.24) when a service loses its placement and nothing else changes.
             if (present.Spec.TaskTemplate.Placement is not null)

@@ -57,10 +57,13 @@ internal sealed partial class DataReferee(VolumeWorld world, Violated violated)
     }
 
     /// <summary>A newer schema is what a rollback without data leaves.</summary>
-    public void CheckSchema(Shop shop)
+    /// <param name="unstopped">The web server that has gone on while a rollback replaced the data.</param>
+    public void CheckSchema(Shop shop, Container? unstopped)
     {
         if (shop.Data is not { Writes: var data } || shop.Running("web") is not { } web)
             violated(Invariant.SchemaMatches, "the project does not run");
+        else if (unstopped is not null && Shop.VersionOf(unstopped) != Shop.VersionOf(web))
+            violated(Invariant.SchemaMatches, $"version {Shop.VersionOf(unstopped)} has met the data of {Shop.VersionOf(web)}");
         else if (!data.Contains(Shop.Initialised))
             violated(Invariant.SchemaMatches, "the database is half initialised");
         else if (Shop.VersionIn(data, Shop.Schema) < Shop.VersionOf(web))

@@ -37,6 +37,7 @@ internal sealed class DataSequence
         _referee = new(_world, Violate);
         _shop = new(_world, _referee);
         _user = new(_world, _shop, _referee, Violate, _counts) { File = new(Pick([null, "h2"]), Pick([null, "db", "web"])) };
+        _user.File = File with { IsAutoscaled = seed % 4 == 1 && File.MediaUser != "web" };
     }
 
     private bool IsStock => _seed % 4 == 3;
@@ -84,7 +85,7 @@ internal sealed class DataSequence
         8 or 9 => MoveAsync(data),
         10 => MoveBesideContainerAsync(data),
         11 => RestoreAsync(data),
-        12 or 13 when !IsStock => RestoreStateAsync(),
+        12 or 13 when !IsStock => RestoreStateAsync(data),
         14 when data.Host != _cluster.Hosts[0] => RecoverAsync(data.Host),
         15 when data.Host != _cluster.Hosts[0] => TurnDiskBackAsync(data),
         _ => BackUpAsync(),
@@ -139,10 +140,27 @@ internal sealed class DataSequence
             || Snapshots.Any(stored => stored.Snapshot.Tags.Release?.Time == target.Time.ToUnixTimeSeconds()))
         {
             var command = $"rollback --with-data --to {target.Number}";
-            if (_random.Next(4) == 0)
-                await _user.TryAsync(command, killedAfter: _random.Next(1, 40));
+            if (_random.Next(3) == 0)
+                await AttemptRollbackAsync(command, data, killedAfter: _random.Next(1, 50));
+            if (_random.Next(5) == 0)
+                await AttemptRollbackAsync(command, data, killedAfter: 0);
             await _user.RunAsync(command);
         }
+    }
+
+    /// <summary>A rollback with data that fails either undoes itself, or says that it must be repeated.</summary>
+    /// <param name="killedAfter">0 to have the database crash on the restored data instead.</param>
+    private async Task AttemptRollbackAsync(string command, VolumeCopy data, int killedAfter)
+    {
+        List<string> before = [.. data.Writes];
+        _shop.NeededWrites = killedAfter > 0 ? [] : _shop.Data is null ? ["nothing"] : before;
+        var attempt = await _user.TryAsync(command, killedAfter, isCtrlC: _random.Next(2) == 0);
+        _shop.NeededWrites = [];
+        if (attempt.Outcome != Outcome.Failed || attempt.Error.Contains("Repeat the command", StringComparison.Ordinal))
+            return;
+        await _loop.Delay(TimeSpan.FromSeconds(30));
+        if (_shop.Data is not { } now || _shop.Running("web") is null || before.Except(now.Writes).Any())
+            Violate(Invariant.CurrentWrites, $"the project does not run on its former data after: {attempt.Error}");
     }
 
     /// <summary>A copy that a recovery has left has writes of its own, so replacing it is no safe step.</summary>
@@ -184,12 +202,19 @@ internal sealed class DataSequence
         await (canRead ? _user.RunAsync(command) : _user.TryAsync(command));
     }
 
-    private async Task RestoreStateAsync()
+    private async Task RestoreStateAsync(VolumeCopy data)
     {
         _cluster.Trace.Note("skep cluster restore");
         _counts.Add("cluster restore");
         await _cluster.RestoreStateAsync(Pick(_states), _mutant.PrepareRestore);
         await _loop.Delay(_cluster.Between(0, 30));
+        if (_random.Next(4) == 0)
+        {
+            _world.HostWithoutHelpers = data.Host;
+            await ConfirmAsync();
+            await _loop.Delay(TimeSpan.FromSeconds(20));
+            _world.HostWithoutHelpers = null;
+        }
         await ConfirmAsync();
         await _loop.Delay(TimeSpan.FromSeconds(20));
         if (_shop.Data is not null && _random.Next(2) == 0)
@@ -213,6 +238,7 @@ internal sealed class DataSequence
     private async Task TurnDiskBackAsync(VolumeCopy data)
     {
         var turnBack = _world.Disks.TakeImage(data);
+        var withState = !IsStock && _random.Next(3) == 0;
         await BackUpAsync();
         await data.Host.PowerOffAsync();
         _cluster.Trace.Note($"{data.Host.Name} boots from an older image of its disk");
@@ -220,8 +246,15 @@ internal sealed class DataSequence
         _referee.GiveUp(Data, data.Writes);
         await data.Host.BootAsync();
         await _loop.Delay(_cluster.Between(0, 20));
-        if ((_random.Next(2) == 0 && await ConfirmAsync(data.Host) != Outcome.Failed)
-            || (await _user.TryAsync($"volume backup {Data}")).Outcome == Outcome.Succeeded)
+        // If the manager's disk has gone back too, only the backups know.
+        if (withState)
+        {
+            await _cluster.RestoreStateAsync(_states[^1], _mutant.PrepareRestore);
+            await ConfirmAsync();
+        }
+        if ((!withState && _random.Next(2) == 0 && await ConfirmAsync(data.Host) != Outcome.Failed)
+            || (await _user.TryAsync($"volume backup {Data}")).Outcome == Outcome.Succeeded
+            || (await _user.TryAsync($"volume confirm {Data}")).Outcome == Outcome.Succeeded)
             Violate(Invariant.NoOldBackup, $"the old copy on {data.Host.Name} was accepted");
         await _user.RunAsync($"volume restore {Data}");
     }

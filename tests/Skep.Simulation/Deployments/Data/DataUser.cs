@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Simulation.Deployments.Cluster;
 using Skep.Simulation.Deployments.Users;
 using Skep.Simulation.Deployments.Volumes;
 using Skep.Simulation.Engine;
@@ -22,19 +23,27 @@ internal sealed class DataUser(VolumeWorld world, Shop shop, DataReferee referee
     }
 
     /// <param name="killedAfter">The step after which the command is killed; 0 for none.</param>
-    public async Task<VolumeProcess> TryAsync(string command, int killedAfter = 0)
+    /// <param name="isCtrlC">Whether it can clean up then.</param>
+    public async Task<VolumeProcess> TryAsync(string command, int killedAfter = 0, bool isCtrlC = false)
     {
+        Container? unstopped = null;
+        void Read(string line)
+        {
+            referee.Read(command, line);
+            if (line.StartsWith("starting release", StringComparison.Ordinal))
+                unstopped = shop.Running("web");
+        }
         var process = new VolumeProcess(world, command)
         {
             FaultAfter = killedAfter,
-            Fault = running => running.Kill(),
-            OnLine = line => referee.Read(command, line),
+            Fault = isCtrlC ? running => running.Interrupt() : running => running.Kill(),
+            OnLine = Read,
         };
         await process.RunAsync((context, cancellation) => ExecuteAsync(command, context, cancellation));
         referee.CheckSnapshots();
         var words = command.Split(' ');
         if (process.Outcome == Outcome.Succeeded && words is ["deploy"] or ["rollback", ..])
-            referee.CheckSchema(shop);
+            referee.CheckSchema(shop, unstopped);
         var name = string.Join(' ', words.Take(2).Where(word => word != "--to"));
         counts.Add($"{name}: {process.Outcome}".ToLowerInvariant());
         return process;

@@ -18,6 +18,9 @@ internal sealed class Shop(VolumeWorld world, DataReferee referee)
     /// <summary>Whether the database's init script fails.</summary>
     public bool HasBrokenScript { get; set; }
 
+    /// <summary>The database crashes on data without these writes.</summary>
+    public IReadOnlyList<string> NeededWrites { get; set; } = [];
+
     /// <summary>The copy on which the database runs; null while it does not.</summary>
     public VolumeCopy? Data => Running("db")?.Volumes[0];
 
@@ -60,7 +63,7 @@ internal sealed class Shop(VolumeWorld world, DataReferee referee)
     private Startup StartDatabase(List<string> data, int major)
     {
         if (VersionIn(data, Format) is > 0 and var format)
-            return new(0.5, () => format <= major && Add(data, Format + major));
+            return new(0.5, () => format <= major && !NeededWrites.Except(data).Any() && Add(data, Format + major));
         data.Add(Format + major);
         return new(FirstStartSeconds, () => !HasBrokenScript && Add(data, Initialised));
     }

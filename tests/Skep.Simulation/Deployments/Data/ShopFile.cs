@@ -20,6 +20,8 @@ internal sealed record ShopFile(string? Host, string? MediaUser)
 
     public int Schema { get; init; } = 1;
 
+    public bool IsAutoscaled { get; init; }
+
     public int Setting { get; init; }
 
     /// <summary>The value of x-backup's keep; null for no backups.</summary>
@@ -67,6 +69,8 @@ internal sealed record ShopFile(string? Host, string? MediaUser)
         var deploy = project["services"]!["db"]!["deploy"]!;
         if (Host is not null)
             deploy["placement"] = new JsonObject { ["constraints"] = new JsonArray($"node.hostname=={Host}") };
+        if (IsAutoscaled)
+            project["services"]!["web"]!["deploy"]!["labels"] = new JsonObject { ["skep.scale.max"] = "3", ["skep.scale.cpu"] = "0.5" };
         if (Keep is not null)
             deploy["labels"] = new JsonObject { ["skep.backup"] = "daily", ["skep.backup.keep"] = Keep };
         project["services"]![MediaUser ?? ""]?["volumes"]!.AsArray()

@@ -69,7 +69,7 @@ internal sealed class VolumeProcess(VolumeWorld world, string name) : IDeployPro
     async Task<IHelperConnection> IHelperHost.StartAsync(HelperSpec spec, CancellationToken cancellation)
     {
         await WaitAsync(_cluster.Loop.Delay(_cluster.Between(0.5, 3)), cancellation);
-        var host = _cluster.Hosts.FirstOrDefault(host => host.NodeId == spec.Node.ID && host.TakesTasks)
+        var host = _cluster.Hosts.FirstOrDefault(host => host.NodeId == spec.Node.ID && host.TakesTasks && host != world.HostWithoutHelpers)
             ?? throw new CommandException($"the helper does not start on {spec.Node.Description.Hostname}");
         if (spec.HasStamps)
             host.EnsureVolume(Docker.VolumeLabels.GenerationsVolume);

@@ -34,6 +34,8 @@ internal sealed class VolumeWorld
     /// <summary>The copies that a container of docker run mounts.</summary>
     public List<VolumeCopy> PlainMounts { get; } = [];
 
+    public SimulatedHost? HostWithoutHelpers { get; set; }
+
     public async Task EnableBackupsAsync()
     {
         foreach (var (name, content) in ((string, string)[])[("backup-key", "key"),
