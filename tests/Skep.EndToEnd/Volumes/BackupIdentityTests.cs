@@ -94,6 +94,7 @@ public sealed class BackupIdentityTests
         await cluster.VolumeAsync("backup --yes");
         var snapshots = await cluster.SnapshotsAsync("notes_data");
         Assert.Equal(2, snapshots.Length);
+        Assert.True(File.Exists($"{cluster.DataOf("skep-volumes_generations", "h4")}/notes_data"));
         await cluster.VolumeAsync($"restore notes_data --snapshot {snapshots[0]} --yes");
         Assert.Equal("old", await cluster.ExecAsync("notes_app", "cat /data/note"));
 
