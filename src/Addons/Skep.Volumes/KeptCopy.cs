@@ -14,7 +14,7 @@ public sealed record KeptCopy(string Volume, string Name, long Size)
 
     /// <summary>Says how to get the data back, and how to remove it.</summary>
     internal static string Describe(IReadOnlyList<string> volumes, string name, string node) => $"""
-        The former data of {string.Join(", ", volumes)} is kept on {node} until you remove it.
+        The data that {node} had in {string.Join(", ", volumes)} is kept there until you remove it.
           to restore it: skep volume restore {volumes[0]} --snapshot {name} --to {node}
           to remove it:  skep volume rm {string.Join(' ', volumes)} --snapshot {name} --node {node}
         """;

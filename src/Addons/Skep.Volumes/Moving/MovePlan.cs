@@ -265,8 +265,9 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
                 yield return $"{name} also writes to the folder {written.Source}, which is no volume and in no backup";
             yield break;
         }
-        if (service.Spec.Mode.ReplicatedJob is not null)
-            yield return $"the job {name} follows to {there}{(isSaved ? "" : ", which makes it run once more")}";
+        if (service.Spec.Mode.ReplicatedJob is { } job)
+            yield return $"the job {name} follows to {there}"
+                + (isSaved || job.TotalCompletions == 0 ? "" : ", which makes it run once more");
         if (service.Spec.TaskTemplate.Placement?.Constraints?.Find(constraint =>
             IsOwn(constraint) && constraint.Contains("hostname", StringComparison.Ordinal)) is { } own
             && VolumeLabels.NodeIn([own]) != there)

@@ -131,7 +131,7 @@ public sealed class VolumeMove(VolumeContext context, bool replaces)
         {
             _oldCopies = [.. steps.Seeds.Where(seed => !seed.Moves).Select(seed => disk.Of(seed.Volume))];
             if (steps.Kept.Count > 0 && !disk.Volumes.Any(volume => volume.HasOtherData))
-                context.Report($"note: the data has shrunk by more than half since it was on {Node}, or has another history");
+                context.Report($"note: the old copy on {Node} is kept, since the data was replaced or has shrunk by more than half");
             await KeepAsync(steps.Kept, cancellation);
             foreach (var seed in steps.Seeds)
                 await target.AskAsync(seed, cancellation, $"reusing the copy of {seed.Volume}");

@@ -18,6 +18,8 @@ internal static class OrderedBackups
             throw new CommandException(
                 $"a {permit.RoleName} backs up only as x-backup says. Leave out the options, or ask an admin");
         await ProjectContext.RequireAccessAsync(session.Api, request.Project, cancellation);
+        if (await session.Api.FindSkepdAsync(cancellation) is { Version: var version } && Hosts.Versions.IsOlder(version, than: "0.4.0"))
+            throw new CommandException($"with managers of {version}, only admins can start a backup. An admin can run: skep upgrade");
         var services = await session.Api.Services.ListAsync(cancellation);
         // A namespace does not see the scheduler.
         if (permit.Namespace.Length == 0 && services.All(service => service.Spec.Name != VolumeLabels.Scheduler))
