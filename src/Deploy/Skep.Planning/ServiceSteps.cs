@@ -162,6 +162,8 @@ internal static class ServiceSteps
 
     private static List<string> KeepReplicas(ServiceSpec spec, Service present)
     {
+        if (Labels.IsScaled(spec.Labels) && spec.AwaitedRollback() is null && present.Spec.AwaitedRollback() is { } stop)
+            spec.Mode.Replicated?.Replicas = stop.Replicas;
         if (!spec.KeepsReplicasOf(present.Spec) || spec.Replicas() == present.Spec.Replicas())
             return [];
         spec.Mode.Replicated!.Replicas = present.Spec.Replicas();

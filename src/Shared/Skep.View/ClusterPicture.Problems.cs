@@ -53,7 +53,7 @@ public abstract partial class ClusterPicture
             groups.Add(row.State, row.Error, row.Since, (0, row.Name), row);
         var all = TasksOfService(serviceId, faults: false).Rows.Where(row => task.Length == 0 || row.Name == task);
         var about = CaseOf(service, groups.ToList()) with { IsVerbose = true, Tasks = () => all };
-        Problem[] paused = service.Wanted == 0 && (Data.RollingBack(serviceId) ?? Data.Paused(serviceId)) is { } pause ? [pause] : [];
+        Problem[] paused = service.Wanted == 0 && (DataProblems.RollingBack(service) ?? Data.Paused(serviceId)) is { } pause ? [pause] : [];
         // Scaling it up would not help.
         var standing = paused.Length > 0
             ? ServiceProblems.Standing(service) with { Remedy = Remedy.None }

@@ -64,16 +64,16 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                 $"{service.Name} was stopped by skep volume, which moves, backs up or restores its data.", RepeatCommand)
             : null;
 
-    /// <summary>For a service with 0 replicas. Null unless skep rollback --with-data has stopped it.</summary>
-    internal Problem? RollingBack(string serviceId) => _services.GetValueOrDefault(serviceId) is not { } service
-        || !int.TryParse(service.Labels?.GetValueOrDefault(VolumeLabels.DataRollback), CultureInfo.InvariantCulture, out var release) ? null
-        : About(service, Cause.RestoreIncomplete, Severity.Critical, $"{service.Name} is stopped until a rollback with data is complete.",
-            $"if it was interrupted, repeat it with the same options, such as "
-            + $"{Run.AsAdmin($"skep rollback {service.Labels!.GetValueOrDefault(DockerLabels.Stack)} --to {release} --with-data")}");
+    /// <returns>Null unless skep rollback --with-data has stopped the service. Scaling it up would start the wrong version.</returns>
+    internal static Problem? RollingBack(ServiceRow service) => service.Wanted == 0 && RollbackStop.Parse(service.Labels) is { } stop
+        ? new(Cause.RestoreIncomplete, Severity.Critical, Subject.Of(service),
+            $"{service.Name} is stopped until a rollback with data is complete.",
+            $"if it was interrupted, {Run.AsAdmin(stop.CommandFor(service.Stack))} finishes it")
+        : null;
 
     /// <returns>Null unless a skep volume command has left the service stopped, or may have.</returns>
     internal Problem? Stopped(ServiceRow service) => _services.GetValueOrDefault(service.Id) is not { } own ? null
-        : (service.Wanted == 0 ? RollingBack(service.Id) : null) ?? Restoring(own)
+        : Restoring(own)
             ?? (now - service.UpdatedAt > LongestPause && Paused(service.Id) is { } paused
                 ? paused with { Since = service.UpdatedAt }
                 : null);

@@ -63,6 +63,35 @@ public sealed class DataHistoryTests
     }
 
     [Fact]
+    public async Task An_interrupted_rollback_names_the_way_back_and_a_colleague_waits_for_a_running_one()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        await cluster.DeployAsync("notes", Projects.Notes("h4"));
+        await cluster.EnableBackupsAsync("node:h2");
+        await cluster.ExecAsync("notes_app", "echo old >/data/note");
+        await cluster.VolumeAsync("backup --yes");
+        await cluster.DeployAsync("notes", Projects.Notes("h4", command: "sleep 2d"));
+        await cluster.ExecAsync("notes_app", "echo new >/data/note");
+        var skep = $"{SkepTool.Program} -H {cluster.Socket}";
+        Task<CommandResult> RollBackAsync(string until, string then) => Command.Run("sh", ["-ec", $"""
+            cd {cluster.Hosts.Folder}/notes; : >log
+            env --default-signal {skep} rollback notes --to 1 --with-data --yes --image {cluster.Image} >log &
+            until grep -q '{until}' log; do kill -0 $!; sleep 0.05; done
+            {then}
+            wait $!
+            """], TimeSpan.FromMinutes(10), environment: cluster.Environment);
+
+        var interrupted = await RollBackAsync(until: "starting release", then: "kill -INT $!");
+        Assert.NotEqual(0, interrupted.ExitCode);
+        Assert.DoesNotContain("service scale", (await cluster.TrySkepAsync("status notes")).Out, StringComparison.Ordinal);
+        await cluster.FollowAdviceAsync(interrupted.Err, "the former data and release:");
+        Assert.Equal("new", await cluster.ExecAsync("notes_app", "cat /data/note"));
+
+        (await RollBackAsync(until: "to restore it", then: $"{skep} deploy --yes")).OrFail();
+        Assert.Equal("old", await cluster.ExecAsync("notes_app", "cat /data/note"));
+    }
+
+    [Fact]
     public async Task A_disk_that_went_back_is_reported_when_its_node_returns()
     {
         await using var cluster = await VolumeCluster.StartAsync();

@@ -3,7 +3,6 @@ using Skep.Planning.Releases;
 using Skep.Planning.Specs;
 using Skep.Stacks.Engine;
 using Skep.Stacks.Records;
-using Skep.Volumes.Moving;
 using Skep.Volumes.Saving;
 
 namespace Skep.Volumes.Restoring;
@@ -13,7 +12,7 @@ public sealed record DataRollbackResult(DeployPlan Plan, IReadOnlyList<RestorePl
 
 /// <summary>
 /// Returns a project's data and release together. The services stay stopped in between, so that no version meets the
-/// other's data. If the release does not start, both are undone. A killed command continues when it is repeated.
+/// other's data. If the release does not start, both are undone. An interrupted command continues when it is repeated.
 /// </summary>
 public sealed class DataRollback(VolumeContext context, string project, DeployOptions options)
 {
@@ -42,13 +41,12 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         if (options.IsDryRun)
             return new(plan, restores, new(TimeSpan.Zero, new Dictionary<string, string>(), Warning: null));
         await options.Approve(plan, cancellation);
-        var done = await ApplyAsync(plan, restores, history.NextNumber, cancellation);
-        if (done.Result.Kept.Values.Distinct().ToList() is [var kept] && !IsRepeated(plan))
-        {
-            context.Report("To return to both the former data and release: "
-                + $"skep rollback {project} --to {history.Current?.Number} --with-data --snapshot {kept}");
-        }
-        return done;
+
+        await using var leases = new Leases(context.Deploy, "skep rollback");
+        await leases.LockProjectAsync(project, options.Timeout, cancellation);
+        if ((await engine.ReleasesAsync(project, cancellation)).NextNumber != history.NextNumber)
+            throw new CommandException($"{project} was deployed meanwhile, so nothing was changed. Try again");
+        return await leases.KeepDuringAsync(locked => ApplyAsync(plan, restores, choice?.Id, history.Current, locked), cancellation);
     }
 
     /// <summary>For a restore that has failed: the command that brings the snapshot's release too, if another one runs.</summary>
@@ -88,49 +86,43 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
     }
 
     private async Task<DataRollbackResult> ApplyAsync(
-        DeployPlan plan, IReadOnlyList<RestorePlan> restores, int next, CancellationToken cancellation)
+        DeployPlan plan, IReadOnlyList<RestorePlan> restores, string? snapshot, Release? former, CancellationToken cancellation)
     {
-        var stopped = ToStop(plan, restores);
-        var restore = new VolumeRestore(context) { BeforeStop = stop => StopAsync(stopped, plan.Restores!, stop) };
+        var users = restores.SelectMany(restore => restore.Place.Users).Select(user => user.Spec.Name).ToHashSet();
+        var (target, pause) = (plan.Restores!.Number, new RollbackPause(context, plan, users));
+        var restore = new VolumeRestore(context) { BeforeStop = stop => pause.StopAsync(snapshot, stop) };
+        var wayBack = $"To find the kept copy from before the first attempt: skep volume snapshots {restores[0].Place.Group.Volume}";
         RestoreResult? result = null;
         try
         {
-            await using (var leases = new Leases(context.Deploy, "skep rollback"))
-            {
-                await leases.LockProjectAsync(project, options.Timeout, cancellation);
-                if ((await new DeployEngine(context.Deploy).ReleasesAsync(project, cancellation)).NextNumber != next)
-                {
-                    stopped.Clear();
-                    throw new CommandException($"{project} was deployed meanwhile, so nothing was changed. Try again");
-                }
-                result = await leases.KeepDuringAsync(locked => restore.RunAsync(restores, locked), cancellation);
-            }
+            result = await restore.RunAsync(restores, cancellation);
+            if (!pause.IsRepeated && former is not null && result.Kept.Values.Distinct().ToList() is [var kept])
+                wayBack = $"To return to both the former data and release: {RollbackStop.Command(project, former.Number, kept)}";
+            if (result.Kept.Count > 0)
+                context.Report(wayBack);
+            var approved = options with { Approve = (_, _) => Task.CompletedTask, IsProjectLocked = true };
             var done = await new DeployEngine(context.Deploy with { Progress = new WithoutPlans(context.Deploy.Progress) })
-                .RollBackAsync(project, plan.Restores!.Number, options with { Approve = (_, _) => Task.CompletedTask }, cancellation);
+                .RollBackAsync(project, target, approved, cancellation);
             return new(done, restores, result);
         }
         catch (Exception e) when (e is (CommandException and not DeployFailedException { IsDeployed: true }) or OperationCanceledException)
         {
             var reason = (e as CommandException)?.Reason.TrimEnd('.') ?? "interrupted";
             // Without a cause of its own, the failure was not undone, and the old release may run.
-            if (result is not null && e is not DeployFailedException { Cause: null })
+            // After Ctrl-C, the process ends too soon to copy data.
+            if (result is not null && e is not DeployFailedException { Cause: null } && !cancellation.IsCancellationRequested)
                 await UndoAsync(restore, restores, result, reason);
-            var isBack = !restore.HasReplaced && !IsRepeated(plan);
+            var isBack = !restore.HasReplaced && !pause.IsRepeated;
             if (isBack)
-                await ScaleAsync(stopped, stopsFor: null);
+                await pause.ResumeAsync();
             if (isBack && result is null)
                 throw;
             var state = isBack
                 ? "The former data and release are back, and starting"
-                : "The rollback is unfinished, and the data may be replaced already. Repeat the command. "
-                    + $"For the kept copies of the former data: skep volume snapshots {restores[0].Place.Group.Volume}";
+                : $"The rollback is unfinished, and the services stay stopped. Repeat the command to finish it. {wayBack}";
             throw new CommandException($"{reason}. {state}") { Details = (e as CommandException)?.Details ?? [] };
         }
     }
-
-    /// <summary>Whether an interrupted run has stopped the services, and may have replaced the data.</summary>
-    private static bool IsRepeated(DeployPlan plan) => plan.Services.Select(step => step.Present).Concat(plan.Removed)
-        .Any(service => service?.Spec.AwaitedRollback() is not null);
 
     private async Task UndoAsync(VolumeRestore restore, IReadOnlyList<RestorePlan> restores, RestoreResult result, string reason)
     {
@@ -143,52 +135,6 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         {
             throw new CommandException($"{reason}. Returning to the former data has failed too: {e.Message.TrimEnd('.')}. "
                 + "The services stay stopped. Repeat the command, or restore the kept copy and deploy");
-        }
-    }
-
-    /// <summary>The rollback starts them again.</summary>
-    private static List<Types.Service> ToStop(DeployPlan plan, IReadOnlyList<RestorePlan> restores)
-    {
-        var users = restores.SelectMany(restore => restore.Place.Users).Select(user => user.Spec.Name).ToHashSet();
-        return
-        [
-            .. plan.Services.Where(step => step.RestartsTasks || users.Contains(step.Name)).Select(step => step.Present)
-                .OfType<Types.Service>().Concat(plan.Removed)
-                .Where(service => service.Spec.Mode.Replicated?.Replicas > 0 || service.Spec.AwaitedRollback() is not null),
-        ];
-    }
-
-    private async Task StopAsync(List<Types.Service> services, Release target, CancellationToken cancellation)
-    {
-        await ScaleAsync(services, stopsFor: target);
-        foreach (var service in services)
-        {
-            context.Show($"stopping {service.Spec.Name}");
-            await new ServicePlaces(context).WaitUntilStoppedAsync(service.ID, service.Spec.Name, cancellation);
-        }
-    }
-
-    /// <param name="stopsFor">Null to give them their former replicas.</param>
-    private async Task ScaleAsync(List<Types.Service> services, Release? stopsFor)
-    {
-        // An undone rollback may have created a service again, under a new ID.
-        foreach (var service in services)
-        {
-            await _api.Services.UpdateAsync(service.Spec.Name, spec =>
-            {
-                var labels = spec.Labels ??= [];
-                if (stopsFor is not null)
-                {
-                    labels[VolumeLabels.DataRollback] = $"{stopsFor.Number}";
-                    spec.Mode.Replicated?.Replicas = 0;
-                }
-                // Stock managers would start it on half restored data.
-                else if (!labels.ContainsKey(VolumeLabels.Restoring))
-                {
-                    labels.Remove(VolumeLabels.DataRollback);
-                    spec.Mode.Replicated?.Replicas = service.Spec.Replicas();
-                }
-            }, CancellationToken.None);
         }
     }
 

@@ -33,9 +33,8 @@ public static class ServiceSpecs
     public static ulong? Replicas(this ServiceSpec spec) =>
         spec.IsGlobal() ? null : spec.Mode.ReplicatedJob?.MaxConcurrent ?? spec.Mode.Replicated?.Replicas ?? 1;
 
-    /// <returns>The number of the release for which a rollback with data has stopped it; null if none has.</returns>
-    public static string? AwaitedRollback(this ServiceSpec spec) =>
-        spec.Replicas() == 0 ? spec.Labels?.GetValueOrDefault(VolumeLabels.DataRollback) : null;
+    /// <returns>Null unless a rollback with data has stopped it.</returns>
+    public static RollbackStop? AwaitedRollback(this ServiceSpec spec) => spec.Replicas() == 0 ? RollbackStop.Parse(spec.Labels) : null;
 
     /// <summary>Whether an autoscaler or a cron schedule decides the replicas, so that an update leaves them as they are.</summary>
     public static bool KeepsReplicasOf(this ServiceSpec spec, ServiceSpec present) => Labels.HasAutomaticReplicas(spec.Labels)

@@ -24,13 +24,13 @@ internal static class DataNotes
     /// <summary>Any other release could start on the restored data.</summary>
     private static IEnumerable<Finding> UnfinishedRollback(DeployPlan plan, ClusterFacts cluster, PlanOptions options) =>
         from spec in cluster.Services.Select(service => service.Spec)
-        let release = spec.AwaitedRollback()
-        where release is not null && options.Replacement is null && release != $"{plan.Restores?.Number}"
-        group $"{spec.Name}=1" by release into stopped
+        let stop = spec.AwaitedRollback()
+        where stop is not null && options.Replacement is null && stop.Release != plan.Restores?.Number
+        group $"{spec.Name}={stop.Replicas}" by stop with { Replicas = 0 } into stopped
         select new Finding(
             "volumes",
-            $"a rollback with data has not finished, so the data may be that of release {stopped.Key}. Wait for it, or repeat it: "
-                + $"skep rollback {plan.Project} --to {stopped.Key} --with-data. "
+            $"a rollback with data has not finished, so the data may be that of release {stopped.Key.Release}. "
+                + $"An admin can finish it: {stopped.Key.CommandFor(plan.Project)}. "
                 + $"To go on with the data as it is: docker service scale -d {string.Join(' ', stopped)}",
             IsRefusal: true);
 

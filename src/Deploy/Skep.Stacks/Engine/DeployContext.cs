@@ -60,6 +60,9 @@ public sealed record DeployOptions
     /// <inheritdoc cref="PlanOptions.Replacement"/>
     public DataReplacement? Replacement { get; init; }
 
+    /// <summary>Whether the caller holds and renews the project's lease.</summary>
+    public bool IsProjectLocked { get; init; }
+
     /// <summary>Null for a user who may not start helpers.</summary>
     public IVolumeAccess? Volumes { get; init; }
 

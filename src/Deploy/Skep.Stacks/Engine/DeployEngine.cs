@@ -89,7 +89,7 @@ public sealed class DeployEngine(DeployContext context)
         await using var leases = new Leases(context, activity);
         var registries = new Registries(context);
         var loop = new PlanLoop(context, project, options, leases, registries);
-        if (await leases.HolderAsync(project, cancellation) is { } holder)
+        if (!options.IsProjectLocked && await leases.HolderAsync(project, cancellation) is { } holder)
         {
             if (options.IsDryRun)
                 context.Progress.Report($"note: {holder} is changing {project}, so this plan may be outdated");
@@ -118,9 +118,9 @@ public sealed class DeployEngine(DeployContext context)
                     && (options.KeepReleases ?? cluster.Releases.Latest?.Keep) == cluster.Releases.Latest?.Keep)
                     return plan with { Number = cluster.Releases.Current?.Number ?? 0 };
                 approved = plan;
-                await LockAsync(leases, plan, options.Timeout, cancellation);
+                await LockAsync(leases, plan, options, cancellation);
             }
-            else if (!await LockAsync(leases, plan, options.Timeout, cancellation))
+            else if (!await LockAsync(leases, plan, options, cancellation))
             {
                 var run = new ReleaseRun(context, plan, cluster, options, leases, registries);
                 return plan with { Number = await run.RunAsync(cancellation) };
@@ -141,7 +141,7 @@ public sealed class DeployEngine(DeployContext context)
     }
 
     /// <returns>Whether a lease was not held before, so that the cluster may have changed.</returns>
-    private static async Task<bool> LockAsync(Leases leases, DeployPlan plan, TimeSpan timeout, CancellationToken cancellation)
+    private static async Task<bool> LockAsync(Leases leases, DeployPlan plan, DeployOptions options, CancellationToken cancellation)
     {
         try
         {
@@ -154,7 +154,7 @@ public sealed class DeployEngine(DeployContext context)
         var started = plan.Services.Where(step => step.IsChange).SelectMany(step => step.Wanted.Data).ToHashSet();
         var volumes = plan.Volumes.Where(volume => volume.ChangesRecord || volume.IsUntried || started.Contains(volume.Name))
             .Select(volume => volume.Name);
-        return await leases.LockProjectAsync(plan.Project, timeout, cancellation) | await leases.LockVolumesAsync(
-            volumes, timeout, cancellation);
+        return (!options.IsProjectLocked && await leases.LockProjectAsync(plan.Project, options.Timeout, cancellation))
+            | await leases.LockVolumesAsync(volumes, options.Timeout, cancellation);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Planning.Specs;
 using Skep.View;
 using Skep.Volumes.Moving;
 using Skep.Volumes.Restoring;
@@ -65,8 +66,10 @@ public static class VolumeRestores
             running.Count == 0 ? $"{place.VolumeNames} {(place.Names.Count() == 1 ? "is" : "are")} on {node}{data}"
                 : $"{string.Join(", ", running)} run{(running.Count == 1 ? "s" : "")} on {node}{data}{cost}");
         session.Record(new VolumeResult.Restored(plan, result, lost));
+        foreach (var user in plan.Place.Users.Where(user => user.Spec.AwaitedRollback() is not null))
+            session.Report($"note: {user.Spec.Name} stays stopped for an unfinished rollback. For your choices: skep deploy --dry-run");
         if (result.DueJobs.Count > 0)
-            session.Report($"note: {string.Join(", ", result.DueJobs)} has not run on this data. To run it: skep deploy");
+            session.Report($"note: {string.Join(", ", result.DueJobs)} has not run on this data. Its project's next skep deploy runs it");
         if (result.Warning is not null)
             session.Report($"warning: {result.Warning}");
         if (!place.Stays && !place.IsSourceLost && place.Users.Count > 0)

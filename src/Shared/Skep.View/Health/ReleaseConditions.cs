@@ -38,7 +38,7 @@ internal sealed class ReleaseConditions(HealthFacts facts)
         [
             .. services.Where(service => !service.IsScheduled)
             .SelectMany(service => facts.Causes[service.Id]).Distinct<Problem>(ReferenceEqualityComparer.Instance),
-            .. services.Select(facts.Data.Stopped).OfType<Problem>(),
+            .. services.Select(service => DataProblems.RollingBack(service) ?? facts.Data.Stopped(service)).OfType<Problem>(),
             .. isLocked || latest is null ? [] : Differences(application, services, latest, current),
         ];
         var (running, wanted) = (services.Sum(service => service.IsJob ? 0 : service.Running), services.Sum(service => service.IsJob ? 0 : service.Wanted));

@@ -215,6 +215,9 @@ internal sealed class RouteConditions(
 
     private Problem Stopped(ServiceRow service, string effect, RequestFailure? requests)
     {
+        if (releases.GetValueOrDefault(service.Application)?.Causes
+            .FirstOrDefault(cause => cause.Cause == Cause.RestoreIncomplete && cause.Subject.Id == service.Id) is { } restore)
+            return restore;
         _stopped.TryAdd(service.Id, About(service, Cause.ScaledToZero, requests is null ? Severity.Warning : Severity.Critical,
             $"{service.Name} is scaled to 0, and {effect}.",
             Run.Scale(service.Name, 1), service.UpdatedAt));

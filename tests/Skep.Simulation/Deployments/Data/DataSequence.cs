@@ -136,17 +136,20 @@ internal sealed class DataSequence
         {
             await _user.RunAsync($"rollback --to {target.Number}");
         }
-        else if (Snapshots[0].Snapshot.Time < target.Time
-            || Snapshots.Any(stored => stored.Snapshot.Tags.Release?.Time == target.Time.ToUnixTimeSeconds()))
+        else if (HasSnapshot(target))
         {
             var command = $"rollback --with-data --to {target.Number}";
             if (_random.Next(3) == 0)
                 await AttemptRollbackAsync(command, data, killedAfter: _random.Next(1, 50));
             if (_random.Next(5) == 0)
                 await AttemptRollbackAsync(command, data, killedAfter: 0);
-            await _user.RunAsync(command);
+            // The user may have changed their mind.
+            await _user.RunAsync($"rollback --with-data --to {Pick([target, .. releases.TakeLast(1).Where(HasSnapshot)]).Number}");
         }
     }
+
+    private bool HasSnapshot(Release release) => Snapshots[0].Snapshot.Time < release.Time
+        || Snapshots.Any(stored => stored.Snapshot.Tags.Release?.Time == release.Time.ToUnixTimeSeconds());
 
     /// <summary>A rollback with data that fails either undoes itself, or says that it must be repeated.</summary>
     /// <param name="killedAfter">0 to have the database crash on the restored data instead.</param>

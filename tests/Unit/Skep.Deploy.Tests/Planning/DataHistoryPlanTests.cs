@@ -65,11 +65,20 @@ public sealed class DataHistoryPlanTests : PlanFixture
     {
         Deploy(s_db);
         Deploy(WithVariable(s_db, "2"));
-        (Services[0].Spec.Labels![VolumeLabels.DataRollback], Services[0].Spec.Mode.Replicated!.Replicas) = ("1", 0);
+        (Services[0].Spec.Labels![VolumeLabels.DataRollback], Services[0].Spec.Mode.Replicated!.Replicas) = ("1,1,", 0);
 
         Assert.Contains("skep rollback shop --to 1 --with-data", Refusal(Plan(WithVariable(s_db, "2"))), StringComparison.Ordinal);
         Apply(PlanRollback(1));
         Assert.DoesNotContain(VolumeLabels.DataRollback, Services[0].Spec.Labels!.Keys);
+    }
+
+    [Fact]
+    public void An_autoscaled_service_gets_its_replicas_back_after_a_rollback_with_data()
+    {
+        Deploy(s_db);
+        var spec = Services[0].Spec;
+        (spec.Labels!["skep.scale.max"], spec.Labels[VolumeLabels.DataRollback], spec.Mode.Replicated!.Replicas) = ("5", "1,3,", 0);
+        Assert.Equal(3ul, PlanRollback(1).Services[0].Spec.Mode.Replicated!.Replicas);
     }
 
     [Fact]

@@ -37,6 +37,10 @@ public sealed class HealthReportTests
             "shop", "got status 403, for pages that worked before. The proxy gave that response itself.", "allow list"),
         ["a stopped worker"] = (cluster => cluster.Change("shop_db", db => db with { Running = 0, Wanted = 0 }),
             "shop", "shop_db is scaled to 0, though release 3 needs it", "`docker service scale shop_db=1`"),
+        ["an interrupted rollback with data"] = (cluster => RollingBack(cluster, "shop_db"),
+            "shop", "shop_db is stopped until a rollback with data", "`skep rollback shop --to 2 --with-data --snapshot 4f1c`"),
+        ["an interrupted rollback of a routed service"] = (cluster => RollingBack(cluster, "shop_web"),
+            "shop", "shop_web is stopped until a rollback with data", "`skep rollback shop --to 2 --with-data --snapshot 4f1c`"),
         ["a certificate that clients reject"] = (
             cluster => Report(cluster, new(1, []) { Requests = [new("shop_web", new(9, 0, 0, 9), s_since) { Traits = new(FailureTraits.FailedHandshake, "edge") }] }),
             "shop", "the last 9 TLS handshakes failed", "intermediate certificates"),
@@ -313,6 +317,13 @@ public sealed class HealthReportTests
     }
 
     private static void Report(SampleCluster cluster, RouteProbes probes) => cluster.Probes = probes with { At = s_now };
+
+    private static SampleCluster RollingBack(SampleCluster cluster, string name) => cluster.Change(name, service => service with
+    {
+        Running = 0,
+        Wanted = 0,
+        Labels = new Dictionary<string, string>(service.Labels) { [VolumeLabels.DataRollback] = "2,1,4f1c" },
+    });
 
     private static SampleCluster Updated(SampleCluster cluster, string service) => cluster.Change(service, row => row with { UpdatedAt = s_since });
 
