@@ -32,7 +32,7 @@ internal sealed class HelperServices(
             {
                 return await StartAsync(program, spec, cancellation);
             }
-            catch (CommandException e) when (attempt < MaxAttempts && IsRace(e))
+            catch (CommandException e) when (attempt < AttemptsAfter(e))
             {
                 context.Progress.Waiting($"starting the helper again: {e.Message}");
             }
@@ -57,11 +57,13 @@ internal sealed class HelperServices(
     /// The last helper of another command takes the shared secret with it, and an engine removes a network with its last
     /// container, even while another one is joining.
     /// </summary>
-    private static bool IsRace(CommandException error) => error switch
+    private static int AttemptsAfter(CommandException error) => error switch
     {
-        DockerException refusal => refusal.ConcernsNetwork || refusal.Concerns(LegacyLock.SecretName),
-        TaskStartException start => start.Error.ConcernsNetwork,
-        _ => false,
+        DockerException refusal when refusal.ConcernsNetwork || refusal.Concerns(LegacyLock.SecretName) => MaxAttempts,
+        TaskStartException { Error.ConcernsNetwork: true } => MaxAttempts,
+        // The engine may report such a container as running. Each attempt takes a minute.
+        TunnelException => 2,
+        _ => 1,
     };
 
     private Task<VolumeProgram> ProgramAsync(CancellationToken cancellation)
@@ -180,7 +182,7 @@ internal sealed class HelperServices(
         {
             await stream.DisposeAsync();
             if (e is IOException { InnerException: CommandException reason })
-                throw reason;
+                throw new TunnelException(reason.Message) { Details = reason.Details };
             throw;
         }
     }

@@ -65,3 +65,6 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
         return false;
     }
 }
+
+/// <summary>The tunnel has ended before the helper answered.</summary>
+internal sealed class TunnelException(string message) : CommandException(message);
