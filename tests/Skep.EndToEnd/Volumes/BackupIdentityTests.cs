@@ -17,6 +17,8 @@ public sealed class BackupIdentityTests
         // Two colleagues at once still make one key.
         await Task.WhenAll(cluster.EnableBackupsAsync(storage), cluster.EnableBackupsAsync(storage));
         Assert.Single(File.ReadLines(cluster.KeyFile), line => line.StartsWith("SKEP_BACKUP_KEY=", StringComparison.Ordinal));
+        // Its first backup of the cluster could go to the empty folder below.
+        await cluster.DockerAsync("service scale --detach skep-volumes_scheduler=0");
         await cluster.ExecAsync("notes_app", "echo precious >/data/note");
         await cluster.ExecAsync("mail_app", "echo hello >/data/inbox");
         await cluster.VolumeAsync("backup --yes");

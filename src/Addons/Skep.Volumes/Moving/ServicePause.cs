@@ -46,14 +46,14 @@ internal sealed class ServicePause(VolumeContext context)
     /// <summary>Pins services that could run anywhere to the node with their data. Their tasks go on.</summary>
     public async Task PinAsync(MovePlan plan, CancellationToken cancellation)
     {
-        var unpinned = plan.Services.Where(service => !service.Before.SequenceEqual(service.Constraints)).ToList();
-        if (unpinned.Count == 0 && plan.Volumes.Where(VolumeRecord.AppliesTo).All(mount => plan.Records.ContainsKey(mount.Source)))
+        IEnumerable<MovedService> Unpinned() => plan.Services.Where(service => !service.Before.SequenceEqual(service.Constraints));
+        if (!Unpinned().Any() && plan.Volumes.Where(VolumeRecord.AppliesTo).All(mount => plan.Records.ContainsKey(mount.Source)))
             return;
         await using var leases = new Leases(context.Deploy, "skep volume");
         await leases.LockVolumesAsync(plan.Names, context.Timeout, cancellation);
-        await plan.RefreshAsync(_api, cancellation);
+        plan = await plan.RefreshAsync(_api, cancellation);
         await _records.PlaceAsync(plan.Volumes.Where(mount => !plan.Records.ContainsKey(mount.Source)), plan.From);
-        foreach (var service in unpinned)
+        foreach (var service in Unpinned())
             await _places.PlaceAsync(service.Service.ID, service.Before, cancellation);
     }
 
