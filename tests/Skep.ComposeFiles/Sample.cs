@@ -98,7 +98,9 @@ internal sealed class Sample : IDisposable
         foreach (var file in Directory.EnumerateFiles(from))
         {
             var copy = Path.Combine(to, Path.GetFileName(file));
-            File.WriteAllBytes(copy, File.ReadAllBytes(file));
+            // A sample's programs may be emptied, and skep takes an empty writable file for a database.
+            var isStub = new FileInfo(file).Length == 0 && Path.GetExtension(file) is ".sh" or ".js" or ".py" or ".php" or ".sql";
+            File.WriteAllBytes(copy, isStub ? "\n"u8 : File.ReadAllBytes(file));
             if (copy.EndsWith(".sh", StringComparison.Ordinal))
                 File.SetUnixFileMode(copy, (UnixFileMode)0x1ed); // 755
         }
