@@ -93,7 +93,7 @@ public sealed class Hosts : IAsyncDisposable
     /// <summary>Removes the lab.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Netlab(60, "down");
+        await Netlab(300, "down");
         _lab.Dispose();
     }
 
