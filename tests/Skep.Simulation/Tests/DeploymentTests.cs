@@ -63,6 +63,9 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void Fixed_histories_of_data_hold() => Hold(7, 54, () => new DataMutant());
 
     [Fact]
+    public void A_rollback_gets_no_data_of_the_releases_that_it_has_undone() => Hold(23444, 1, () => new DataMutant());
+
+    [Fact]
     public void A_few_lives_of_a_cluster_hold() => Hold(1, 6, () => new LifecycleMutant());
 
     [Fact]

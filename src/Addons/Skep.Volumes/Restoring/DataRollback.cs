@@ -69,10 +69,13 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
     {
         var later = history.All.Where(other => other.Number > release.Number).ToList();
         var end = later.Find(other => other.Outcome == Release.Succeeded) ?? later.Find(other => other.Action == Release.Deploy);
+        // A rollback follows the releases that it has undone, and may not read their data.
+        bool IsUndone(Snapshot snapshot) =>
+            ReleaseTag.Find(snapshot, history) is { } source && history.OriginOf(source) > history.OriginOf(release);
         return new(Until: end?.Time ?? now)
         {
             Accepts = snapshot => snapshot.Tags.Release is not { } tag || tag.Project != release.Project
-                || (tag.Number <= release.Number && tag.Time <= release.Time.ToUnixTimeSeconds()),
+                || (tag.Number <= release.Number && tag.Time <= release.Time.ToUnixTimeSeconds() && !IsUndone(snapshot)),
         };
     }
 

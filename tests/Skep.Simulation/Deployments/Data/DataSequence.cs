@@ -130,6 +130,11 @@ internal sealed class DataSequence
         await new VolumeProcess(_world, "releases").RunAsync(async (context, cancellation) =>
             history = await new DeployEngine(context.Deploy).ReleasesAsync(ShopFile.Name, cancellation));
         var releases = history.All.Where(release => release.Outcome == Release.Succeeded).ToList();
+        bool HasSnapshot(Release release) =>
+            Snapshots.Any(stored => stored.Snapshot.Tags.Release?.Time == release.Time.ToUnixTimeSeconds())
+            || (release.Restored == 0
+                ? Snapshots[0].Snapshot.Time < release.Time
+                : releases.Exists(origin => origin.Number == history.OriginOf(release) && origin != release && HasSnapshot(origin)));
         var target = Pick(releases);
         var canRead = Shop.VersionOf(target.FindService("app_db")!.Spec.Image()) >= Shop.VersionIn(data.Writes, Shop.Format);
         if (canRead && _random.Next(3) > 0)
@@ -147,9 +152,6 @@ internal sealed class DataSequence
             await _user.RunAsync($"rollback --with-data --to {Pick([target, .. releases.TakeLast(1).Where(HasSnapshot)]).Number}");
         }
     }
-
-    private bool HasSnapshot(Release release) => Snapshots[0].Snapshot.Time < release.Time
-        || Snapshots.Any(stored => stored.Snapshot.Tags.Release?.Time == release.Time.ToUnixTimeSeconds());
 
     /// <summary>A rollback with data that fails either undoes itself, or says that it must be repeated.</summary>
     /// <param name="killedAfter">0 to have the database crash on the restored data instead.</param>
