@@ -19,6 +19,10 @@ internal sealed record Stamp(long Generation, string NodeId, string Hostname, lo
     /// <summary>An HMAC whose key is the volume's ID. Workers cannot read records, so they cannot make up a generation.</summary>
     public string? Signature { get; init; }
 
+    /// <summary>Identifies the volume in its backups, which workers read, without giving away the key.</summary>
+    public static string PublicIdOf(VolumeRecord record) =>
+        record.Id.Length == 0 ? "" : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(record.Id)))[..24];
+
     public Stamp SignedFor(VolumeRecord record) => this with
     {
         Signature = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(record.Id), Encoding.UTF8.GetBytes(Content()))),

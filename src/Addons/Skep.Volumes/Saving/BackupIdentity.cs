@@ -12,7 +12,7 @@ internal sealed record BackupIdentity(BackupRecord Record, RepositoryReport Repo
     /// <summary>Whether the volume is shared storage, whose directory each node may know by another ID.</summary>
     public bool IsShared { get; init; }
 
-    /// <summary>See <see cref="VolumeRecord.Id"/>; null if the volume has no record.</summary>
+    /// <summary>See <see cref="Generations.Stamp.PublicIdOf"/>; null if the volume has no record.</summary>
     public string? VolumeId { get; init; }
 
     public Generations.Stamp? Stamp { get; init; }

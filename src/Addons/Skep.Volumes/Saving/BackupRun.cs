@@ -100,8 +100,8 @@ internal sealed class BackupRun(
             var volume = new BackupIdentity(record, await helper.AskAsync(open, cancellation, $"opening {record.State.Repository}"))
             {
                 IsShared = plan.Group.IsShared(record.Volume),
-                Stamp = _disk.Stamps?.GetValueOrDefault(record.Volume),
-                VolumeId = plan.Records.GetValueOrDefault(record.Volume)?.Id,
+                Stamp = NodeCopy.Of(plan.From, _disk, record.Volume).Stamp,
+                VolumeId = plan.Records.TryGetValue(record.Volume, out var placed) ? Stamp.PublicIdOf(placed) : null,
             };
             if (volume.RepositoryFault(isForced) is { } fault)
                 throw new CommandException(fault);

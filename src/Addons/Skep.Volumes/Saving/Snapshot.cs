@@ -70,7 +70,7 @@ public sealed record SnapshotTags
     /// <summary>What those took on the disk.</summary>
     public long? Allocated { get; init; }
 
-    /// <summary>See <see cref="Docker.VolumeRecord.Id"/>; null if the volume had no record.</summary>
+    /// <summary>See <see cref="Generations.Stamp.PublicIdOf"/>; null if the volume had no record.</summary>
     public string? VolumeId { get; init; }
 
     /// <inheritdoc cref="Docker.VolumeRecord.Generation"/>

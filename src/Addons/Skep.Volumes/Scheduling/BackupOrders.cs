@@ -51,10 +51,10 @@ public sealed class BackupOrders(DeployContext context)
         var configs = await _api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Backup));
         foreach (var config in configs.OrderBy(config => config.CreatedAt))
         {
-            var prefix = config.Spec.Name.Split('@') is [_, var space] ? $"ns.{space}." : "";
+            var name = config.Spec.Name;
             if (BackupOrder.Parse(config.Spec.Labels) is { HasEnded: false } order)
-                open.TryAdd(prefix.Length > 0 ? prefix : order.Project,
-                    new(config.ID, order, [.. order.Volumes.Select(volume => prefix + volume)]));
+                open.TryAdd(name.Split('@') is [_, var space] ? $"@{space}" : order.Project,
+                    new(config.ID, order, [.. order.Volumes.Select(volume => NamespaceVolumes.OnEngines(volume, name))]));
             else if (context.Clock.GetUtcNow() - config.UpdatedAt?.ToDateTimeOffset() > s_maxAge)
                 await _api.Configs.EnsureDeletedAsync(config.ID, cancellation);
         }

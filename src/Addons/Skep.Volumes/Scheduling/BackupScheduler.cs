@@ -252,8 +252,6 @@ public sealed class BackupScheduler(VolumeContext context, ClusterStorage storag
                 context.Report(await new RestoreTest(context).RunAsync(jobs[0], stop.Token));
                 return [];
             }
-            foreach (var job in jobs)
-                await new ServicePause(context).PinAsync(job.Plan, stop.Token);
             var results = await new VolumeBackup(context) { IsForced = isForced }.RunAsync(jobs, stop.Token);
             foreach (var result in results)
                 context.Report($"{result}");

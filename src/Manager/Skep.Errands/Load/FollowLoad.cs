@@ -52,7 +52,7 @@ public sealed class FollowLoad(ILoadSource source, TimeProvider time) : IErrand
             var (policy, readings) = (ScalePolicy.Of(service.Spec)!, new List<LoadReading>());
             var replicas = (int)Math.Min(service.Spec.Replicated.Replicas, int.MaxValue);
             // Otherwise somebody has stopped it.
-            if (replicas > 0 || (policy.Least == 0 && service.Spec.Annotations.Label(Docker.VolumeLabels.DataRollback) is null))
+            if (replicas > 0 || policy.Least == 0)
             {
                 foreach (var target in policy.Targets)
                     readings.Add(await ReadAsync(run, service, policy, target, watch, figures));

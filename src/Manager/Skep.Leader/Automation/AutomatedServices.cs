@@ -17,8 +17,9 @@ public static class AutomatedServices
     /// <summary>Whether its owners are trusted only within a namespace.</summary>
     public static bool IsConfined(this Annotations? of) => of?.Name.Contains('@', StringComparison.Ordinal) == true;
 
-    /// <summary>Whether skep volume has stopped it to move or restore its data.</summary>
-    public static bool IsStoppedForData(this Service service) => service.Spec.Annotations.Label(Docker.VolumeLabels.Pause) is not null;
+    /// <summary>Whether Skep has stopped it to move or restore its data.</summary>
+    public static bool IsStoppedForData(this Service service) => service.Spec.Annotations.Label(Docker.VolumeLabels.Pause) is not null
+        || (service.Spec.Replicated?.Replicas == 0 && service.Spec.Annotations.Label(Docker.VolumeLabels.DataRollback) is not null);
 
     /// <summary>Checks the labels, and completes the service. Those of swarm-cronjob are never refused, because stock managers take them.</summary>
     internal static void Prepare(ClusterState state, Service service)
