@@ -29,4 +29,6 @@ services:
 volumes:
   data:
 secrets:
+  # PostgreSQL reads this file only when it creates the database. Changing it later does not change the password:
+  # also set the new one with `skep exec db psql -U postgres -c '\password'`, and then deploy.
   db-password: { file: db-password }

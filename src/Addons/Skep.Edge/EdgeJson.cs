@@ -8,6 +8,7 @@ namespace Skep.Edge;
 [JsonSerializable(typeof(EdgeNews))]
 [JsonSerializable(typeof(TaskPlaces))]
 [JsonSerializable(typeof(EdgeReport))]
+[JsonSerializable(typeof(List<AnswerCounts>))]
 [JsonSerializable(typeof(AcmeDirectory))]
 [JsonSerializable(typeof(AcmeRenewalInfo))]
 [JsonSerializable(typeof(AcmeAccount))]

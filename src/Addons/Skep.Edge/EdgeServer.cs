@@ -72,10 +72,11 @@ public sealed class EdgeServer : IAsyncDisposable
         };
         var errors = new UpstreamMetrics(say, TimeProvider.System);
         metrics?.Errors = errors;
-        _forwarder = new TaskForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), _tasks, _connections, errors, _closing.Token);
+        var answers = new RouteAnswers(TimeProvider.System);
+        _forwarder = new(_app.Services.GetRequiredService<IHttpForwarder>(), _tasks, _connections, errors, answers, _closing.Token);
         _steps = new(_app.Services.GetRequiredService<IResponseCompressionProvider>(), new(_tasks, _connections), () => _known.Proxies);
-        Checks = new(key, _known, _tasks, _connections, outcomes);
-        _app.Run(new RequestRouter(_known, _steps, _forwarder, _drain, metrics).AnswerAsync);
+        Checks = new(key, _known, _tasks, _connections, outcomes, answers);
+        _app.Run(new RequestRouter(_known, _steps, _forwarder, _drain, answers, metrics).AnswerAsync);
     }
 
     /// <summary>Where the last routes and certificates are kept; null for nowhere.</summary>

@@ -41,6 +41,7 @@ public sealed class RequestMetrics(AccessLog? log)
             ["", "port", var token, var node, var number] when ushort.TryParse(number, CultureInfo.InvariantCulture, out var published) =>
                 await edge.Checks.ProbePortAsync(token, node, published, cancellation),
             ["", "report", var token, var peer, var node] => await edge.Checks.ReportAsync(token, peer, node, cancellation),
+            ["", "answers", var token] => edge.Checks.TakeAnswers(token),
             ["", "ping", var size] => size == "large" ? EdgeChecks.LargeResponse : "",
             _ => null,
         };

@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Skep.Client.View;
+using Skep.Edge.Certificates;
+using Skep.Planning;
+using Skep.Planning.Routing;
 using Skep.Routes;
 using Skep.View;
 
@@ -13,13 +16,11 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
 
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_portTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_certificateTimeout = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan s_dnsTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Problems are warnings: an application may still be starting, and DNS may come later.</summary>
-    /// <param name="isNewProxy">Whether the deployment has started the reverse proxy, which has probed nothing yet.</param>
-    public async Task ReportAsync(IReadOnlySet<string> deployed, bool isNewProxy, CancellationToken cancellation)
+    public async Task ReportAsync(IReadOnlySet<string> deployed, DeployPlan plan, CancellationToken cancellation)
     {
         var services = await api.Services.ListWithStatusAsync(cancellation);
         if (!StockAddresses.HasEdges(services))
@@ -32,16 +33,17 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
             .Select(service => service.Version.Index).DefaultIfEmpty().Max();
         var unresolved = UnresolvedAsync(rows, cancellation);
 
-        // A controller of 0.2.0 probes nothing.
+        // A controller of 0.2.0 probes nothing, and a new one has probed nothing yet.
         bool IsProbing() => addresses.Probes is { } probes
             ? probes.Version < version || probed.Exists(row => addresses.FailureOf(row) is not null)
-            : isNewProxy;
+            : plan.StartsEdges;
+        var portTimeout = RouteWatch.ProbeTimeout - plan.RouteWait;
         var poller = new Poller(TimeProvider.System) { Interval = s_poll };
         for (var isReported = false; ; addresses = await read())
         {
             rows = [.. addresses.Rows.Where(row => deployed.Contains(row.Service))];
             var elapsed = poller.Elapsed;
-            if (!(elapsed < s_portTimeout && probed.Count > 0 && IsProbing()) && !(elapsed < s_certificateTimeout && rows.Exists(IsOrdered)))
+            if (!(elapsed < portTimeout && probed.Count > 0 && IsProbing()) && !(elapsed < s_certificateTimeout && rows.Exists(IsOrdered)))
                 break;
             if (elapsed > s_silence && !isReported)
                 report("Waiting for the routes and their certificates");
@@ -65,12 +67,15 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
             report($"warning: {warning}");
     }
 
+    /// <summary>Names such as shop.test cannot be in public DNS, and need no record for their certificate.</summary>
+    internal static IEnumerable<string> PublicNames(IEnumerable<string> hosts) =>
+        hosts.Where(host => Uri.CheckHostName(host) == UriHostNameType.Dns && !InternalAuthority.IsInner(host)).Distinct();
+
     private static bool IsOrdered(AddressRow row) => row.Problem.Length == 0 && row.IsOrdered;
 
     private static async Task<IEnumerable<string>> UnresolvedAsync(List<AddressRow> rows, CancellationToken cancellation)
     {
-        var hosts = rows.SelectMany(row => row.Hosts).Where(host => Uri.CheckHostName(host) == UriHostNameType.Dns).Distinct().Take(MaxLookups);
-        return (await Task.WhenAll(hosts.Select(async host =>
+        return (await Task.WhenAll(PublicNames(rows.SelectMany(row => row.Hosts)).Take(MaxLookups).Select(async host =>
         {
             try
             {

@@ -67,6 +67,9 @@ public sealed record DeployPlan
     /// <summary>The number of the release that runs once the plan has been carried out; 0 until then.</summary>
     public int Number { get; init; }
 
+    /// <summary>How long the deployment has waited for the reverse proxy, once it has been carried out.</summary>
+    public TimeSpan RouteWait { get; init; }
+
     public string Project => Release.Name;
 
     public IEnumerable<Finding> Refusals => Findings.Where(finding => finding.IsRefusal);

@@ -13,6 +13,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
     private const string FailurePrefix = "skep.edge.unreachable.";
     private const string LinkPrefix = "skep.edge.link.";
     private const string RequestsPrefix = "skep.edge.failing.";
+    private const string RoutePrefix = "skep.edge.failing-route.";
     private const string PortPrefix = "skep.edge.closed.";
 
     /// <summary>When it was written.</summary>
@@ -25,6 +26,9 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
 
     public IReadOnlyList<RequestFailure> Requests { get; init; } = [];
 
+    /// <summary>Unlike <see cref="Requests"/>, these follow the traffic within a second. Empty before 0.4.0.</summary>
+    public IReadOnlyList<FailingRoute> Routes { get; init; } = [];
+
     /// <summary>Published ports, each with the one node on which it fails.</summary>
     public IReadOnlyList<ProbeFailure> Ports { get; init; } = [];
 
@@ -34,7 +38,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
         if (labels is null || !ulong.TryParse(labels.GetValueOrDefault(VersionLabel), CultureInfo.InvariantCulture, out var version))
             return null;
         var (failures, links, requests) = (new List<ProbeFailure>(), new List<LinkFailure>(), new List<RequestFailure>());
-        var ports = new List<ProbeFailure>();
+        var (ports, routes) = (new List<ProbeFailure>(), new List<FailingRoute>());
         foreach (var (name, value) in labels.OrderBy(label => label.Key, StringComparer.Ordinal))
         {
             string[] Key(string prefix) => name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..].Split(':') : [];
@@ -46,6 +50,8 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
                 links.Add(new(from, to, what, since));
             else if (Key(RequestsPrefix) is [var failing])
                 requests.Add(new(failing, RequestCounts.Parse(what), since) { Traits = new((int)Number(rest.FirstOrDefault()), rest.ElementAtOrDefault(1)) });
+            else if (Key(RoutePrefix) is [_, _] && Enum.TryParse<FailureEvidence>(rest.FirstOrDefault(), out var evidence))
+                routes.Add(new(name[RoutePrefix.Length..], (int)Number(what), since, evidence));
             else if (Key(PortPrefix) is [var publisher, var published])
                 ports.Add(new(publisher, (int)Number(published), what, since) { Nodes = rest });
         }
@@ -55,6 +61,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
             OldestProbe = TimeLabel.Read(labels, OldestLabel),
             Links = links,
             Requests = requests,
+            Routes = routes,
             Ports = ports,
         };
     }
@@ -68,6 +75,8 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
             labels[$"{LinkPrefix}{link.From}:{link.To}"] = $"{link.Cause} {TimeLabel.Write(link.Since)}";
         foreach (var failure in Requests)
             labels[$"{RequestsPrefix}{failure.Service}"] = $"{failure.Counts} {TimeLabel.Write(failure.Since)} {failure.Traits.Status} {failure.Traits.Source}".TrimEnd();
+        foreach (var route in Routes)
+            labels[RoutePrefix + route.Key] = $"{route.Status} {TimeLabel.Write(route.Since)} {route.Evidence}";
         if (At is { } at)
             labels[TimeLabelName] = TimeLabel.Write(at);
         if (OldestProbe is { } oldest)

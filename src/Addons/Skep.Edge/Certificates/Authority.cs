@@ -24,6 +24,12 @@ public sealed record Authority(Uri Directory, string? Email = null)
     /// <summary>Whether it is neither Let's Encrypt nor the cluster's own CA.</summary>
     public bool IsCustom => !IsPublic && Directory != Inside;
 
+    /// <summary>Who issues the certificates of these names, for a plan. Without names, those of later routes are meant.</summary>
+    public string Describe(IReadOnlyList<string> hosts) =>
+        Directory == Inside || (hosts.Count > 0 && hosts.All(host => Of(host) == KeptCertificate.Internal))
+            ? "the cluster's internal CA"
+            : $"{Directory.Host}, whose terms of service you accept";
+
     /// <summary>Who gives the certificate of a name, as certificates say it (<see cref="KeptCertificate.By"/>).</summary>
     public string Of(string host) => Directory == Inside || (IsPublic && InternalAuthority.IsInner(host)) ? KeptCertificate.Internal : Directory.AbsoluteUri;
 }

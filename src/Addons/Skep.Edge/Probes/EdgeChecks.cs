@@ -7,7 +7,8 @@ using Skep.Routes;
 namespace Skep.Edge.Probes;
 
 /// <summary>The checks that an edge makes for the controller. Without the right token, each returns null.</summary>
-internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses tasks, TaskConnections connections, RequestOutcomes outcomes)
+internal sealed class EdgeChecks(
+    byte[] key, KnownRoutes known, TaskAddresses tasks, TaskConnections connections, RequestOutcomes outcomes, RouteAnswers answers)
 {
     /// <summary>Several packets, even with jumbo frames.</summary>
     public static readonly string LargeResponse = new('.', 10_000);
@@ -74,6 +75,10 @@ internal sealed class EdgeChecks(byte[] key, KnownRoutes known, TaskAddresses ta
         };
         return JsonSerializer.Serialize(report, EdgeJson.Default.EdgeReport);
     }
+
+    /// <returns>A list of <see cref="AnswerCounts"/> as JSON.</returns>
+    public string? TakeAnswers(string token) =>
+        ProbeToken.IsValid(key, token) ? JsonSerializer.Serialize(answers.Take(), EdgeJson.Default.ListAnswerCounts) : null;
 
     /// <summary>Connects to a published port of a node.</summary>
     /// <returns>The cause of a failure; empty if it is open.</returns>

@@ -48,6 +48,8 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
     /// <summary>The edge that has last asked for news while it had the present ones.</summary>
     public IPAddress? Edge { get; set; }
 
+    private AnswerSampler Answers => field ??= new(AnswersAsync, time);
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(s_tick, time);
@@ -58,14 +60,16 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
             try
             {
                 await ProbeChangedAsync(targets, cancellation);
+                List<ProbedEdge>? edges = null;
                 if (roundAt is not { } last || time.GetElapsedTime(last) >= s_round)
                 {
                     roundAt = time.GetTimestamp();
-                    var edges = await CheckEdgesAsync(cancellation);
+                    edges = await CheckEdgesAsync(cancellation);
                     await Task.WhenAll(ProbeDueAsync(edges, cancellation), Ports.ProbeAsync(_links.SoundOf(edges)), FindFailingTasksAsync());
                     _tasks.Keep(Ports.Targets.Select(target => target.Service));
                     await _store.WriteAsync(_requests.Traffic, isUrgent: _failingRequests.Count > 0, time.GetUtcNow(), cancellation);
                 }
+                await Answers.SampleAsync(edges);
                 await _store.WriteAsync(Results(), time.GetUtcNow(), cancellation);
             }
             catch (CommandException)
@@ -86,6 +90,7 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
         OldestProbe = _routes.OldestProbe,
         Links = [.. _links.Failures],
         Requests = [.. _failingRequests],
+        Routes = [.. Answers.Failures.Take(MaxStoredFailures)],
         Ports = [.. Ports.Failures.Take(MaxStoredFailures)],
     };
 
@@ -152,6 +157,19 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
             return await _http.GetStringAsync(UriOf(edge, path), cancellation);
         }
         catch (Exception e) when (IsFailure(e, cancellation))
+        {
+            return null;
+        }
+    }
+
+    /// <returns>Null if the edge gives no answer, like one of 0.3.0.</returns>
+    private async Task<List<AnswerCounts>?> AnswersAsync(ProbedEdge edge)
+    {
+        try
+        {
+            return await _http.GetFromJsonAsync(UriOf(edge, $"answers/{token}"), EdgeJson.Default.ListAnswerCounts);
+        }
+        catch (Exception e) when (IsFailure(e, CancellationToken.None))
         {
             return null;
         }

@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Skep.Edge.Probes;
 using Skep.Routes;
 
 namespace Skep.Edge.Requests;
 
 /// <summary>Decides what happens to a request: the edge answers it, or a route takes it.</summary>
-internal sealed class RequestRouter(KnownRoutes known, RouteSteps steps, TaskForwarder forwarder, Drain drain, RequestMetrics? metrics)
+internal sealed class RequestRouter(
+    KnownRoutes known, RouteSteps steps, TaskForwarder forwarder, Drain drain, RouteAnswers answers, RequestMetrics? metrics)
 {
     public async Task AnswerAsync(HttpContext http)
     {
@@ -30,11 +32,20 @@ internal sealed class RequestRouter(KnownRoutes known, RouteSteps steps, TaskFor
             await http.Response.SendAsync(StatusCodes.Status200OK, proof);
         else
             await RouteAsync(http, valid, out route);
-        if (route is { Service.Length: > 0 })
-            metrics?.Add(http, route.Service, began, route.IsGuarded);
-        else
+        if (route is not { Service.Length: > 0 })
+        {
             metrics?.AddUnrouted(http, began);
+            return;
+        }
+        metrics?.Add(http, route.Service, began, route.IsGuarded);
+        if (IsAnswered(http))
+            answers.Add(route, http.Response.StatusCode, began);
     }
+
+    /// <summary>False if the client has left before the response, or if the forwarder has counted the request.</summary>
+    private static bool IsAnswered(HttpContext http) =>
+        (http.Response.HasStarted || !http.RequestAborted.IsCancellationRequested)
+        && (http.Response.StatusCode != StatusCodes.Status503ServiceUnavailable || http.Features.Get<Unconnected>() is null);
 
     /// <summary>HAProxy's default check is OPTIONS without a Host header.</summary>
     private static bool IsHealthCheck(HttpRequest request, RequestTarget? target) => target?.Path == EdgeServer.HealthPath

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Skep.Edge.Probes;
 using Skep.Routes;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -9,13 +10,14 @@ namespace Skep.Edge.Requests;
 /// <summary>Passes requests on to the tasks of their service.</summary>
 /// <param name="closing">Ends upgraded connections, for which a shutdown cannot wait.</param>
 internal sealed class TaskForwarder(
-    IHttpForwarder forwarder, TaskAddresses tasks, TaskConnections connections, UpstreamMetrics errors, CancellationToken closing) : IDisposable
+    IHttpForwarder forwarder, TaskAddresses tasks, TaskConnections connections, UpstreamMetrics errors, RouteAnswers answers,
+    CancellationToken closing) : IDisposable
 {
     /// <summary>Further requests get 503 at once.</summary>
     private const int MaxWaiting = 2_000;
 
-    /// <summary>How long a request waits for a task that accepts connections.</summary>
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_maxWait = FailingRoute.ConnectionWait;
+    private static readonly TimeSpan s_recount = TimeSpan.FromSeconds(1);
 
     private readonly HttpMessageInvoker _invoker = new(connections.NewHandler());
     private int _waiting;
@@ -50,6 +52,8 @@ internal sealed class TaskForwarder(
                 if (Stopwatch.GetElapsedTime(began) > s_maxWait && !wasSent)
                     break;
             }
+            if (!isRetry)
+                CountUnconnected(http, route);
         }
         while (!isRetry && await WaitAsync(Stopwatch.GetElapsedTime(began), http.RequestAborted));
         if (!isReported)
@@ -64,6 +68,16 @@ internal sealed class TaskForwarder(
     private static bool MayRetry(HttpContext http, string cause) =>
         cause == UpstreamMetrics.ConnectionClosed && http.Request.Method is "GET" or "HEAD" or "OPTIONS"
         && http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
+
+    /// <summary>A request counts again for each second that it waits, because a deployment may end before it does.</summary>
+    private void CountUnconnected(HttpContext http, Route route)
+    {
+        var now = Stopwatch.GetTimestamp();
+        if (http.Features.Get<Unconnected>() is { } last && Stopwatch.GetElapsedTime(last.CountedAt, now) < s_recount)
+            return;
+        http.Features.Set(new Unconnected(now));
+        answers.Add(route, FailingRoute.NoConnection, now);
+    }
 
     /// <returns>False if the request may not wait any longer.</returns>
     private async Task<bool> WaitAsync(TimeSpan waited, CancellationToken aborted)

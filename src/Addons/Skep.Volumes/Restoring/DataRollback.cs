@@ -103,7 +103,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
                 wayBack = $"To return to both the former data and release: {RollbackStop.Command(project, former.Number, kept)}";
             if (result.Kept.Count > 0)
                 context.Report(wayBack);
-            var approved = options with { Approve = (_, _) => Task.CompletedTask, IsProjectLocked = true };
+            // The routes were down for the restore. And once the release serves, an undo would take back what users write.
+            var approved = options with { Approve = (_, _) => Task.CompletedTask, IsProjectLocked = true, ChecksRoutes = false };
             var done = await new DeployEngine(context.Deploy with { Progress = new WithoutPlans(context.Deploy.Progress) })
                 .RollBackAsync(project, target, approved, cancellation);
             return new(done, restores, result);

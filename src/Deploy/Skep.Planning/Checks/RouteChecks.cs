@@ -98,7 +98,7 @@ public static partial class RouteChecks
         select ($"the label {label} has no effect. Route settings begin with skep.edge., as in skep.edge.login", false);
 
     /// <param name="others">A deployer sees their credentials masked.</param>
-    private static RouteTable TableOf(List<ServiceSpec> own, List<ServiceSpec>? others = null)
+    internal static RouteTable TableOf(List<ServiceSpec> own, List<ServiceSpec>? others = null)
     {
         static List<RoutedService> Routed(List<ServiceSpec> services) =>
             [.. services.Select(spec => RoutedService.Of(spec.Name, spec.Labels)).OfType<RoutedService>()];

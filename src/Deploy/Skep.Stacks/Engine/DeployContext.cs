@@ -35,9 +35,14 @@ public interface IDeployProgress
 /// <summary>What the user asks of one deployment or rollback.</summary>
 public sealed record DeployOptions
 {
+    public const string NoRouteCheckOption = "--no-route-check";
+
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(5);
 
     public bool IsDryRun { get; init; }
+
+    /// <summary>Whether a release fails that breaks a route. See <see cref="Planning.Routing.RouteWatch"/>.</summary>
+    public bool ChecksRoutes { get; init; } = true;
 
     /// <summary>How long to wait for each service, and for a lease.</summary>
     public TimeSpan Timeout { get; init; } = DefaultTimeout;

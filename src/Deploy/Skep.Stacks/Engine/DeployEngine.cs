@@ -122,8 +122,7 @@ public sealed class DeployEngine(DeployContext context)
             }
             else if (!await LockAsync(leases, plan, options, cancellation))
             {
-                var run = new ReleaseRun(context, plan, cluster, options, leases, registries);
-                return plan with { Number = await run.RunAsync(cancellation) };
+                return await new ReleaseRun(context, plan, cluster, options, leases, registries).RunAsync(cancellation);
             }
         }
     }

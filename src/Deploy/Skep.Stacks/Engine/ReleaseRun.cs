@@ -2,6 +2,7 @@ using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Nodes;
 using Skep.Planning.Releases;
+using Skep.Planning.Routing;
 using Skep.Planning.Specs;
 using Skep.Stacks.Nodes;
 using Skep.Stacks.Records;
@@ -21,14 +22,17 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly ProjectWriter _writer = new(context, plan.Project, leases, registries);
     private readonly UntriedVolumes _untried = new(context, plan, before, leases, options.Timeout);
+    private readonly RouteCheck _routes = new(context, leases);
     private ReleaseHistory _releases = before.Releases;
 
-    /// <returns>The number of the release that runs now.</returns>
+    /// <returns>The plan, with the number of the release that runs now.</returns>
     /// <exception cref="DeployFailedException">It has failed.</exception>
-    public async Task<int> RunAsync(CancellationToken cancellation)
+    public async Task<DeployPlan> RunAsync(CancellationToken cancellation)
     {
         foreach (var job in plan.RunningMigrations)
             await UntilEndedAsync(job, cancellation);
+        if (options.ChecksRoutes)
+            await _routes.BeginAsync(KeptRoute.Of(plan, before), cancellation);
         var release = await BeginAsync(cancellation);
         CommandException? unrelated;
         try
@@ -37,6 +41,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             unrelated = await ApplyAsync(cancellation);
             if (unrelated is null)
                 await _untried.PassAsync();
+            await _routes.EndAsync(cancellation);
             if (release is not null)
                 await SaveAsync(release with { Outcome = Release.Succeeded }, CancellationToken.None);
         }
@@ -47,7 +52,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
         await PruneAsync();
         var number = _releases.Current!.Number;
         if (unrelated is null)
-            return number;
+            return plan with { Number = number, RouteWait = _routes.Elapsed };
         throw new DeployFailedException($"{unrelated.Message}, so release {number} stays deployed")
         {
             Details = unrelated.Details,

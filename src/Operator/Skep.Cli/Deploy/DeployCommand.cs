@@ -44,7 +44,7 @@ internal sealed class DeployCommand
     private readonly AuthorityOptions _authority = new();
     private readonly Command _command = new("deploy", """
         Deploy a Compose project as a new release. It shows the changes and asks for confirmation first. If a service
-        does not become ready, the deployment is rolled back and the reason is printed.
+        does not become ready or a route breaks, the deployment is rolled back and the reason is printed.
 
         Examples:
           skep deploy              deploy the project in this directory

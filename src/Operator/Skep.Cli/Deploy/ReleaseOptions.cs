@@ -21,11 +21,15 @@ internal sealed class ReleaseOptions(params string[] dryRunAliases)
         HelpName = "volume",
     };
 
-    public IEnumerable<Option> All => [Confirmation.DryRun, Confirmation.Yes, Json, Timeout, Abandon];
+    private Option<bool> NoRouteCheck { get; } =
+        new(DeployOptions.NoRouteCheckOption) { Description = "Keep the release even if most requests to one of its routes now fail" };
+
+    public IEnumerable<Option> All => [Confirmation.DryRun, Confirmation.Yes, Json, Timeout, Abandon, NoRouteCheck];
 
     public DeployOptions Of(ParseResult arguments) => new()
     {
         IsDryRun = arguments.IsDryRun(),
+        ChecksRoutes = !arguments.GetValue(NoRouteCheck),
         Timeout = TimeSpan.FromSeconds(arguments.GetValue(Timeout)),
         AbandonedVolumes = (arguments.GetValue(Abandon) ?? []).ToHashSet(),
     };

@@ -28,7 +28,7 @@ internal static class RestartCommand
 
             Example:
               skep restart web
-            """) { names, timeout, dryRun, json };
+            """) { names, timeout, dryRun, json, CommonOptions.Yes() };
         project.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {

@@ -55,7 +55,7 @@ internal sealed class ProxyStart(OperationContext context, DockerApi api, Author
         try
         {
             if (routed.Count > 0)
-                await new RouteReadiness(api, context.Report).ReportAsync(routed, plan.StartsEdges, cancellation);
+                await new RouteReadiness(api, context.Report).ReportAsync(routed, plan, cancellation);
         }
         catch (CommandException e)
         {
@@ -65,11 +65,12 @@ internal sealed class ProxyStart(OperationContext context, DockerApi api, Author
 
     private IEnumerable<string> Lines(DeployPlan plan)
     {
-        var issuer = authority.Directory == Authority.Inside
-            ? "the cluster's internal CA"
-            : $"{authority.Directory.Host}, whose terms of service you accept";
         if (plan.StartsEdges)
-            yield return $"start   {EdgeStack.Name}  reverse proxy on ports 80 and 443 of every node, with certificates from {issuer}";
+        {
+            var routes = new RouteTable(plan.FinalSpecs.Select(spec => RoutedService.Of(spec.Name, spec.Labels)).OfType<RoutedService>());
+            yield return $"start   {EdgeStack.Name}  reverse proxy on ports 80 and 443 of every node, "
+                + $"with certificates from {authority.Describe(routes.SecureHosts)}";
+        }
         if (plan is { IsolatedNetwork: { } network, HasEdges: true })
             yield return $"restart {EdgeNames.Edge}  to join {network}. This closes ports 80 and 443 for some seconds, one "
                 + "node at a time";

@@ -2,6 +2,7 @@ using System.Globalization;
 using Skep.Client;
 using Skep.Operations.Deploy;
 using Skep.Operations.Sources;
+using Skep.Stacks.Engine;
 
 namespace Skep.Operations.GitOps;
 
@@ -24,6 +25,7 @@ internal static class StoredArguments
             $"--timeout={(int)options.Timeout.TotalSeconds}",
             $"--build={request.BuildsAll}",
             options.KeepReleases is null ? null : $"--keep-releases={options.KeepReleases}",
+            options.ChecksRoutes ? null : $"{DeployOptions.NoRouteCheckOption}={true}",
         ];
         return [.. request.Project.Arguments, .. more.OfType<string>()];
     }
@@ -62,6 +64,7 @@ internal static class StoredArguments
             ("--build", _, { } buildsAll) => request with { BuildsAll = buildsAll },
             ("--timeout", { } seconds, _) => request with { Options = options with { Timeout = TimeSpan.FromSeconds(seconds) } },
             ("--keep-releases", not null, _) => request with { Options = options with { KeepReleases = number } },
+            (DeployOptions.NoRouteCheckOption, _, { } skips) => request with { Options = options with { ChecksRoutes = !skips } },
             _ => null,
         };
     }

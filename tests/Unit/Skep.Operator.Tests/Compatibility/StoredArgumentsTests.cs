@@ -10,6 +10,7 @@ public sealed class StoredArgumentsTests
     [Theory]
     [InlineData("--timeout=300 --build=False")]
     [InlineData("-f a.yaml -f b=c.yaml --env-file prod.env --profile web -p shop --timeout=60 --build=True")]
+    [InlineData("--timeout=300 --build=False --no-route-check=True")]
     [InlineData("--email=ops@example.com --staging --timeout=300 --build=False --keep-releases=3")]
     [InlineData("--authority=https://ca.example/acme?a=b --email= --timeout=300 --build=False")]
     public void They_are_written_as_they_are_read(string stored) =>
