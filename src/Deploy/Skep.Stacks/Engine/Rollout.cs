@@ -66,7 +66,8 @@ internal sealed class Rollout(
         var restored = new List<ServiceStep>();
         foreach (var step in plan.Services)
         {
-            if (!step.IsChange || await TryAsync(() => ApplyAsync(step, CancellationToken.None)))
+            // The service that has its routes now is removed without a wait.
+            if (!step.IsChange || await TryAsync(() => ApplyAsync(step with { TakesOverRoutes = false }, CancellationToken.None)))
                 restored.Add(step);
         }
         foreach (var service in plan.Removed)
