@@ -32,7 +32,7 @@ public sealed class FollowTests(SecondCluster second) : SecondClusterTest(second
         await PushAsync("two", "cat /word; sleep 1d");
         await SeeAsync("docker service logs --raw shop_web", "two");
         Cluster.Measure("from a push until it runs", clock.Elapsed.TotalSeconds, "s");
-        await SeeAsync("skep status", "deployed (shop_web updated; note: services.");
+        await SeeAsync("skep status", "deployed (shop_web updated)");
 
         // Nothing takes the place of a source that works.
         Assert.Contains("no branch typo", await RefusalAsync("--follow ../shop.git#typo"));

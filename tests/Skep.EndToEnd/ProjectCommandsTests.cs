@@ -32,6 +32,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
         Assert.Matches(@"\ndb\.1 +box:1 +h2 +running for ", await _shell.RunAsync("cd /; skep ps -p day db"));
         Assert.Equal(["day_db.1@h2 | from db", "day_web.1@h1 | from web"], (await _shell.RunAsync("skep logs | sort")).Split('\n'));
         Assert.Equal("from web", await _shell.RunAsync("mkdir below; cd below; skep logs web.1"));
+        Assert.Contains("day_web", await _shell.RunAsync("skep why web"), StringComparison.Ordinal);
         Assert.Equal("piped", await _shell.RunAsync("echo piped | skep exec web cat"));
         Assert.Equal("first", await _shell.RunAsync("skep exec --index 1 web echo first"));
         await _shell.RefusesAsync("skep exec --index 2 web true", "day_web has no task 'day_web.2'. Running: day_web.1.");
@@ -132,6 +133,7 @@ public sealed class ProjectCommandsTests(SecondCluster second) : SecondClusterTe
         {
             var plan = await _shell.RefusesAsync("skep down --volumes", "Use --yes");
             Assert.Contains("DELETE  volume day_own  on h1  (no backup)", plan.Lines);
+            Assert.Contains("note: kept copies", plan.Out, StringComparison.Ordinal);
             Assert.Contains("keep    volume outside  (it is external)", plan.Lines);
             Assert.Contains("keep    volume day_shared  (the service day2_web uses it)", plan.Lines);
             Assert.Equal(4, (await Cluster.Docker("service ls -q")).Lines.Length);

@@ -145,7 +145,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
         var distribution = await SystemImageDistribution.BeginAsync(api, say, cancellation);
         if (await ServiceAsync(cancellation) is not { } service || StoreSpec.IsPinned(service))
         {
-            using var created = await Setup.UpAsync(new StoreOptions(), cancellation, distribution);
+            var setup = new StoreSetup(api, this, say, showsPlans: false);
+            using var created = await setup.UpAsync(new StoreOptions(), cancellation, distribution);
             return distribution.Name;
         }
         try

@@ -10,12 +10,15 @@ namespace Skep.Images;
 /// deployment on the manager alone comes before the real one.
 /// </summary>
 /// <param name="log">Reports progress.</param>
-internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<string> log)
+/// <param name="showsPlans">False if the user has asked for something else, which needs the registry.</param>
+internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<string> log, bool showsPlans = true)
 {
     private static readonly TimeSpan PortTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
     private readonly StoreScale _scale = new(api, registry);
+
+    private Action<string> Details => showsPlans ? log : _ => { };
 
     public static async Task RefuseInNamespaceAsync(DockerApi api, CancellationToken cancellation)
     {
@@ -88,7 +91,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         {
             await _scale.FitAsync(StoreSpec.ReplicasOf(present), CancellationToken.None);
         }
-        await new StoreRelays(api, log).UpAsync(image, key, cancellation);
+        await new StoreRelays(api, Details).UpAsync(image, key, cancellation);
         return await ConnectAsync(key, image, cancellation);
     }
 
@@ -112,7 +115,8 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
         var first = pin is not null ? spec.ToSpec(1, [$"node.id=={pin}"], mayStartEmpty: true)
             : holders.Count > 0 ? await OnNodesAsync(spec, holders, mayStartEmpty: true, cancellation)
             : spec.ToSpec(mayStartEmpty: true);
-        log($"starting the built-in registry ({StoreService.FullName}){(first.Mode.Global is null ? "" : " on every node")}");
+        log($"starting the built-in registry ({StoreService.FullName}){(first.Mode.Global is null ? "" : " on every node")}"
+            + (showsPlans ? "" : ", which brings Skep's own image to the nodes"));
         // A task that waits for a copy would be kept, and go on waiting.
         if (present is not null && await registry.RunningAsync(cancellation) == 0)
             await _scale.SetAsync(present, 0, cancellation);
@@ -129,7 +133,7 @@ internal sealed class StoreSetup(DockerApi api, StoreService registry, Action<st
 
     private AddonStack StackOf(Types.ServiceSpec spec)
     {
-        var stack = new AddonStack(api, StoreService.Stack, log);
+        var stack = new AddonStack(api, StoreService.Stack, Details);
         stack.AddNetwork(new() { Name = StoreService.Stack });
         stack.AddService(StoreSpec.Name, spec);
         return stack;

@@ -38,8 +38,8 @@ public static class PlanText
     {
         ArgumentNullException.ThrowIfNull(plan);
         var reasons = plan.Services.Where(step => step.WaitsForLostNode).GroupBy(step => step.Node!.Value.Hostname, step => step.Name)
-            .Select(node =>
-                $"{string.Join(", ", node)} cannot run without {node.Key}. Bring it back, or run: skep node recover {node.Key}");
+            .Select(node => $"{string.Join(", ", node)} cannot run without {node.Key}. "
+                + $"Bring it back, or if it is lost for good: skep node recover {node.Key}");
         return string.Join(". ", reasons) is { Length: > 0 } text ? text : null;
     }
 

@@ -47,7 +47,7 @@ internal static class SkepCommand
             ("Applications", [
                 DeployCommand.Create(), PsCommand.Create(host), LogsCommand.Create(host), ExecCommand.Create(),
                 RunCommand.Create(), RestartCommand.Create(host), RollbackCommand.Create(),
-                ReleasesCommand.Create(host), DownCommand.Create(), Service(host)]),
+                ReleasesCommand.Create(), DownCommand.Create(), Service(host)]),
             ("Inspect", [
                 StatusCommand.Create(host), WhyCommand.Create(host), TopCommand.Create(host),
                 DashboardCommand.Create(host), HistoryCommand.Create(host), DoctorCommand.Create(host)]),

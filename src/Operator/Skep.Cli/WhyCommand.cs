@@ -3,6 +3,7 @@ using System.Text.Json;
 using Skep.Client;
 using Skep.Client.View;
 using Skep.Operations.Containers;
+using Skep.Operations.Projects;
 using Skep.View;
 using Skep.View.Health;
 
@@ -21,11 +22,12 @@ internal static class WhyCommand
 
             Examples:
               skep why shop
+              skep why web         in the project's directory
               skep why shop_db.1
             """) { service, json }.Does(async (arguments, cancellation) =>
         {
             using var api = DockerApi.Connect(arguments.GetValue(host));
-            var reasons = await ExplainAsync(api, arguments.GetValue(service)!, cancellation);
+            var reasons = await ExplainAsync(api, new(arguments.Context(), api, new()), arguments.GetValue(service)!, cancellation);
             if (arguments.GetValue(json))
                 Console.WriteLine(JsonSerializer.Serialize(reasons, ViewJson.Default.IReadOnlyListProblem));
             else
@@ -33,7 +35,8 @@ internal static class WhyCommand
         });
     }
 
-    private static async Task<IReadOnlyList<Problem>> ExplainAsync(DockerApi api, string name, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<Problem>> ExplainAsync(
+        DockerApi api, ServiceNames names, string name, CancellationToken cancellation)
     {
         TaskChoice choice;
         try
@@ -45,7 +48,9 @@ internal static class WhyCommand
         {
             if (await ProjectStatus.FindAsync(api, name, cancellation) is { } project)
                 return ProjectStatus.Why(project);
-            throw;
+            if (e is not NoSuchTaskException)
+                throw;
+            choice = await TaskChoice.FindAsync(api, await names.ExpandAsync(name, allowsProject: false, cancellation), cancellation);
         }
         if (!choice.IsService && choice.Tasks.Count == 0)
             throw new CommandException($"{choice.ServiceName} has no task '{choice.Name}'. See: docker service ps {choice.ServiceName}");

@@ -5,6 +5,9 @@ namespace Skep.Client;
 /// <summary>One line of a task's output. The time is there if it was asked for.</summary>
 public sealed record LogLine(bool IsError, string? Time, string NodeId, string TaskId, ReadOnlyMemory<byte> Text);
 
+/// <summary>The managers have sent all the logs that they got, but some are missing.</summary>
+public sealed class IncompleteLogException(string message) : CommandException(message);
+
 /// <summary>
 /// Reads the answer of the Docker API to /services/ID/logs with details: each line has a header of 8 bytes (its stream, and its length), and then
 /// "[TIME ]NAME=VALUE,NAME=VALUE TEXT", where two of the names say which task on which node it was.
@@ -21,7 +24,7 @@ public static class LogStream
     public static async IAsyncEnumerable<LogLine> ReadAsync(Stream stream, bool hasTimes, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
     {
         await foreach (var (kind, line) in ReadFramesAsync(stream, cancellation))
-            yield return kind == Error ? throw new CommandException(Encoding.UTF8.GetString(line).Trim()) : Parse(line, kind == 2, hasTimes);
+            yield return kind == Error ? throw Incomplete(line) : Parse(line, kind == 2, hasTimes);
     }
 
     /// <summary>The parts behind the headers, each with the number of its stream. Commands in containers answer so too.</summary>
@@ -39,6 +42,8 @@ public static class LogStream
             yield return (header[0], line);
         }
     }
+
+    private static IncompleteLogException Incomplete(byte[] reason) => new(Encoding.UTF8.GetString(reason).Trim());
 
     private static LogLine Parse(ReadOnlyMemory<byte> line, bool isError, bool hasTime)
     {

@@ -15,6 +15,9 @@ public sealed class FollowedRepository
     public const string StateLabel = "skep.follow.state";
     public const string WhyLabel = "skep.follow.why";
 
+    /// <summary>In <see cref="WhyLabel"/>, it precedes each note of the plan. The notes come last.</summary>
+    public const string NoteSeparator = "; note: ";
+
     /// <summary>The project that it deploys. Release 0.2.0 did not write it.</summary>
     public const string ProjectLabel = "skep.follow.project";
 
@@ -72,8 +75,8 @@ public sealed class FollowedRepository
     /// <summary>What the commit changed, why it failed, or what runs instead.</summary>
     public string Outcome => Undone?.Why ?? this[WhyLabel];
 
-    /// <summary>What failed, or else the outcome.</summary>
-    public string Why => this[FaultLabel] is [_, ..] fault ? fault : Outcome;
+    /// <summary>What failed, or else the outcome without the notes of its plan.</summary>
+    public string Why => this[FaultLabel] is [_, ..] fault ? fault : State == Deployed ? Outcome.Split(NoteSeparator)[0] : Outcome;
 
     private (string State, string Why)? Undone { get; init; }
 

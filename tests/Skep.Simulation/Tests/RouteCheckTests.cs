@@ -1,6 +1,6 @@
+using Skep.Docker;
 using Skep.Planning;
 using Skep.Simulation.Deployments.Routing;
-using Skep.Stacks.Engine;
 using Xunit;
 
 namespace Skep.Simulation.Tests;
@@ -104,6 +104,15 @@ public sealed class RouteCheckTests
     });
 
     [Fact]
+    public void A_database_that_is_stopped_for_its_backup_does_not_count() => SiteWorld.Run(async world =>
+    {
+        world.Cluster.ContainerStarting += _ => world.Cluster.Loop.Start(() => world.NewContext().Api.Services.UpdateAsync(
+            "site_db", spec => (spec.Labels![VolumeLabels.Pause], spec.Mode.Replicated!.Replicas) = ("backup", 0), default));
+        await world.DeployAsync(s_harmless);
+        Assert.Contains(world.Output, line => line.Contains("has stopped site_db", StringComparison.Ordinal));
+    }, seeds: 2);
+
+    [Fact]
     public void A_node_that_was_down_before_excuses_nothing() => SiteWorld.Run(async world =>
     {
         await world.Cluster.Hosts[1].PowerOffAsync();
@@ -121,17 +130,5 @@ public sealed class RouteCheckTests
 
     private static void AssertNoWait(DeployPlan plan) => Assert.Equal(TimeSpan.Zero, plan.RouteWait);
 
-    /// <summary>Assert.ThrowsAsync may leave the simulation's thread.</summary>
-    private static async Task<string> FailureOf(Task command)
-    {
-        try
-        {
-            await command;
-            return "it has succeeded";
-        }
-        catch (DeployFailedException e)
-        {
-            return e.Message;
-        }
-    }
+    private static async Task<string?> FailureOf(Task command) => (await SiteWorld.FailureOf(command))?.Message;
 }

@@ -10,6 +10,9 @@ public sealed record OwnCertificate(KeptCertificate About, string Pem)
 {
     private const string NamesExtension = "2.5.29.17";
 
+    /// <summary>The name of its issuer, if the files lack that certificate; otherwise null.</summary>
+    public string? MissingIssuer { get; private init; }
+
     /// <param name="text">All that the files have, as PEM.</param>
     /// <exception cref="FormatException">Something is missing or does not fit. The message says what.</exception>
     public static OwnCertificate Read(string text)
@@ -36,13 +39,15 @@ public sealed record OwnCertificate(KeptCertificate About, string Pem)
         if (own.NotAfter.ToUniversalTime() <= DateTime.UtcNow)
             throw new FormatException(string.Create(CultureInfo.InvariantCulture,
                 $"the certificate for {names} expired on {own.NotAfter:yyyy-MM-dd}"));
+        var missing = all.Any(other => other.Subject == own.Issuer) ? null : own.Issuer;
         var pem = new StringBuilder();
         for (var next = own; next is not null; next = IssuerOf(next, all))
         {
             pem.Append(next.ExportCertificatePem()).Append('\n');
             all.Remove(next);
         }
-        return new(new(names, own.NotBefore, own.NotAfter, KeptCertificate.Own), pem.Append(key.ExportPkcs8PrivateKeyPem()).Append('\n').ToString());
+        pem.Append(key.ExportPkcs8PrivateKeyPem()).Append('\n');
+        return new(new(names, own.NotBefore, own.NotAfter, KeptCertificate.Own), pem.ToString()) { MissingIssuer = missing };
     }
 
     /// <summary>The next certificate of the chain. The root is left out: whoever trusts it has it.</summary>

@@ -20,8 +20,11 @@ public sealed class ImagePruning(DockerApi api, StoreService registry, Action<st
     /// <returns>Empty if no node has the label.</returns>
     public async Task<IReadOnlyList<PrunedNode>> RunAsync(bool isDryRun, CancellationToken cancellation)
     {
-        var nodes = (await api.Nodes.ListAsync(cancellation))
-            .Where(node => node.TakesTasks() && node.Spec.Labels?.GetValueOrDefault(DockerLabels.PruneImages) == "true").ToList();
+        var allowing = (await api.Nodes.ListAsync(cancellation))
+            .Where(node => node.Spec.Labels?.GetValueOrDefault(DockerLabels.PruneImages) == "true").ToList();
+        var nodes = allowing.FindAll(node => node.TakesTasks());
+        foreach (var node in allowing.Except(nodes))
+            report($"skip    {node.Description.Hostname}  ({Planning.ClusterFacts.WhyUnavailable(node)})");
         if (nodes.Count == 0)
             return [];
         var retention = ImageRetention.Of(

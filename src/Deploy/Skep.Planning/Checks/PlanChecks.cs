@@ -178,7 +178,7 @@ internal static class PlanChecks
             var volume = step.Spec.TaskTemplate.LocalVolumes().FirstOrDefault() ?? step.Wanted.Data[0];
             var remedy = node?.Status.State == NodeState.Ready
                 ? $"Activate it: docker node update --availability active {home.Hostname}"
-                : $"Bring it back, or restore a backup: skep node recover {home.Hostname}";
+                : $"Bring it back, or if it is lost for good, restore a backup: skep node recover {home.Hostname}";
             return new(place, $"{problem}. {remedy}. To start without the data: {PlanOptions.AbandonOption} {volume}",
                 IsRefusal: true);
         }

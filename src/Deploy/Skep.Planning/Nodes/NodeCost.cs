@@ -100,7 +100,7 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
         { IsMovable: true } when cost.Node.Status.State == NodeState.Ready =>
             $"To move the volumes with their services first: skep node empty {cost.Hostname}",
         { IsMovable: true } => $"{cost.Hostname} is down. Start it and run 'skep node empty {cost.Hostname}', "
-            + $"or restore its backups: skep node recover {cost.Hostname}",
+            + $"or if it is lost for good, restore its backups: skep node recover {cost.Hostname}",
         { Kind: DataKind.BindMount, Service.Length: > 0 } => $"To move {data.Name}: stop {data.Service}, copy the folder to the same path "
             + $"on another node, and pin the service there: {Pin(data.Service, "NODE")}",
         _ => $"skep node empty does not move {data.Name}, because no service with one node uses it. Copy it by hand",

@@ -55,7 +55,7 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
 
     /// <summary>
     /// Chooses the release that a rollback restores. By default that is the current one after a failed deployment or
-    /// docker stack rm, and otherwise the one before it. Repeated rollbacks go further back.
+    /// docker stack rm, and otherwise the one before it. Repeated rollbacks go further back, past undone releases.
     /// </summary>
     /// <param name="number">The release that the user asked for; null for the default.</param>
     /// <exception cref="InvalidDataException">There is none. The message says why.</exception>
@@ -67,7 +67,7 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
         if (Current is null)
             throw new InvalidDataException($"project {project} has no successful release to roll back to. {listing}");
         var lastDeploymentFailed = SinceCurrent.Any(release => release != Current && release.Action == Release.Deploy);
-        var wanted = number ?? (lastDeploymentFailed || IsRemoved ? Current.Number : Current.Previous);
+        var wanted = number ?? (lastDeploymentFailed || IsRemoved ? Current.Number : PreviousOf(Current));
         if (wanted == 0 && number is null)
             throw new InvalidDataException(
                 $"project {project} has no earlier release to roll back to. To revert manual changes, add: --to {Current.Number}");
@@ -94,5 +94,17 @@ public sealed class ReleaseHistory(IEnumerable<Release> releases)
         var oldestKept = successful.Count > keep ? successful[^keep].Number : 0;
         var others = All.Except(successful).Where(release => release.Number > oldestKept).SkipLast(keep);
         return [.. All.Where(release => release.Number < oldestKept).Concat(others)];
+    }
+
+    private int PreviousOf(Release release) =>
+        All.FirstOrDefault(other => other.Number == release.Previous && other.Number < release.Number) is { } previous
+        && IsUndone(previous) ? PreviousOf(previous) : release.Previous;
+
+    /// <summary>Whether its specs, when they last ran, were replaced by a rollback to older ones.</summary>
+    private bool IsUndone(Release release)
+    {
+        var origins = All.Where(other => other.Outcome == Release.Succeeded).Select(OriginOf).ToList();
+        var last = origins.LastIndexOf(OriginOf(release));
+        return last >= 0 && last + 1 < origins.Count && origins[last + 1] < origins[last];
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Skep.Planning;
 
@@ -15,6 +16,9 @@ public sealed record DeployContext(DockerApi Api, TimeProvider Clock, IDeployPro
     /// <summary>Finds the credentials for a registry's host; null if there are none.</summary>
     public Func<string, CancellationToken, Task<RegistryCredentials?>> FindCredentials { get; init; } =
         RegistryCredentials.FindAsync;
+
+    /// <summary>When this command first saw each version of a lease. All its steps share this, so it waits only once.</summary>
+    internal ConcurrentDictionary<(string Id, ulong Version), long> SeenLeases { get; } = [];
 
     internal static string RandomId() => RandomNumberGenerator.GetHexString(16, lowercase: true);
 }
@@ -93,6 +97,9 @@ public sealed class DeployFailedException(string message) : CommandException(mes
     public string? Cause { get; init; }
 
     public override string Reason => Cause ?? Message;
+
+    /// <summary>Whether it has failed because a service with data has crashed.</summary>
+    public bool HasCrashedOnData { get; init; }
 
     /// <summary>Whether the release stays deployed, though one of its services lacks tasks.</summary>
     public bool IsDeployed { get; init; }

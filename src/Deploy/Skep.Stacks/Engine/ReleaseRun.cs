@@ -22,7 +22,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly ProjectWriter _writer = new(context, plan.Project, leases, registries);
     private readonly UntriedVolumes _untried = new(context, plan, before, leases, options.Timeout);
-    private readonly RouteCheck _routes = new(context, leases);
+    private readonly RouteCheck _routes = new(context, plan.Project, leases);
     private ReleaseHistory _releases = before.Releases;
 
     /// <returns>The plan, with the number of the release that runs now.</returns>
@@ -154,6 +154,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
                 Details = details,
                 Differences = state.Differences,
                 Cause = reason,
+                HasCrashedOnData = failure is ServiceFailedException { HasCrashed: true, Step.Wanted.Data.Count: > 0 },
             };
         }
         catch (CommandException e)

@@ -1,3 +1,4 @@
+using Skep.Docker;
 using Skep.Planning.Routing;
 using Skep.Routes;
 using Skep.Stacks.Records;
@@ -5,7 +6,7 @@ using Skep.Stacks.Records;
 namespace Skep.Stacks.Engine;
 
 /// <summary>Reads what the reverse proxy reports before and after a rollout, for a <see cref="RouteWatch"/>.</summary>
-internal sealed class RouteCheck(DeployContext context, Leases leases)
+internal sealed class RouteCheck(DeployContext context, string project, Leases leases)
 {
     private readonly DockerApi _api = context.Api;
     private RouteWatch? _watch;
@@ -43,10 +44,9 @@ internal sealed class RouteCheck(DeployContext context, Leases leases)
         var target = route.Rule.Hosts is [var host, ..] ? $"{host} ({route.Service})" : route.Service;
         var problem = $"most requests to {target} now "
             + (status == FailingRoute.NoConnection ? $"get no connection to port {route.Port}" : $"fail with status {status}");
-        if (watch.FindLostNode(probes, await _api.Nodes.ListAsync(cancellation), _startVersion) is { } lost)
+        if (await FindOtherCauseAsync(watch, probes, cancellation) is { } cause)
         {
-            context.Progress.Report($"warning: {problem}. The node {lost.Description.Hostname} became unreachable during the "
-                + "deployment and may be the cause, so the release stays. See: skep status");
+            context.Progress.Report($"warning: {problem}. The release stays, because {cause}. See: skep status");
             return null;
         }
         var advice = status == FailingRoute.NoConnection
@@ -54,6 +54,16 @@ internal sealed class RouteCheck(DeployContext context, Leases leases)
             : $"If that is intended, add {DeployOptions.NoRouteCheckOption}";
         var tasks = await _api.Tasks.ListAsync(cancellation, Filter.Service(route.Service), Filter.DesiredRunning);
         return new($"{problem}. {advice}") { Details = tasks is [var task, ..] ? await TaskLog.TailAsync(context, task.ID) : [] };
+    }
+
+    private async Task<string?> FindOtherCauseAsync(RouteWatch watch, RouteProbes probes, CancellationToken cancellation)
+    {
+        if (watch.FindLostNode(probes, await _api.Nodes.ListAsync(cancellation), _startVersion) is { } lost)
+            return $"the node {lost.Description.Hostname} became unreachable during the deployment";
+        var services = await _api.Services.ListAsync(cancellation, Filter.Stack(project));
+        return services.FirstOrDefault(service => service.Spec.Labels?.ContainsKey(VolumeLabels.Pause) == true) is { } paused
+            ? $"a backup, move or restore has stopped {paused.Spec.Name}"
+            : null;
     }
 
     /// <returns>The last report; null if the proxy has none.</returns>

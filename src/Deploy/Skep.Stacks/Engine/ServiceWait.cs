@@ -11,6 +11,9 @@ namespace Skep.Stacks.Engine;
 internal sealed class ServiceFailedException(ServiceStep step, string message) : CommandException(message)
 {
     public ServiceStep Step => step;
+
+    /// <summary>Whether a new task has started and then exited, as opposed to one that could not start.</summary>
+    public bool HasCrashed { get; init; }
 }
 
 /// <summary>Waits for the services of a plan, shows how far they are, and says why one does not become ready.</summary>
@@ -209,7 +212,12 @@ internal sealed class ServiceWait(
         // One task that an engine failed to start must not hide why the others ended.
         if (hasCleanExits)
             why = $"{CleanExits}. Also: {why}";
-        return new(step, $"{what}: {why}") { Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])] };
+        return new(step, $"{what}: {why}")
+        {
+            Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])],
+            HasCrashed = tasks.ExceptBy(cluster.Tasks[service.ID].Select(task => task.ID), task => task.ID)
+                .Any(task => task.HasFailed() && task.Error() == TaskError.NonZeroExit),
+        };
     }
 
     /// <summary>What skep why says, without what concerns earlier deployments or the managers' own rollback.</summary>

@@ -15,6 +15,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan SchedulingTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>An interrupted command is killed after 20 s.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(14);
@@ -74,7 +75,7 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
     {
         for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
         {
-            var task = await _api.Tasks.FindAsync(_task!, cancellation);
+            var task = await ReadStartedAsync(cancellation);
             if (task?.Status.State is TaskState.Complete or TaskState.Failed or TaskState.Rejected)
                 return task;
             if (task?.IsWanted() != true)
@@ -101,6 +102,23 @@ public sealed class OneOffTask(DeployContext context, TimeSpan timeout) : IAsync
             await _api.Tasks.FindAsync(_task!, CancellationToken.None) is not { } task || task.HasEnded();
         if (_task is not null)
             await new Poller(context.Clock, StopTimeout).UntilAsync(HasEndedAsync, CancellationToken.None);
+    }
+
+    /// <summary>The container runs on while a manager restarts.</summary>
+    private async Task<Types.Task?> ReadStartedAsync(CancellationToken cancellation)
+    {
+        for (var poller = new Poller(context.Clock) { Interval = PollInterval }; ; await poller.NextAsync(cancellation))
+        {
+            try
+            {
+                return await _api.Tasks.FindAsync(_task!, cancellation);
+            }
+            catch (CommandException e) when (e is not DockerException { Status: < 500 })
+            {
+                if (poller.Elapsed > OutageTimeout)
+                    throw new CommandException($"the command has started, but its result is unknown: {e.Message}");
+            }
+        }
     }
 
     private async Task<Types.ServiceSpec> SpecOfAsync(Types.Service service, CancellationToken cancellation)

@@ -41,14 +41,12 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
 
     /// <param name="activity">What the holder does, for those who wait: "skep deploy".</param>
     /// <param name="timeout">Zero to wait only for a holder that has died.</param>
-    /// <param name="seen">When this command first saw each version of a lease.</param>
     /// <param name="pause">Waits between two attempts.</param>
     /// <exception cref="LeaseBusyException">Somebody else still holds it after the timeout.</exception>
     public async Task AcquireAsync(
-        string activity, TimeSpan timeout, Dictionary<(string Id, ulong Version), long> seen,
-        Func<CancellationToken, Task> pause, CancellationToken cancellation)
+        string activity, TimeSpan timeout, Func<CancellationToken, Task> pause, CancellationToken cancellation)
     {
-        var clock = context.Clock;
+        var (clock, seen) = (context.Clock, context.SeenLeases);
         var (began, first) = (clock.GetTimestamp(), default((string, ulong)?));
         _holder = $"{activity} by {context.User}";
         for (; ; await pause(cancellation))
@@ -63,10 +61,12 @@ internal sealed class Lease(DeployContext context, string kind, string subject)
             {
                 // A killed command leaves several leases. Watching them all from now lets them expire together.
                 var all = await context.Api.Configs.ListAsync(cancellation, Filter.Label(RecordLabels.Kind, RecordLabels.Lease));
+                foreach (var outdated in seen.Keys.Except(all.Select(VersionOf)))
+                    seen.TryRemove(outdated, out _);
                 foreach (var other in all)
                     seen.TryAdd(VersionOf(other), clock.GetTimestamp());
             }
-            var isFree = config is null || clock.GetElapsedTime(seen[VersionOf(config)]) > Duration;
+            var isFree = config is null || clock.GetElapsedTime(seen.GetOrAdd(VersionOf(config), clock.GetTimestamp())) > Duration;
             if (isFree && await TryWriteAsync(config, _token, cancellation))
                 return;
             var isRenewed = config is not null && (first ??= VersionOf(config)) != VersionOf(config);

@@ -12,7 +12,6 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
     private readonly List<Lease> _held = [];
-    private readonly Dictionary<(string Id, ulong Version), long> _seen = [];
 
     /// <returns>Who has locked a project; null if nobody has.</returns>
     public Task<string?> HolderAsync(string project, CancellationToken cancellation) =>
@@ -105,7 +104,7 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     {
         if (_held.Exists(held => held.Title == lease.Title))
             return false;
-        await lease.AcquireAsync(activity, timeout, _seen, PauseAsync, cancellation);
+        await lease.AcquireAsync(activity, timeout, PauseAsync, cancellation);
         _held.Add(lease);
         return true;
     }

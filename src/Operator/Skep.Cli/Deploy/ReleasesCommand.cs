@@ -4,18 +4,15 @@ using System.Text.Json.Nodes;
 using Skep.Cli.Projects;
 using Skep.Client;
 using Skep.Operations.Deploy;
-using Skep.Operations.Projects;
 using Skep.Planning.Releases;
 using Skep.Planning.Specs;
-using Skep.Stacks.Engine;
-using Skep.Stacks.Records;
 
 namespace Skep.Cli.Deploy;
 
 /// <summary>skep releases lists the recorded deployments.</summary>
 internal static class ReleasesCommand
 {
-    public static Command Create(Option<string?> host)
+    public static Command Create()
     {
         var name = new Argument<string?>("PROJECT")
         {
@@ -33,21 +30,10 @@ internal static class ReleasesCommand
         options.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
-            using var api = DockerApi.Connect(arguments.GetValue(host));
-            var engine = new DeployEngine(new(api, TimeProvider.System, new LineProgress(Console.Error.WriteLine)));
             if (arguments.GetValue(all) && (arguments.GetValue(name) is not null || options.Of(arguments).IsExplicit))
                 throw new CommandException($"{all.Name} cannot be used with a project");
             var project = arguments.GetValue(all) ? null : await options.FindAsync(arguments, name, cancellation);
-            await ProjectContext.RequireAccessAsync(api, project, cancellation);
-            var projects = project is null ? await new ReleaseStore(api).ProjectsAsync(cancellation) : [project];
-            var rows = new List<(Release Release, ReleaseHistory History)>();
-            foreach (var one in projects)
-            {
-                var history = await engine.ReleasesAsync(one, cancellation);
-                rows.AddRange(history.All.TakeLast(project is null ? 1 : int.MaxValue).Select(release => (release, history)));
-            }
-            if (project is not null && rows.Count == 0)
-                throw new CommandException($"project {project} has no releases. See: skep releases --all");
+            var rows = await ReleaseList.ReadAsync(arguments.Context(), project, cancellation);
             if (arguments.GetValue(json))
                 Console.WriteLine(new JsonArray([.. rows.Select(row => ToJson(row.Release, row.History))]).ToJsonString());
             else

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Skep.Docker;
 using Skep.Operations.Data;
 
 namespace Skep.Cli.Volumes;
@@ -30,8 +29,7 @@ internal static class VolumeListOutput
         TextTable.Write(["VOLUME", "NODE", "SIZE", "SAVED", "VERIFIED", "CURRENT", "USED BY"], list.Rows.Select(row => new[]
         {
             row.Volume, row.Node.Length > 0 ? row.Node : "none yet", row.Size is { } size ? View.Quantities.Size(size) : "?",
-            row.Services.Count == 0 || row.IsSkeps || VolumeLabels.IsFiles(row.Volume) ? ""
-                : list.HasBackups ? Ago(row.Backup?.Saved) : "?",
+            !row.ShowsBackup ? "" : list.HasBackups ? Ago(row.Backup?.Saved) : "?",
             row.Backup?.Saved is null ? "" : Ago(row.Backup.Verified),
             row.IsCurrent switch { true => row.IsIncomplete ? "incomplete" : "yes", false => "no", null => "" },
             row.UsedBy,

@@ -25,6 +25,12 @@ public sealed class CertificateOperations(OperationContext context, DockerApi ap
         {
             throw new CommandException($"{file}: {e.Message}");
         }
+        // A private root may have signed it directly.
+        if (certificate.MissingIssuer is { } issuer)
+        {
+            context.Warn($"{file} lacks the certificate of its issuer, {issuer}. Unless that is a root which your clients trust, "
+                + "they will reject the connection. Add the full chain instead, such as fullchain.pem");
+        }
         Report(certificate, await _certificates.AddAsync(certificate, cancellation));
     }
 

@@ -27,7 +27,25 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
     public async Task RunAsync(ProjectChoice project, string[] names, CancellationToken cancellation)
     {
         var found = await FindAsync(new ServiceNames(context, api, project), names, cancellation);
-        await (found is [var one] ? CopyAsync(one, cancellation) : MergeAsync(found, cancellation));
+        try
+        {
+            await (found is [var one] ? CopyAsync(one, cancellation) : MergeAsync(found, cancellation));
+        }
+        catch (IncompleteLogException) when (found[0].IsService)
+        {
+            var tasks = await api.Tasks.ListAnyAsync(Filter.Service, found.Select(choice => choice.ServiceId), cancellation);
+            if (!LacksOnlyRemovedNodes(tasks, await api.Nodes.ListAsync(cancellation)))
+                throw;
+            context.Warn("the logs are incomplete: some tasks ran on a node that was removed from the cluster");
+        }
+    }
+
+    /// <summary>Managers remember the tasks of a removed node, and keep asking for logs that nobody can send.</summary>
+    internal static bool LacksOnlyRemovedNodes(IEnumerable<Types.Task> tasks, IReadOnlyList<Types.Node> nodes)
+    {
+        var silent = tasks.Select(task => task.NodeID).Where(id => id.Length > 0)
+            .Except(nodes.Where(node => node.Status.State == Docker.NodeState.Ready).Select(node => node.ID)).ToHashSet();
+        return silent.Count > 0 && !nodes.Any(node => silent.Contains(node.ID));
     }
 
     private async Task<IReadOnlyList<TaskChoice>> FindAsync(ServiceNames services, string[] names, CancellationToken cancellation)

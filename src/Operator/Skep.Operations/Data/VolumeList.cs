@@ -28,6 +28,9 @@ public sealed record VolumeRow(string Volume, string Node, long? Size, bool IsCo
     /// <summary>Whether it is the registry's or the proxy's, whose content is in the cluster's own backup.</summary>
     public bool IsSkeps => Backup is null && (Volume == BuiltInRegistry.Stack || Volume.StartsWith($"{Routes.EdgeNames.Stack}_", StringComparison.Ordinal));
 
+    /// <summary>Whether it has a backup, or a service's data would need one.</summary>
+    public bool ShowsBackup => Backup?.Saved is not null || (Services.Count > 0 && !IsSkeps && !VolumeLabels.IsFiles(Volume));
+
     public string UsedBy => this switch
     {
         { Services.Count: > 0 } => string.Join(", ", Services) + (VolumeLabels.IsFiles(Volume) ? " (shipped folder)" : ""),

@@ -23,13 +23,12 @@ public static class RollbackOperation
         await ProjectContext.RequireAccessAsync(api, project, cancellation);
         var printer = new PlanPrinter(context) { MoreLines = await NotesAsync(api, project, cancellation) };
         var engine = await ProjectContext.EngineOfAsync(context, api, printer, cancellation);
-        var hasData = false;
         options = options with
         {
             Volumes = await VolumeSession.AccessAsync(context, api, options, cancellation),
             Approve = (plan, _) =>
             {
-                (release, hasData) = (plan.Restores!.Number, plan.Volumes.Count > 0);
+                release = plan.Restores!.Number;
                 return Task.FromResult(context.Proceed(isDryRun: false, asks: !plan.IsEmpty));
             },
         };
@@ -40,10 +39,11 @@ public static class RollbackOperation
                 printer.Report($"Rolled {project} back to release {done.Restores!.Number}, as release {done.Number}");
             return done;
         }
-        catch (DeployFailedException e) when (hasData && !e.IsDeployed && !cancellation.IsCancellationRequested)
+        catch (DeployFailedException e) when (e.HasCrashedOnData && !cancellation.IsCancellationRequested)
         {
             throw new DeployFailedException($"{e.Message.TrimEnd('.')}. If release {release} cannot read the present data, "
-                + $"an admin can return to its last backup too: skep rollback {project} --to {release} --with-data")
+                + "an admin can return to its last backup too, without what was written since: "
+                + $"skep rollback {project} --to {release} --with-data")
             {
                 Details = e.Details,
                 Differences = e.Differences,
@@ -63,7 +63,8 @@ public static class RollbackOperation
         await session.ResumeInterruptedAsync(cancellation);
         var notes = await NotesAsync(api, project, cancellation);
         var printer = new PlanPrinter(context) { MoreLines = plan => plan.IsEmpty ? [] : notes(plan) };
-        var volumes = session.Context with { Deploy = await ProjectContext.WithUserAsync(context, api, printer, cancellation) };
+        var deploy = await ProjectContext.WithUserAsync(session.Context.Deploy with { Progress = printer }, cancellation);
+        var volumes = session.Context with { Deploy = deploy };
         options = options with { Approve = (_, _) => Task.FromResult(context.Proceed(isDryRun: false)) };
         var (done, restores, result) = await new DataRollback(volumes, project, options).RunAsync(release, choice, cancellation);
         if (!options.IsDryRun)

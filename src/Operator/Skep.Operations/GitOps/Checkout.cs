@@ -41,6 +41,8 @@ internal sealed class Checkout : IDisposable
 
     public GitRemote Git { get; }
 
+    internal string Folder => _folder;
+
     /// <summary>Whether this is not the leader. Compose then sees none of the shell's variables, as on the leader.</summary>
     public bool IsPreview { get; init; }
 
@@ -75,6 +77,9 @@ internal sealed class Checkout : IDisposable
         var request = stored with { Commit = new(_commit, _decrypted), Options = stored.Options with { IsDryRun = isDryRun } };
         return InFolderAsync(() => DeployOperation.RunAsync(context, request, cancellation));
     }
+
+    /// <summary>Makes the paths in a message relative to the repository, because the folder is gone when somebody reads it.</summary>
+    public string WithoutFolder(string message) => message.Replace($"{_folder}/", "", StringComparison.Ordinal);
 
     public void Dispose() => _parent.Delete(recursive: true);
 

@@ -33,13 +33,14 @@ public static class CommitDeployment
         var branch = settings.Forge == "gitlab" ? await checkout.Git.BranchAsync(cancellation) : null;
         var status = new ForgeStatus(settings, await ClusterNameAsync(api, cancellation), branch, commit);
         await status.TellAsync(Deploying, cancellation);
-        var (plan, why, notes) = await DeployAsync(context.Confirmed(), checkout, settings.Name, all, cancellation);
+        var (plan, why, warnings) = await DeployAsync(context.Confirmed(), checkout, settings.Name, all, cancellation);
         if (plan is not null)
             await RecordAsync(api, settings.Name, plan, cancellation);
         var state = plan is null ? Failed : Deployed;
         // The leader keeps only the beginning, so notes come last.
-        string?[] parts = [why, await status.TellAsync(state, cancellation), .. notes];
-        return (state, string.Join("; ", parts.OfType<string>()));
+        string?[] parts = [why, await status.TellAsync(state, cancellation), .. warnings];
+        var notes = plan?.Findings.Select(finding => $"{NoteSeparator}{finding.Place}: {finding.Text}") ?? [];
+        return (state, checkout.WithoutFolder(string.Join("; ", parts.OfType<string>()) + string.Concat(notes)));
     }
 
     private static FollowSettings Parse(string text) =>
@@ -104,7 +105,7 @@ public static class CommitDeployment
     }
 
     /// <returns>No plan if it has failed.</returns>
-    private static async Task<(DeployPlan? Plan, string Why, IEnumerable<string> Notes)> DeployAsync(
+    private static async Task<(DeployPlan? Plan, string Why, IEnumerable<string> Warnings)> DeployAsync(
         OperationContext context, Checkout checkout, string name, IReadOnlyList<Wire.FollowedRepository> all,
         CancellationToken cancellation)
     {
@@ -118,9 +119,8 @@ public static class CommitDeployment
             var changes = plan.Services.Where(step => step.IsChange)
                 .Select(step => $"{step.Name} {(step.Action == ServiceAction.Create ? "created" : "updated")}")
                 .Concat(plan.Removed.Select(service => $"{service.Spec.Name} removed"));
-            var notes = compose.Warnings.Select(warning => $"warning: {warning}")
-                .Concat(plan.Findings.Select(finding => $"note: {finding.Place}: {finding.Text}"));
-            return (plan, string.Join(", ", changes.DefaultIfEmpty("nothing changed")), notes);
+            var warnings = compose.Warnings.Select(warning => $"warning: {warning}");
+            return (plan, string.Join(", ", changes.DefaultIfEmpty("nothing changed")), warnings);
         }
         catch (Exception e) when (CommandException.IsExpected(e) && !cancellation.IsCancellationRequested)
         {

@@ -127,5 +127,7 @@ public static class DownOperation
                 yield return $"note: {string.Join(", ", volume.Unasked)} could not be asked for {volume.Name}. "
                     + "A copy there stays";
         }
+        if (plan.Volumes.Any(volume => volume is { KeptBecause: null, IsShipped: false, Copies.Count: > 0 }))
+            yield return "note: kept copies from earlier restores and moves are not deleted. An admin finds them with: skep volume ls";
     }
 }

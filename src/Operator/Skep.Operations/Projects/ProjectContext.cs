@@ -17,14 +17,12 @@ public static class ProjectContext
 
     internal static async Task<DeployEngine> EngineOfAsync(
         OperationContext context, DockerApi api, IDeployProgress progress, CancellationToken cancellation) =>
-        new(await WithUserAsync(context, api, progress, cancellation));
+        new(await WithUserAsync(Of(context, api, progress), cancellation));
 
     /// <summary>Its releases name the user of the certificate or token, if there is one.</summary>
-    internal static async Task<DeployContext> WithUserAsync(
-        OperationContext context, DockerApi api, IDeployProgress progress, CancellationToken cancellation)
+    internal static async Task<DeployContext> WithUserAsync(DeployContext deploy, CancellationToken cancellation)
     {
-        var deploy = Of(context, api, progress);
-        var user = (await api.FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("User");
+        var user = (await deploy.Api.FindSkepdAsync(cancellation))?.Details?.GetValueOrDefault("User");
         return user is null ? deploy : deploy with { User = $"{user}@{Environment.MachineName}" };
     }
 

@@ -31,7 +31,8 @@ internal sealed class ReleaseLog(SimulatedCluster cluster, IReadOnlyList<Command
     public ComposeFile FileOf(int number) => _entries[number].File;
 
     /// <summary>
-    /// What skep rollback must restore: the current release after a failed deploy or a removal, else the one before it.
+    /// What skep rollback must restore: the current release after a failed deploy or a removal, else the one before it
+    /// that no rollback has undone.
     /// </summary>
     public int? DefaultRollback()
     {
@@ -39,6 +40,15 @@ internal sealed class ReleaseLog(SimulatedCluster cluster, IReadOnlyList<Command
             return null;
         var hasFailedDeploy = _entries.Any(entry => entry.Key > current && entry.Value.Command?.IsRollback == false);
         var number = hasFailedDeploy || !cluster.ServicesOf(ComposeFile.Stack).Any() ? current : _entries[current].Previous;
+        var undone = new HashSet<int>();
+        foreach (var (former, next) in successful.Zip(successful.Skip(1), (one, other) => (_entries[one].Origin, _entries[other].Origin)))
+        {
+            undone.Remove(next);
+            if (next < former)
+                undone.Add(former);
+        }
+        while (successful.Contains(number) && undone.Contains(_entries[number].Origin))
+            number = _entries[number].Previous;
         return successful.Contains(number) ? number : null;
     }
 
@@ -49,7 +59,7 @@ internal sealed class ReleaseLog(SimulatedCluster cluster, IReadOnlyList<Command
         var previous = Successful.LastOrDefault(number => number < release.Number);
         if (release.Action == Release.Adopt)
         {
-            _entries[release.Number] = new(new Snapshot(cluster).Specs, null, previous);
+            _entries[release.Number] = new(new Snapshot(cluster).Specs, null, previous, release.Number);
             return;
         }
         var command = commands.Single(command => command.Name == release.User);
@@ -57,7 +67,8 @@ internal sealed class ReleaseLog(SimulatedCluster cluster, IReadOnlyList<Command
             previous = _entries[release.Restored].Previous;
         else if (previous > 0 && FileOf(previous).HasSameServices(command.Target))
             previous = _entries[previous].Previous;
-        _entries[release.Number] = new(command.Target, command, previous);
+        var origin = command.IsRollback ? _entries[release.Restored].Origin : release.Number;
+        _entries[release.Number] = new(command.Target, command, previous, origin);
     }
 
     /// <summary>Without the registry a deploy may choose a digest or none. Later commands must keep its choice.</summary>
@@ -77,5 +88,5 @@ internal sealed class ReleaseLog(SimulatedCluster cluster, IReadOnlyList<Command
             label => label.Value),
     });
 
-    private sealed record Entry(ComposeFile File, Command? Command, int Previous);
+    private sealed record Entry(ComposeFile File, Command? Command, int Previous, int Origin);
 }

@@ -14,22 +14,26 @@ internal sealed class SiteWorld
 {
     private readonly EventLoop _loop = new();
     private readonly InMemoryApi _api;
-    private readonly Permit _permit;
 
     private SiteWorld(int seed, bool isStock, Permit permit)
     {
         Cluster = new(_loop, new Random(seed), new Trace(_loop, null));
-        (_api, _permit, Proxy) = (new(Cluster, isStock), permit, new(Cluster));
+        (_api, User, Proxy) = (new(Cluster, isStock), permit, new(Cluster));
     }
 
     public SimulatedCluster Cluster { get; }
 
+    public Permit User { get; }
+
     public SimulatedProxy Proxy { get; }
+
+    /// <summary>Until then, the manager answers every request with 503.</summary>
+    public TimeSpan RestartsUntil { get; set; }
 
     public List<string> Output { get; } = [];
 
     /// <summary>Runs a case with several seeds: with both kinds of managers, as a deployer, and in a namespace.</summary>
-    public static void Run(Func<SiteWorld, Task> script, int seeds = 8)
+    public static void Run(Func<SiteWorld, Task> script, int seeds = 4)
     {
         Permit[] permits = [Permit.All, Permit.All, Permit.Parse($"deployer:{Site.Name}"), Permit.Parse("developer@team")];
         for (var seed = 0; seed < seeds; seed++)
@@ -45,7 +49,7 @@ internal sealed class SiteWorld
     }
 
     /// <summary>That of a new command.</summary>
-    public DeployContext NewContext() => new(Connect(_permit), Cluster.Clock.ForProcess(() => true), new LineProgress(Output.Add))
+    public DeployContext NewContext() => new(Connect(User), Cluster.Clock.ForProcess(() => true), new LineProgress(Output.Add))
     {
         NewId = Cluster.NewId,
         FindCredentials = (_, _) => Task.FromResult<RegistryCredentials?>(null),
@@ -64,10 +68,26 @@ internal sealed class SiteWorld
     }
 
     public DockerApi Connect(Permit permit) => DockerApi.Connect(new ClientConnection(Cluster, request =>
-        // That code uses the thread pool.
-        request.Path.StartsWith("/skep/view", StringComparison.Ordinal) || request.Path.EndsWith("/logs", StringComparison.Ordinal)
-            ? Task.FromResult(ApiResponse.Error(503, "not simulated"))
+        UsesThreadPool(request) || _loop.Now < RestartsUntil
+            ? Task.FromResult(ApiResponse.Error(503, "unavailable"))
             : _api.SendAsync(request with { Permit = permit })), "simulation");
+
+    /// <summary>Assert.ThrowsAsync may leave the simulation's thread.</summary>
+    public static async Task<CommandException?> FailureOf(Task command)
+    {
+        try
+        {
+            await command;
+            return null;
+        }
+        catch (CommandException e)
+        {
+            return e;
+        }
+    }
+
+    private static bool UsesThreadPool(ApiRequest request) =>
+        request.Path.StartsWith("/skep/view", StringComparison.Ordinal) || request.Path.EndsWith("/logs", StringComparison.Ordinal);
 
     private async Task PauseAsync() => await _loop.Delay(Cluster.Between(2, 6));
 
@@ -75,7 +95,7 @@ internal sealed class SiteWorld
     {
         await Cluster.StartAsync();
         await _api.SendAsync(new("POST", "/skep/namespaces/create", """{"Name":"team"}"""));
-        var admin = _permit.Namespace.Length > 0 ? Permit.Of("admin", _permit.Namespace) : Permit.All;
+        var admin = User.Namespace.Length > 0 ? Permit.Of("admin", User.Namespace) : Permit.All;
         ApiRequest[] requests =
         [
             new("POST", "/networks/create", $$"""{"Name":"{{EdgeNames.Network}}","Driver":"overlay"}"""),

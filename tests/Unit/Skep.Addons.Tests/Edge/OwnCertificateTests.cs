@@ -29,6 +29,17 @@ public sealed class OwnCertificateTests
         Assert.Equal(["CN=own", "CN=middle"], chain.Select(certificate => certificate.Subject));
         using var withKey = X509Certificate2.CreateFromPem(read.Pem, read.Pem);
         Assert.True(withKey.HasPrivateKey);
+        Assert.Null(read.MissingIssuer);
+        Assert.Equal("CN=middle", OwnCertificate.Read($"{own.ExportCertificatePem()}\n{key.ExportECPrivateKeyPem()}").MissingIssuer);
+    }
+
+    [Theory]
+    [InlineData("guestbook.test", false)]
+    [InlineData("guestbook.test shop.example.com", true)]
+    public void Only_public_names_need_the_terms_of_a_CA_and_a_DNS_record(string hosts, bool isPublic)
+    {
+        Assert.Equal(isPublic, new Authority(Authority.LetsEncrypt).Describe(hosts.Split(' ')).Contains("terms", StringComparison.Ordinal));
+        Assert.Equal(isPublic, Skep.Edge.RouteReadiness.PublicNames(hosts.Split(' ')).Any());
     }
 
     [Fact]

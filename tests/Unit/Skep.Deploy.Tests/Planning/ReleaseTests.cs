@@ -48,6 +48,25 @@ public sealed class ReleaseTests : PlanFixture
             Assert.Throws<InvalidDataException>(() => history.RollbackTarget("shop", 4)).Message, StringComparison.Ordinal);
     }
 
+    /// <param name="restored">What the rollbacks after three deployments have restored.</param>
+    [Theory]
+    [InlineData(1, 2, 1, 3)]
+    [InlineData(2, 2, 3)]
+    [InlineData(2, 2, 1, 2, 3)]
+    [InlineData(1, 1, 2)]
+    public void A_rollback_passes_over_a_release_that_was_undone(int expected, params int[] restored)
+    {
+        var history = new ReleaseHistory(((int[])[0, 0, 0, .. restored]).Select((source, index) => new Release("shop", index + 1)
+        {
+            Outcome = Release.Succeeded,
+            Action = source > 0 ? Release.Rollback : Release.Deploy,
+            Restored = source,
+            Previous = source > 0 ? source - 1 : index,
+            Content = Project(),
+        }));
+        Assert.Equal(expected, history.RollbackTarget("shop", null).Number);
+    }
+
     [Fact]
     public void An_undo_says_that_a_job_was_left_and_whether_it_still_runs()
     {

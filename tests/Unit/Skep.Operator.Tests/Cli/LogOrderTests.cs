@@ -56,5 +56,17 @@ public sealed class LogOrderTests
         Assert.Equal("web.2.oldon@n", await names.OfAsync(Line(1) with { TaskId = "oldone7" }, default));
     }
 
+    [Theory]
+    [InlineData("up removed", true)]
+    [InlineData("up removed down", false)]
+    [InlineData("up", false)]
+    public void Missing_logs_are_no_error_if_their_node_was_removed(string places, bool isExpected)
+    {
+        var nodes = DockerObject.List<Docker.Types.Node>(
+            """[{"ID":"up","Status":{"State":"ready"}}, {"ID":"down","Status":{"State":"down"}}]""");
+        var tasks = places.Split(' ').Select(node => new Docker.Types.Task { NodeID = node });
+        Assert.Equal(isExpected, TaskLogs.LacksOnlyRemovedNodes(tasks, nodes));
+    }
+
     private static LogLine Line(int second) => new(IsError: false, $"{second}", "n", "t", Encoding.UTF8.GetBytes("x\n"));
 }

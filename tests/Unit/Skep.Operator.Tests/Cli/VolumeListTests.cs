@@ -44,6 +44,15 @@ public sealed class VolumeListTests
         ], list.Rows.Select(row => $"{row.Volume} {row.Node} {row.UsedBy}"));
     }
 
+    [Fact]
+    public void A_volume_without_services_shows_its_backup_if_it_has_one()
+    {
+        var saved = new BackupState("shop_rows", "") { Saved = DateTimeOffset.UnixEpoch };
+        var row = new VolumeRow("shop_rows", "n1", Size: 1, IsCopy: false, Services: [], Backup: null);
+        Assert.False(row.ShowsBackup);
+        Assert.True((row with { Backup = saved }).ShowsBackup);
+    }
+
     private static NodeVolumes With(params string[] volumes) =>
         new(Free: 0, [.. volumes.Select(volume => new VolumeFacts(volume, Size: 1, IsCopy: false))]);
 }

@@ -158,7 +158,7 @@ public sealed class ContainerCommandsTests
         Assert.True(await lines.MoveNextAsync());
         var read = lines.Current;
         Assert.Equal((true, "2026-01-01T10:00:00Z", "n1", "t1", "two words\n"), (read.IsError, read.Time, read.NodeId, read.TaskId, Encoding.UTF8.GetString(read.Text.Span)));
-        Assert.Equal("lost", (await Assert.ThrowsAsync<CommandException>(async () => await lines.MoveNextAsync())).Message);
+        Assert.Equal("lost", (await Assert.ThrowsAsync<IncompleteLogException>(async () => await lines.MoveNextAsync())).Message);
     }
 
     [Fact]
