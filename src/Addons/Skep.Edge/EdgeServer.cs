@@ -73,7 +73,8 @@ public sealed class EdgeServer : IAsyncDisposable
         var errors = new UpstreamMetrics(say, TimeProvider.System);
         metrics?.Errors = errors;
         var answers = new RouteAnswers(TimeProvider.System);
-        _forwarder = new(_app.Services.GetRequiredService<IHttpForwarder>(), _tasks, _connections, errors, answers, _closing.Token);
+        _forwarder = new TaskForwarder(
+            _app.Services.GetRequiredService<IHttpForwarder>(), _tasks, _connections, errors, answers, _closing.Token);
         _steps = new(_app.Services.GetRequiredService<IResponseCompressionProvider>(), new(_tasks, _connections), () => _known.Proxies);
         Checks = new(key, _known, _tasks, _connections, outcomes, answers);
         _app.Run(new RequestRouter(_known, _steps, _forwarder, _drain, answers, metrics).AnswerAsync);

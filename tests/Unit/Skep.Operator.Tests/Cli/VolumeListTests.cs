@@ -48,7 +48,7 @@ public sealed class VolumeListTests
     public void A_volume_without_services_shows_its_backup_if_it_has_one()
     {
         var saved = new BackupState("shop_rows", "") { Saved = DateTimeOffset.UnixEpoch };
-        var row = new VolumeRow("shop_rows", "n1", Size: 1, IsCopy: false, Services: [], Backup: null);
+        var row = new Operations.Data.VolumeRow("shop_rows", "n1", Size: 1, IsCopy: false, Services: [], Backup: null);
         Assert.False(row.ShowsBackup);
         Assert.True((row with { Backup = saved }).ShowsBackup);
     }
