@@ -13,6 +13,14 @@ public sealed class LifecycleTests
 
     [Fact]
     [Long(Part.Tutorial)]
+    public Task Host_firewalls_get_the_clusters_rules_and_lose_them_again() => LabScript.RunAsync("host-firewalls", minutes: 30);
+
+    [Fact]
+    [Long(Part.Tutorial)]
+    public Task The_engine_is_installed_from_a_repository_like_Dockers() => LabScript.RunAsync("engine-source", minutes: 20);
+
+    [Fact]
+    [Long(Part.Tutorial)]
     public Task The_macos_archives_install_and_the_workflows_are_valid() => LabScript.RunAsync("macos", minutes: 30);
 
     [Fact]

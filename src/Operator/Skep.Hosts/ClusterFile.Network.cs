@@ -17,6 +17,7 @@ public static partial class ClusterFile
             HasFirewall = flag("firewall") ?? mesh is not null,
             RemovesFirewall = flag("firewall") == false,
             Allow = root.GetValueOrDefault("allow") is { } ranges ? [.. reader.List(ranges).Select(range => RangeOf(range, reader))] : [],
+            OpensPorts = flag("open-ports"),
             EncryptsOverlays = flag("encrypt-overlays"),
             UsesPrivateNetwork = flag("private-network"),
         };

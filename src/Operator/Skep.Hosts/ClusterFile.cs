@@ -14,7 +14,9 @@ public static partial class ClusterFile
 
     private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost",
-        "wireguard", "firewall", "allow", "encrypt-overlays", "private-network", "managers", "workers", "machines", "namespaces", "addons", "hosts"];
+        "wireguard", "firewall", "allow", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
+        "managers", "workers", "machines", "namespaces", "addons", "hosts"];
+    private static readonly string[] Availabilities = ["active", "pause", "drain"];
     private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels"];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
@@ -33,12 +35,12 @@ public static partial class ClusterFile
     public static ClusterSpec Parse(string text, string name, Func<string, string?> environment)
     {
         var reader = new Reader(name, environment);
+        CheckSpaces(text, name);
         var whole = Load(text, name);
         CheckVersion(whole, reader);
         var root = reader.Mapping(whole, "the file", Keys);
         string? Text(string key) => root.GetValueOrDefault(key) is { } node ? reader.Text(node) : null;
-        string? OneOf(string key, params string[] values) => Text(key) is not { } value || values.Contains(value) ? Text(key)
-            : throw reader.Wrong(root[key], $"{key} must be one of {string.Join(", ", values)}, not '{value}'");
+        var tls = reader.OneOf(root, "tls", "none", "managers", "all");
         bool? Flag(string key) => Text(key) switch
         {
             null => null,
@@ -58,9 +60,11 @@ public static partial class ClusterFile
             MostCost = root.GetValueOrDefault("max-cost") is { } cost ? reader.Cost(cost) : null,
             SkepVersion = Text("skep"),
             EngineVersion = Text("engine"),
+            EngineRepository =
+                Text(EngineSource.Key) is { } source ? reader.Try(root[EngineSource.Key], () => EngineSource.UrlOf(source)) : null,
             Settings = root.GetValueOrDefault("settings") is { } settings ? reader.Texts(settings) : null,
-            Tls = OneOf("tls", "none", "managers", "all") switch { "managers" => TlsPlaces.Managers, "all" => TlsPlaces.All, _ => TlsPlaces.None },
-            RemovesTls = Text("tls") == "none",
+            Tls = tls switch { "managers" => TlsPlaces.Managers, "all" => TlsPlaces.All, _ => TlsPlaces.None },
+            RemovesTls = tls == "none",
             MachineTag = Text("machines"),
             Addons = AddonsOf(root.GetValueOrDefault("addons"), reader),
             Groups = [.. Groups("managers", HostRole.Manager), .. Groups("workers", HostRole.Worker)],
@@ -288,9 +292,8 @@ public static partial class ClusterFile
             labels[DockerLabels.Namespace] = space;
         if (Take("site") is { } site)
             labels[SiteLabel] = site;
-        var availability = Take("availability");
-        if (availability is not (null or "active" or "pause" or "drain"))
-            throw reader.Wrong(node, $"availability must be one of active, pause, drain, not '{availability}'");
+        var availability = reader.OneOf(values, "availability", Availabilities);
+        values.Remove("availability");
         var most = 0;
         if (Take("max") is { } max && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out most) || most < count || most > MachineGroup.MostMachines || role != HostRole.Worker || availability is "pause" or "drain"))
             throw reader.Wrong(node,
@@ -309,13 +312,7 @@ public static partial class ClusterFile
         // A word alone is a worker.
         var host = node is YamlScalarNode ? new Dictionary<string, YamlNode> { ["ssh"] = node } : reader.Mapping(node, "a host", HostKeys);
         string? Text(string key) => host.GetValueOrDefault(key) is { } value ? reader.Text(value) : null;
-        string? OneOf(string key, params string[] values) => Text(key) switch
-        {
-            null => null,
-            var value when values.Contains(value) => value,
-            var value => throw reader.Wrong(host[key], $"{key} must be one of {string.Join(", ", values)}, not '{value}'"),
-        };
-        var role = OneOf("role", "manager", "worker") == "manager" ? HostRole.Manager : HostRole.Worker;
+        var role = reader.OneOf(host, "role", "manager", "worker") == "manager" ? HostRole.Manager : HostRole.Worker;
         var labels = host.GetValueOrDefault("labels") is { } given ? reader.Texts(given) : [];
         if (Text("namespace") is { } space)
             labels[DockerLabels.Namespace] = space;
@@ -325,7 +322,8 @@ public static partial class ClusterFile
         var targets = reader.Try(host["ssh"], () => HostPattern.Expand(ssh).ToList());
         if (targets.Count > 1 && Text("address") is not null)
             throw reader.Wrong(host["address"], "address can be set only for a single host, not for a pattern");
-        return targets.Select(target => new HostSpec(target, role) { Address = Text("address"), Availability = OneOf("availability", "active", "pause", "drain"), Labels = labels });
+        var (address, availability) = (Text("address"), reader.OneOf(host, "availability", Availabilities));
+        return targets.Select(target => new HostSpec(target, role) { Address = address, Availability = availability, Labels = labels });
     }
 
     /// <summary>Reads YAML's nodes, and says where one is wrong.</summary>
@@ -361,6 +359,12 @@ public static partial class ClusterFile
             }
             return values;
         }
+
+        /// <returns>The choice that the key's value names, in any case; null without the key.</returns>
+        public string? OneOf(Dictionary<string, YamlNode> values, string key, params string[] choices) =>
+            values.GetValueOrDefault(key) is not { } node ? null
+            : Array.Find(choices, choice => choice.Equals(Text(node), StringComparison.OrdinalIgnoreCase))
+                ?? throw Wrong(node, $"{key} must be one of {string.Join(", ", choices)}, not '{Text(node)}'");
 
         public decimal Cost(YamlNode node) => ClusterMachines.CostIn(Text(node)) ?? throw Wrong(node,
             "a cost must be a price per hour, such as 0.25");

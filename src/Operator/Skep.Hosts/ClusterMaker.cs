@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Skep.Hosts.Access;
 using Skep.Hosts.Namespaces;
+using Skep.Hosts.Network;
 using Skep.Hosts.Nodes;
 using Skep.Planning.Nodes;
 using Skep.Stacks;
@@ -45,6 +46,7 @@ public sealed class ClusterMaker(
     private readonly HashSet<SshTarget> _wanted = [.. spec.Hosts.Select(host => host.Target)];
     /// <summary>The hosts that have the packages for their upgrade.</summary>
     private readonly HashSet<SshTarget> _prepared = [];
+    private readonly ConcurrentBag<SshTarget> _unreachable = [];
     private readonly HashSet<string> _agreed = [];
     private readonly HashSet<string> _noted = [];
     /// <summary>See <see cref="NodeDrain.Turn"/>.</summary>
@@ -61,8 +63,20 @@ public sealed class ClusterMaker(
     /// <summary>Asks the user before hosts are let go or managers demoted, and throws if he does not agree.</summary>
     public Action<IReadOnlyList<HostChange>, IReadOnlyList<NodeCost>> Agree { get; init; } = (_, _) => { };
 
-    /// <summary>Is called once, when the cluster exists and its hosts can be what is wanted. It gets the cluster's id and the hosts that have answered.</summary>
-    public Action<string, IReadOnlySet<SshTarget>> Settled { get; init; } = (_, _) => { };
+    /// <summary>Asks whether the hosts' own firewalls may get these rules. False goes on without them.</summary>
+    public Func<IReadOnlyList<HostChange.OpenPorts>, bool> ApprovePorts { get; init; } = _ => false;
+
+    /// <summary>The hosts that were asked, and have not failed.</summary>
+    public IEnumerable<SshTarget> Answering => _facts.Keys;
+
+    /// <summary>The hosts that did not answer.</summary>
+    public IEnumerable<SshTarget> Unreachable => _unreachable;
+
+    /// <summary>
+    /// Is called once, when the cluster exists and its hosts can be what is wanted. It gets the spec, with the
+    /// cluster's id and what the user has approved, and the hosts that have answered.
+    /// </summary>
+    public Action<ClusterSpec, IReadOnlySet<SshTarget>> Settled { get; init; } = (_, _) => { };
 
     /// <summary>Whether a step failed that services notice, so that no further one was made.</summary>
     public bool IsStopped => _isStopped;
@@ -99,6 +113,7 @@ public sealed class ClusterMaker(
         await LookAsync(spec.Hosts.Select(host => host.Target), cancellation);
         var (_, changes, later, _, _) = await AssessAsync(await SeeClusterAsync(isDryRun: true, cancellation), scope, cancellation);
         CheckPackages(changes);
+        HostFirewallPlan.RequireEditable(changes);
         await PrepareAsync(changes, isDryRun: true, cancellation);
         // skepd would reject settings that name certificates which the run has yet to install.
         var uncertified = changes.OfType<HostChange.CertifySkepd>().Select(change => change.Host.Target).Where(host => _facts[host].SkepdTls is null);
@@ -162,12 +177,18 @@ public sealed class ClusterMaker(
             }
             CheckPackages(plan);
             guard.Check(Costs);
+            HostFirewallPlan.RequireEditable(plan);
+            if (spec.OpensPorts is null && DecidePorts(seen, plan) is { } opensPorts)
+            {
+                spec = spec with { OpensPorts = opensPorts };
+                continue;
+            }
             AskFor(plan.Concat(later).Where(change => ClusterPlan.IsLoss(spec, change)));
             await PrepareAsync(plan, isDryRun: false, cancellation);
             if (ClusterId is not null && !isSettled && !_isStopped)
             {
                 isSettled = true;
-                Settled(ClusterId, _facts.Keys.ToHashSet());
+                Settled(spec with { ClusterId = ClusterId }, _facts.Keys.ToHashSet());
             }
             var changes = plan.Where(change => !_failures.ContainsKey(change.Host.Target) && !(_isStopped && change.Disturbs) && !(change is HostChange.Remove && !isComplete)).ToList();
             // Before the labels that lead nodes to them.
@@ -192,8 +213,19 @@ public sealed class ClusterMaker(
         }
     }
 
-    private bool ConcernsAll(HostChange change) =>
-        change is HostChange.SetPeers or HostChange.SetFirewall || (change is HostChange.Join && (spec.Mesh is not null || spec.HasFirewall));
+    private bool ConcernsAll(HostChange change) => change switch
+    {
+        HostChange.SetPeers or HostChange.SetFirewall => true,
+        HostChange.Join => spec.Mesh is not null || spec.HasFirewall || spec.OpensPorts == true,
+        HostChange.OpenPorts or HostChange.Remove => spec is { OpensPorts: true, ChangesOnlyAccess: false },
+        _ => false,
+    };
+
+    /// <returns>Null while no firewall needs a rule.</returns>
+    private bool? DecidePorts(Observation seen, IEnumerable<HostChange> plan) =>
+        HostFirewallPlan.IsApproved(seen) ? true
+        : plan.OfType<HostChange.OpenPorts>().ToList() is [_, ..] changes ? ApprovePorts(changes)
+        : null;
 
     private async Task<AssessedPlan> AssessAsync(Observation seen, IReadOnlySet<SshTarget>? scope, CancellationToken cancellation)
     {
@@ -270,7 +302,7 @@ public sealed class ClusterMaker(
             changes = [changes.OrderBy(change => seen.NodeOf(change.Host.Target)?.IsLeader == true).First()];
             await AskAnotherThanAsync(changes[0].Host.Target, cancellation);
         }
-        else if (changes.Where(change => change.Text.Length > 0).ToList() is { Count: > 1 } told)
+        else if (phase != Phase.Ports && changes.Where(change => change.Text.Length > 0).ToList() is { Count: > 1 } told)
             tell(null, $"{told.Count} hosts: {told.CountBy(change => change.Text).MaxBy(text => text.Value).Key}");
         var began = clock.GetTimestamp();
         // The tasks of these workers move to the others, so at most a tenth of the workers is drained at a time.
@@ -406,6 +438,7 @@ public sealed class ClusterMaker(
                 return;
             _booting.Remove(host);
         }
+        _unreachable.Add(host);
         Fail(host, reason);
     }
 
@@ -439,7 +472,8 @@ public sealed class ClusterMaker(
     {
         var nodes = NodeFacts.From(await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation));
         var seen = new Observation(_facts, nodes, ClusterId);
-        if (spec.HasFirewall && (await api.Swarm.GetAsync(cancellation)).DataPathPort is > 0 and var port)
+        var hasFirewall = spec.HasFirewall || _facts.Any(host => host.Value.Network.HostFirewall is not null);
+        if (hasFirewall && (await api.Swarm.GetAsync(cancellation)).DataPathPort is > 0 and var port)
             seen = seen with { DataPort = port };
         spec = spec with { Access = await new AccessSetup(api, ssh, isDryRun, text => tell(null, text)).ReadAsync(spec, seen, cancellation) };
         return seen;

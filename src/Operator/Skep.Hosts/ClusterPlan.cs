@@ -164,7 +164,7 @@ public static class ClusterPlan
     private static IEnumerable<HostChange> OfHost(ClusterSpec spec, HostSpec host, HostFacts facts, Observation seen)
     {
         if (facts.EngineVersion is null)
-            yield return new HostChange.InstallEngine(host, spec.EngineVersion);
+            yield return new HostChange.InstallEngine(host, spec.EngineVersion) { Repository = spec.EngineRepository };
         else if (facts.EngineVersion == "stopped")
             yield return new HostChange.StartEngine(host);
         // The restart must disturb nobody. Other hosts get advice from skep doctor.
@@ -211,7 +211,7 @@ public static class ClusterPlan
                 $"no manager of cluster {id} is responding. Start its managers. If they are permanently lost, restore "
                 + "a backup, or remove the line 'cluster:' to create a new cluster");
         return spec.Managers.FirstOrDefault(host => seen.Hosts.ContainsKey(host.Target)) is { } first
-            ? [new HostChange.Init(first)]
+            ? [new HostChange.Init(first) { Mtu = NetworkMtu.ForOverlays(spec, seen) }]
             : throw new CommandException($"no manager is reachable: {string.Join(", ", away)}");
     }
 
@@ -223,6 +223,13 @@ public static class ClusterPlan
         var facts = seen.Hosts[host.Target];
         if (seen.NodeOf(host.Target) is not { } node)
         {
+            if (seen.WasRemoved(host.Target))
+            {
+                yield return new HostChange.Stuck(host,
+                    "its node was removed from this cluster, but its engine has not left. To let it join again as a new node, "
+                    + $"with its volumes, run: {host.Target.RootCommand("docker swarm leave --force")}");
+                yield break;
+            }
             if (facts.Engine.IsActive)
             {
                 yield return new HostChange.Stuck(host,

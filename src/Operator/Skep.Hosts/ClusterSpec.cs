@@ -31,6 +31,9 @@ public sealed record ClusterSpec
     /// <summary>The version of the Docker Engine that hosts are to have, or its beginning, such as "26.1"; null for any.</summary>
     public string? EngineVersion { get; init; }
 
+    /// <summary>The URL of Docker's package repository or of its mirror; null for the distribution's packages.</summary>
+    public string? EngineRepository { get; init; }
+
     /// <summary>A command for this machine that runs while a manager is demoted and stopped for its upgrade; null for none.</summary>
     public string? Between { get; init; }
 
@@ -67,6 +70,9 @@ public sealed record ClusterSpec
     public bool RemovesFirewall { get; init; }
 
     public IReadOnlyList<System.Net.IPNetwork> Allow { get; init; } = [];
+
+    /// <summary>Whether Skep maintains the cluster's rules in the hosts' own firewalls; null until the user has decided.</summary>
+    public bool? OpensPorts { get; init; }
 
     /// <summary>Whether new overlay networks are encrypted; null leaves that as it is.</summary>
     public bool? EncryptsOverlays { get; init; }

@@ -9,6 +9,7 @@ namespace Skep.Hosts;
 public enum Phase
 {
     Engine,
+    Ports,
     WireGuard,
     Peers,
     Firewall,
@@ -54,7 +55,11 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
     public sealed record InstallEngine(HostSpec Host, string? Version) : HostChange(Phase.Engine, Host)
     {
-        public override string Text => Version is null ? "install Docker Engine" : $"install Docker Engine {Version}";
+        /// <inheritdoc cref="ClusterSpec.EngineRepository"/>
+        public string? Repository { get; init; }
+
+        public override string Text =>
+            $"install Docker Engine{(Version is null ? "" : $" {Version}")}{(Repository is null ? "" : $" from {Repository}")}";
     }
 
     public sealed record StartEngine(HostSpec Host) : HostChange(Phase.Engine, Host)
@@ -71,6 +76,33 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     {
         public override string Text =>
             $"raise the kernel's neighbour table limit to {Limit.ToString(CultureInfo.InvariantCulture)}";
+    }
+
+    /// <summary>Edits the host's own firewall.</summary>
+    /// <param name="Outdated">Rules of Skep's that the cluster no longer needs.</param>
+    public sealed record OpenPorts(HostSpec Host, HostFirewall Firewall, IReadOnlyList<PortRule> Missing, IReadOnlyList<string> Outdated)
+        : HostChange(Phase.Ports, Host)
+    {
+        public override string Text => $"{Firewall.Name}: " + string.Join("; ", Parts());
+
+        public override string Goal => Edits;
+
+        /// <summary>The input of <see cref="HostFirewallScripts.Edit"/>.</summary>
+        internal string Edits => string.Concat(
+            Missing.SelectMany(Firewall.Missing).Select(rule => $"add {rule}\n").Concat(Outdated.Select(rule => $"remove {rule}\n")));
+
+        private IEnumerable<string> Parts()
+        {
+            if (Missing.Count > 0)
+                yield return $"allow {PortRule.Describe(Missing)}";
+            if (Outdated.Count > 0)
+                yield return $"remove {Amounts.Say((Outdated.Count, "outdated rule"))} of Skep's";
+        }
+    }
+
+    public sealed record InstallMeshWatchdog(HostSpec Host) : HostChange(Phase.WireGuard, Host)
+    {
+        public override string Text => "install the watchdog that restarts a dead WireGuard tunnel";
     }
 
     public sealed record InstallWireGuard(HostSpec Host) : HostChange(Phase.WireGuard, Host)
@@ -131,7 +163,10 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
     public sealed record Init(HostSpec Host) : HostChange(Phase.Init, Host)
     {
-        public override string Text => "create a new cluster";
+        /// <summary>See <see cref="NetworkMtu.ForOverlays"/>.</summary>
+        public int? Mtu { get; init; }
+
+        public override string Text => $"create a new cluster{(Mtu is null ? "" : $", with the hosts' MTU of {Mtu} for its networks")}";
     }
 
     public sealed record Join(HostSpec Host) : HostChange(Host.Role == HostRole.Manager ? Phase.JoinManager : Phase.JoinWorker, Host)

@@ -21,6 +21,9 @@ public sealed record HostFacts
         if command -v dockerd >/dev/null; then
             echo "engine=$(timeout 10 docker -H unix://$engine version --format '{{.Server.Version}}' 2>/dev/null | grep . || echo stopped)"
             echo "member=$(swarm $engine)"
+            root=$(sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' /etc/docker/daemon.json 2>/dev/null)
+            certificate=${root:-/var/lib/docker}/swarm/certificates/swarm-node.crt
+            echo "engine-certificate=$(base64 "$certificate" 2>/dev/null | tr -d '\n')"
             flags=/proc/$(pidof dockerd | cut -d' ' -f1)/cmdline
             [ ! -d /run/systemd/system ] || grep -qs max-size /etc/docker/daemon.json "$flags" ||
                 echo "logs=$(timeout 10 docker -H unix://$engine info --format '{{.LoggingDriver}} {{.ContainersRunning}}' 2>/dev/null)"
@@ -72,6 +75,9 @@ public sealed record HostFacts
 
     /// <summary>The swarm to which the engine belongs.</summary>
     public SwarmPart Engine { get; init; } = SwarmPart.None;
+
+    /// <summary>The node and the cluster that the engine's certificate names; null if none was found.</summary>
+    public NodeCertificate? Certificate { get; init; }
 
     /// <summary>The swarm to which skepd belongs.</summary>
     public SwarmPart Skepd { get; init; } = SwarmPart.None;
@@ -129,6 +135,7 @@ public sealed record HostFacts
             EngineVersion = Value("engine"),
             SkepVersion = Value("skepd"),
             Engine = SwarmPart.Parse(Value("member")),
+            Certificate = Value("engine-certificate") is { } certificate ? NodeCertificate.Parse(certificate) : null,
             Skepd = SwarmPart.Parse(Value("manager")),
             SettingsHash = Value("settings") ?? "",
             SkepdTls = Value("manager-tls"),

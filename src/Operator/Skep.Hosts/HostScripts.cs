@@ -5,11 +5,11 @@ internal static class HostScripts
 {
     /// <summary>
     /// $1 is the version, or its beginning; empty for the newest that the distribution has. With "download" as $2 the packages are only fetched, and so the host says whether it
-    /// can have that version before anything is stopped for it.
+    /// can have that version before anything is stopped for it. $3 is <see cref="ClusterSpec.EngineRepository"/>.
     /// </summary>
-    public const string InstallEngine = """
+    public const string InstallEngine = $$$"""
         set -e
-        wanted=$1 step=$2
+        wanted=$1 step=$2 repository=$3
         fail() { echo "$*" >&2; exit 1; }
         # A second engine would take the socket, and hide the containers of the first.
         if ! command -v dockerd >/dev/null; then
@@ -27,16 +27,29 @@ internal static class HostScripts
         reason() { echo "$log" | grep -m1 '^E:' || echo "$log" | tail -n 1; }
         # The newest of the versions on standard input that is the wanted one or begins with it.
         fitting() { sort -rV | grep -m1 -E "^([0-9]+:)?$(echo "$wanted" | sed 's/\./\\./g')([^0-9]|$)" || fail "its package sources have no $package $wanted$lists"; }
+        {{{AddAptRepository}}}
+        {{{RequireModules}}}
+        is_installed() { dpkg -s "$1" 2>/dev/null | grep -q '^Status: .* installed'; }
         if command -v apt-get >/dev/null; then
             export DEBIAN_FRONTEND=noninteractive
             # A run that was cut off may have left packages half installed.
             [ "$step" = check ] || dpkg --configure -a >/dev/null 2>&1 || true
+            [ -z "$repository" ] || add_apt_repository
             apt update || lists="; and apt-get update failed: $(reason)"
             package=docker.io
-            ! dpkg -s docker-ce >/dev/null 2>&1 || package=docker-ce
+            if [ -n "$repository" ] || is_installed docker-ce; then
+                package=docker-ce
+                # Docker's packages have the same files as these. A trailing minus removes a package, and keeps its data.
+                for other in docker.io docker-cli docker-buildx docker-compose docker-compose-v2; do
+                    ! is_installed docker.io || ! is_installed $other || replaced="$replaced $other-"
+                done
+            fi
             [ -z "$wanted" ] || version="=$(apt-cache madison $package | awk '{ print $3 }' | fitting)"
             [ "$step" != check ] || exit 0
-            apt install -y --allow-downgrades ${step:+--download-only} -o Dpkg::Options::=--force-confold "$package$version" || fail "apt-get install $package failed: $(reason)$lists"
+            apt install -y --allow-downgrades ${step:+--download-only} -o Dpkg::Options::=--force-confold "$package$version" $replaced ||
+                fail "apt-get install $package failed: $(reason)$lists"
+            # The socket of the removed package no longer works.
+            [ -n "$step" ] || [ -z "$replaced" ] || { systemctl stop docker.socket docker; systemctl reset-failed docker || true; }
             # From Debian 13 on, the command is a package of its own.
             [ -n "$step" ] || command -v docker >/dev/null || apt install -y docker-cli
         elif command -v dnf >/dev/null; then
@@ -48,17 +61,16 @@ internal static class HostScripts
             }
             find_package
             # RHEL and its relatives have no engine of their own.
-            if [ -z "$versions$step" ] && major=$(rpm -E %rhel 2>/dev/null | grep -x '[0-9][0-9]*'); then
+            if [ -z "$versions$step" ] && [ -n "$rhel" ]; then
                 dnf install -y -q dnf-plugins-core >/dev/null 2>&1 || true
-                log=$(dnf config-manager --add-repo https://download.docker.com/linux/rhel/docker-ce.repo 2>&1) ||
+                log=$(dnf config-manager --add-repo "${repository:-https://download.docker.com}/linux/rhel/docker-ce.repo" 2>&1) ||
                     fail "cannot add Docker's package repository: $(echo "$log" | tail -n 1)"
-                # Minimal hosts lack the netfilter modules.
-                [ "$major" -lt 10 ] || dnf install -y -q "kernel-modules-extra-$(uname -r)" >/dev/null 2>&1 || true
                 find_package
             fi
             [ -n "$versions" ] || fail "dnf found no Docker Engine. Install it by hand: https://docs.docker.com/engine/install/"
             [ -z "$wanted" ] || version="-$(echo "$versions" | fitting)"
             [ "$step" != check ] || exit 0
+            [ -n "$step" ] || require_modules
             log=$(dnf install -y -q ${step:+--downloadonly} "$package$version" 2>&1) || fail "dnf could not install $package$version: $(echo "$log" | tail -n 1)"
         elif command -v zypper >/dev/null; then
             package=docker
@@ -75,6 +87,45 @@ internal static class HostScripts
         [ -z "$running" ] || dockerd --version | grep -qF "$running," || systemctl restart docker
         for i in $(seq 60); do docker -H unix:///var/run/docker.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
         fail "Docker Engine was installed but is not responding. See: journalctl -u docker"
+        """;
+
+    /// <summary>A part of <see cref="InstallEngine"/>. A second entry for one repository would break apt.</summary>
+    private const string AddAptRepository = """
+        add_apt_repository() {
+            ! grep -rqs --include='*.list' --include='*.sources' "^[^#]*$repository/linux/" /etc/apt || return 0
+            # A dry run adds nothing, so it cannot look a version up.
+            [ "$step" != check ] || exit 0
+            . /etc/os-release
+            url=$repository/linux/debian suite=$VERSION_CODENAME key=/etc/apt/keyrings/docker.asc
+            [ -z "$UBUNTU_CODENAME" ] || url=$repository/linux/ubuntu suite=$UBUNTU_CODENAME
+            command -v curl >/dev/null || { apt update; apt install -y curl ca-certificates; } || fail "cannot install curl: $(reason)"
+            download() { log=$(curl -fsSL -m 60 --retry 2 -o "$2" "$url/$1" 2>&1) || fail "cannot download $url/$1: $(reason)"; }
+            umask 022
+            mkdir -p /etc/apt/keyrings
+            download "dists/$suite/InRelease" /dev/null
+            download gpg $key
+            printf 'Types: deb\nURIs: %s\nSuites: %s\nComponents: stable\nSigned-By: %s\n' "$url" "$suite" $key \
+                >/etc/apt/sources.list.d/docker.sources
+        }
+        """;
+
+    /// <summary>
+    /// From RHEL 10 on, the netfilter modules that the engine needs are an extra package. After a minor release, the repository
+    /// has it only for a newer kernel.
+    /// </summary>
+    private const string RequireModules = """
+        rhel=$(rpm -E %rhel 2>/dev/null | grep -x '[0-9][0-9]*' || true)
+        require_modules() {
+            [ "${rhel:-0}" -ge 10 ] && ! modprobe xt_addrtype 2>/dev/null && ! systemd-detect-virt -qc 2>/dev/null || return 0
+            ! dnf install -y -q "kernel-modules-extra-$(uname -r)" >/dev/null 2>&1 || return 0
+            problem="Docker Engine needs the kernel module xt_addrtype, which is not available for the running kernel"
+            if log=$(dnf install -y -q kernel-modules-extra 2>&1 && dnf upgrade -y -q 'kernel*' 2>&1); then
+                echo "$problem. The newest kernel is installed now. Run on the host: sudo reboot" >&2
+            else
+                echo "$problem, and dnf could not install kernel-modules-extra: $(echo "$log" | tail -n 1)" >&2
+            fi
+            exit 1
+        }
         """;
 
     /// <summary>Begins a script, and defines fail and install_package.</summary>
@@ -97,7 +148,9 @@ internal static class HostScripts
         }
         """;
 
-    public const string StartEngine = """
+    public const string StartEngine = RequireModules + """
+
+        require_modules
         systemctl start docker 2>/dev/null || service docker start >/dev/null
         for i in $(seq 60); do docker -H unix:///var/run/docker.sock version >/dev/null 2>&1 && exit; sleep 0.5; done
         echo "Docker Engine is not responding. See: journalctl -u docker" >&2; exit 1
@@ -212,7 +265,7 @@ internal static class HostScripts
         { [ -S /run/skep.sock ] && docker -H unix:///run/skep.sock swarm leave --force >/dev/null 2>&1; } ||
             docker -H unix://$engine swarm leave --force >/dev/null || exit
 
-        """ + Network.MeshScripts.Remove + "\n" + Network.FirewallScripts.Remove;
+        """ + Network.MeshScripts.Remove + "\n" + Network.FirewallScripts.Remove + "\n" + Network.HostFirewallScripts.Remove;
 
     /// <summary>
     /// Makes the docker command of the user who logs in talk to the managers ($1 is their socket), so that a docker context of the form ssh://USER@HOST reaches them. That

@@ -46,10 +46,12 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     private Task MakeAsync(HostChange change, HostFacts? facts, ManagerLink? managers, IReadOnlyList<string> managerAddresses, CancellationToken cancellation) => change switch
     {
         HostChange.Stuck stuck => throw new CommandException(stuck.Reason),
-        HostChange.InstallEngine install => RunAsync(change, HostScripts.InstallEngine, [install.Version ?? ""], cancellation),
+        HostChange.InstallEngine install => RunAsync(change, HostScripts.InstallEngine, EngineArguments(install.Version), cancellation),
         HostChange.StartEngine => RunAsync(change, HostScripts.StartEngine, [], cancellation),
         HostChange.RotateLogs => RotateLogsAsync(change, cancellation),
         HostChange.RaiseNeighbourLimit raise => RunAsync(change, HostScripts.RaiseNeighbourLimit, [raise.Limit.ToString(CultureInfo.InvariantCulture)], cancellation),
+        HostChange.OpenPorts ports => SendAsync(change, HostFirewallScripts.Edit, [ports.Firewall.Name], ports.Edits, cancellation),
+        HostChange.InstallMeshWatchdog => RunAsync(change, MeshScripts.InstallWatchdog, [], cancellation),
         HostChange.InstallWireGuard => RunAsync(change, MeshScripts.Install, [], cancellation),
         HostChange.SetPeers { Mesh: var mesh } peers => SendAsync(change, MeshScripts.SetPeers,
             [$"{peers.Address}", $"{mesh.Subnet.PrefixLength}", $"{mesh.Mtu}", $"{Mesh.Port}", mesh.Mark], mesh.Text, cancellation),
@@ -60,13 +62,14 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         HostChange.CertifySkepd certify => CertifySkepdAsync(change.Host, certify.File, facts!, cancellation),
         HostChange.ChangeEngineTls tls => ChangeEngineTlsAsync(tls, facts!, managers, cancellation),
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
-        HostChange.Init => InitAsync(change.Host, facts!, cancellation),
+        HostChange.Init init => InitAsync(change.Host, facts!, init.Mtu, cancellation),
         HostChange.Join => JoinAsync(change.Host, spec.ManagerSocket, HostRole.Manager, facts!, managers!, managerAddresses, cancellation),
         HostChange.UpdateNode update => NodeUpdate.ApplyAsync(update, managers!.Api, Drain!, cancellation),
         HostChange.ChangeRole { Phase: Phase.Promotion } promotion => PromoteAsync(promotion, facts!, managers!, managerAddresses, cancellation),
         HostChange.ChangeRole demotion => ChangeRoleAsync(demotion, managers!, cancellation),
         HostChange.UpgradeSkepd upgrade => UpgradeSkepdAsync(upgrade, facts!, managers!, cancellation),
-        HostChange.UpgradeEngine upgrade => RestartEngineAsync(upgrade.Node, managers!, () => RunAsync(change, HostScripts.InstallEngine, [upgrade.To], cancellation), cancellation),
+        HostChange.UpgradeEngine upgrade => RestartEngineAsync(upgrade.Node, managers!,
+            () => RunAsync(change, HostScripts.InstallEngine, EngineArguments(upgrade.To), cancellation), cancellation),
         HostChange.Remove removal => RemoveAsync(removal, managers!, cancellation),
         _ => throw new InvalidOperationException($"Nobody does {change}."),
     };
@@ -160,12 +163,12 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     /// <summary>All hosts, whose networks a new cluster's address pool avoids.</summary>
     public IEnumerable<HostFacts> AllHosts { get; init; } = [];
 
-    private async Task InitAsync(HostSpec host, HostFacts facts, CancellationToken cancellation)
+    private async Task InitAsync(HostSpec host, HostFacts facts, int? mtu, CancellationToken cancellation)
     {
         using var api = ssh.Connect(host.Target, spec.ManagerSocket);
         var request = new Types.InitRequest { ListenAddr = $"0.0.0.0:{ClusterPort}", AdvertiseAddr = AdvertisedBy(spec, host, facts) };
         // The ingress network is created with the cluster.
-        if (NetworkPlan.LabelsOf(spec, spec.Mesh is null ? null : facts.Network.Mtu) is { Count: > 0 } labels)
+        if (NetworkPlan.LabelsOf(spec, spec.Mesh is null ? mtu : facts.Network.Mtu) is { Count: > 0 } labels)
             request.Spec.Labels = labels;
         var networks = AllHosts.SelectMany(other => other.Addresses.Concat(other.Routes)).Append(request.AdvertiseAddr);
         if (AddressPools.Choose(AddressPools.Parse(networks)) is { Count: > 0 } pools)
@@ -249,7 +252,12 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     /// <summary>Lets a host fetch the packages for its upgrade, which disturbs nobody.</summary>
     /// <exception cref="CommandException">It cannot have that version.</exception>
     public Task PrepareAsync(HostChange.UpgradeEngine upgrade, bool isDryRun, CancellationToken cancellation) =>
-        ssh.RunAsync(upgrade.Host.Target, HostScripts.InstallEngine, [upgrade.To, isDryRun ? "check" : "download"], cancellation: cancellation);
+        RunAsync(upgrade, HostScripts.InstallEngine, EngineArguments(upgrade.To, isDryRun ? "check" : "download"), cancellation);
+
+    private string[] EngineArguments(string? version, string? step = null) =>
+        spec.EngineRepository is { } repository ? [version ?? "", step ?? "", repository]
+        : step is null ? [version ?? ""]
+        : [version ?? "", step];
 
     /// <summary>Drains a node, does what restarts its engine, and uses the node again when it is back.</summary>
     private async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)

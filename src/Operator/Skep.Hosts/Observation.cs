@@ -24,6 +24,11 @@ public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts
     public bool IsReconnecting(SshTarget host) =>
         Hosts.GetValueOrDefault(host)?.Engine.IsUnconnected == true && _byHost.ContainsKey(host.ToString());
 
+    /// <summary>Whether a host's engine has the certificate of a node that this cluster no longer has.</summary>
+    public bool WasRemoved(SshTarget host) =>
+        Hosts.GetValueOrDefault(host) is { Certificate: { } certificate, Engine: { IsActive: true } or { IsUnconnected: true } }
+        && certificate.ClusterId == ClusterId && !_byId.ContainsKey(certificate.NodeId);
+
     private static Dictionary<string, NodeFacts> ByKey(IReadOnlyList<NodeFacts> nodes, Func<NodeFacts, string?> key) =>
         nodes.Where(node => key(node) is not null).DistinctBy(key).ToDictionary(node => key(node)!);
 }

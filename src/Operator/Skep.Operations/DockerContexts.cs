@@ -33,8 +33,9 @@ public sealed class DockerContexts
                 + $"{addresses[0]} node ls";
         }
         var configure = identity is null ? ""
-            : "\nFor docker to find the key, add to ~/.ssh/config: Host "
-            + $"{string.Join(' ', managers.Select(manager => manager.Host))}, IdentityFile {Path.GetFullPath(identity)}";
+            : "\nskep remembers the SSH key. For docker to find it too, add these lines to ~/.ssh/config:\n"
+            + $"  Host {string.Join(' ', managers.Select(manager => manager.Host))}\n"
+            + $"    IdentityFile \"{SshKeys.FullPath(identity)}\"";
         return "docker now connects to this cluster; try 'docker node ls'. To switch to another context: "
             + $"docker context use NAME{configure}";
     }
@@ -48,6 +49,10 @@ public sealed class DockerContexts
 
     /// <summary>Lets later commands find the cluster's files. A null path stays as it is.</summary>
     public void Remember(string name, string? file, string? packages) => DockerEndpoint.Named(name)?.Remember(file, packages);
+
+    /// <summary>Lets later commands log in to these hosts without --identity.</summary>
+    public void RememberKey(string name, string identity, IEnumerable<SshTarget> hosts) =>
+        DockerEndpoint.Named(name)?.RememberKey(identity, hosts);
 
     public bool PointsAt(string name, IEnumerable<SshTarget> hosts) =>
         DockerEndpoint.Named(name) is { } context && hosts.Any(host => context.Address == $"ssh://{host}");

@@ -16,6 +16,8 @@ public static class ChildProcess
     /// <exception cref="Win32Exception">It is not installed, or cannot be started.</exception>
     public static Process Start(ProcessStartInfo start)
     {
+        if (Path.GetFileName(start.FileName) is "docker" or "docker-compose")
+            SshKeys.PassToDocker(start);
         if (!start.FileName.Contains('/'))
             start.FileName = Find(start.FileName) ?? throw new Win32Exception(NoSuchFile);
         return Process.Start(start)!;

@@ -56,6 +56,13 @@ public sealed record DockerEndpoint(string Address, string? TlsFolder)
         file.Metadata.Packages = packages is null ? file.Metadata.Packages : Path.GetFullPath(packages);
     });
 
+    /// <summary>Notes in the context which key file these hosts accept.</summary>
+    public void RememberKey(string identity, IEnumerable<SshTarget> hosts) => EditContext(file =>
+    {
+        foreach (var host in hosts)
+            (file.Metadata.Identities ??= [])[host.KnownHost] = SshKeys.FullPath(identity);
+    });
+
     /// <summary>What the chosen context remembers; null if docker uses no context, or one that does not exist.</summary>
     public static Types.ContextMetadata? CurrentMetadata()
     {

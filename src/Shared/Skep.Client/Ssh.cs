@@ -8,7 +8,7 @@ namespace Skep.Client;
 /// Runs commands on other hosts with this machine's ssh command. So whatever `ssh HOST` needs here (configuration, agent, jump hosts, known hosts) works for skep too,
 /// and for docker's ssh:// contexts. Connections are kept open between commands.
 /// </summary>
-/// <param name="identity">The file with the private key; null for ssh's own choice.</param>
+/// <param name="identity">The file with the private key; null for a remembered one, or else ssh's own choice.</param>
 /// <param name="acceptsNewHosts">Whether hosts that ssh does not know yet are trusted at the first connection.</param>
 public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) : ISsh
 {
@@ -22,6 +22,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
 
     // This folder has the sockets of shared connections.
     private readonly DirectoryInfo _connections = SocketFolder.Create();
+    private readonly SshKeys _keys = SshKeys.OfUser();
 
     static Ssh()
     {
@@ -66,7 +67,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
             }
             await process.WaitForExitAsync(cancellation);
             var printed = await output;
-            return process.ExitCode == 0 ? printed : throw SshException.From(target, process.ExitCode, await errors);
+            return process.ExitCode == 0 ? printed : throw SshException.From(target, process.ExitCode, await errors, printed);
         }
         catch (OperationCanceledException)
         {
@@ -126,8 +127,7 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
         ];
         if (acceptsNewHosts)
             arguments.AddRange(["-o", "StrictHostKeyChecking=accept-new"]);
-        if (identity is not null)
-            arguments.AddRange(["-i", identity, "-o", "IdentitiesOnly=yes"]);
+        arguments.AddRange(identity is null ? _keys.OptionsFor(target) : ["-i", identity, "-o", "IdentitiesOnly=yes"]);
         if (target.User is { } user)
             arguments.AddRange(["-l", user]);
         if (target.Port is { } port)
@@ -148,9 +148,11 @@ public sealed class Ssh(string? identity = null, bool acceptsNewHosts = false) :
     /// <param name="unless">A test of the shell: if it succeeds, the user's own rights are enough, such as those of the group docker.</param>
     private static string AsRoot(string script, IReadOnlyList<string> arguments, string unless = "false")
     {
-        var run = $"sh -c {Quote(script)} sh {string.Join(' ', arguments.Select(Quote))}";
-        return $"sh -c {Quote($"if [ \"$(id -u)\" = 0 ] || {unless}; then exec {run}; else exec sudo -n {run}; fi")}";
+        string Run(string text) => $"sh -c {Quote(text)} sh {string.Join(' ', arguments.Select(Quote))}";
+        // On RHEL and its relatives, sudo's secure_path lacks /usr/local/bin, where skepd is installed.
+        var withSudo = Run($"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH\n{script}");
+        return $"sh -c {Quote($"if [ \"$(id -u)\" = 0 ] || {unless}; then exec {Run(script)}; else exec sudo -n {withSudo}; fi")}";
     }
 
-    private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    internal static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -11,6 +11,7 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
 
     private const string TimedOut = "timed out";
     private const string NoRoute = "No route to host";
+    private const string ChooseKey = "Name the key with --identity FILE in 'skep up' or 'skep apply', which remember it";
     private const string NoSudoer = "the user is not allowed to use sudo. Use another user, or root@{1}";
     private const string NeedsSudo =
         "the user needs passwordless sudo. Run on the host: echo \"$USER ALL=(ALL) NOPASSWD: ALL\" | sudo tee /etc/sudoers.d/skep";
@@ -22,8 +23,8 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
             "the host key has changed. If the machine was reinstalled, run: ssh-keygen -R '{2}'"),
         ("Host key verification failed",
             "unknown host key. Run 'ssh {0}' once and verify the key, or add --accept-new-hosts"),
-        ("Permission denied", "the SSH key was rejected. Use another with --identity FILE, or run: ssh-copy-id {0}"),
-        ("Too many authentication failures", "the SSH agent offered too many keys. Select one with --identity FILE"),
+        ("Permission denied", "the SSH key was rejected. " + ChooseKey + ", or run: ssh-copy-id {0}"),
+        ("Too many authentication failures", "the SSH agent offered too many keys. " + ChooseKey),
         ("Could not resolve hostname",
             "cannot resolve the hostname. Use its IP address, or add it to /etc/hosts or ~/.ssh/config"),
         ("Connection refused", "SSH connection refused. Check that sshd is running and that the port is correct"),
@@ -54,16 +55,21 @@ public sealed class SshException(SshTarget target, string reason, bool isUnreach
     /// <summary>Whether the host or a jump host closed the connection before its first word, so that another try may work.</summary>
     internal bool WasDroppedBeforeLogin { get; private init; }
 
-    internal static SshException From(SshTarget target, int exitCode, string errors)
+    internal static SshException From(SshTarget target, int exitCode, string errors, string output = "")
     {
+        // cloud-init disables root with a forced command that prints this.
+        if (output.Split('"') is ["Please login as the user ", var user, ..])
+            return new(target, $"this user's login is disabled. Use {target with { User = user }}", isUnreachable: true);
         foreach (var (sign, remedy) in exitCode == SshFailed ? OfSsh : OfHost)
         {
             if (errors.Contains(sign, StringComparison.OrdinalIgnoreCase))
                 return new SshException(target, string.Format(System.Globalization.CultureInfo.InvariantCulture, remedy, target, target.Host, target.KnownHost), exitCode == SshFailed) { IsSilent = sign is TimedOut or NoRoute };
         }
-        var lines = errors.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return new SshException(target, lines.Length > 0 ? lines[^1]
-            : $"a remote command exited with code {exitCode} and no error message", exitCode == SshFailed)
+        static string? LastLine(string text) =>
+            text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                .LastOrDefault(line => !line.StartsWith("Warning: Permanently added", StringComparison.Ordinal));
+        var hint = LastLine(output) is { } last ? $"after printing: {last}" : "and no error message";
+        return new SshException(target, LastLine(errors) ?? $"a remote command exited with code {exitCode} {hint}", exitCode == SshFailed)
         {
             WasDroppedBeforeLogin = exitCode == SshFailed
                 && ((string[])["_exchange_identification", "Connection closed by UNKNOWN"]).Any(errors.Contains),

@@ -31,6 +31,9 @@ public sealed record SshTarget(string? User, string Host, int? Port)
     /// <summary>The name under which ssh remembers the host's key.</summary>
     public string KnownHost => Port is null or 22 ? Host : string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}");
 
+    /// <summary>For advice: the command line that runs a simple command on the host as root.</summary>
+    public string RootCommand(string command) => $"ssh {(Port is null ? "" : "ssh://")}{this} {(User == "root" ? "" : "sudo ")}{command}";
+
     public override string ToString()
     {
         var host = Host.Contains(':', StringComparison.Ordinal) && Port is not null ? $"[{Host}]" : Host;

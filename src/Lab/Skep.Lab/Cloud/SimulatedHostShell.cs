@@ -74,7 +74,7 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
                 await call.EndAsync($"packets={host.Packets}\n");
                 return;
             case HostScripts.InstallEngine:
-                await InstallEngineAsync(arguments[0], isTrial: arguments.Length > 1);
+                await InstallEngineAsync(arguments[0], isTrial: arguments is [_, not "", ..]);
                 break;
             case HostScripts.StartEngine or Hosts.Nodes.HostDisks.Script:
                 break;

@@ -8,7 +8,7 @@ namespace Skep.Cli.Hosts;
 /// <summary>The options of all commands that work on hosts by ssh.</summary>
 internal sealed class HostOptions
 {
-    private bool _hasNamedFile;
+    private string? _remembered;
 
     public Option<string> File { get; } = new("--file", "-f")
     {
@@ -38,18 +38,7 @@ internal sealed class HostOptions
         var file = arguments.GetValue(File)!;
         if (arguments.GetResult(File) is { Implicit: false } || System.IO.File.Exists(file))
             return file;
-        if (DockerEndpoint.CurrentMetadata()?.ClusterFile is not { } remembered)
-            return file;
-        var exists = System.IO.File.Exists(remembered);
-        if (!_hasNamedFile)
-        {
-            Console.Error.WriteLine(exists
-                ? $"Using {remembered}, the cluster file of the current Docker context."
-                : $"note: {remembered}, the cluster file of the current Docker context, no longer exists. If it has "
-                    + "moved: skep apply -f FILE");
-        }
-        _hasNamedFile = true;
-        return exists ? remembered : file;
+        return _remembered ??= RememberedFile.Find(Console.Error) ?? file;
     }
 
     /// <summary>The hosts of cluster.yaml may be another cluster than the one that -H names.</summary>
@@ -76,6 +65,7 @@ internal sealed class HostOptions
         Packages = arguments.GetValue(Packages),
         AbandonedVolumes = Data.Of(arguments),
         IsDryRun = arguments.IsDryRun(),
+        IsUnattended = Console.IsInputRedirected && !arguments.IsConfirmed(),
         RetryOptions = Given(arguments),
     };
 

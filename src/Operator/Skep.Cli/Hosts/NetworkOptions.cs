@@ -13,7 +13,10 @@ internal sealed class NetworkOptions
 
     public Option<bool> Firewall { get; } = new("--firewall") { Description = "Close the cluster's own ports to all but its hosts, with nftables" };
 
-    public NetworkKeys Of(ParseResult arguments) => new(arguments.Given(Firewall), arguments.Given(WireGuard));
+    public Option<bool> OpenPorts { get; } =
+        new("--open-ports") { Description = "Add the cluster's rules to the hosts' ufw, firewalld or iptables (default: ask)" };
+
+    public NetworkKeys Of(ParseResult arguments) => new(arguments.Given(Firewall), arguments.Given(WireGuard), arguments.Given(OpenPorts));
 
     /// <param name="problem">Why the hosts need a mesh.</param>
     public static bool OfferMesh(string problem)

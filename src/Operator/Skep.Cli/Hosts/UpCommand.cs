@@ -22,6 +22,11 @@ internal static class UpCommand
             DefaultValueFactory = _ => "swarm",
         };
         var stock = new Option<bool>("--stock") { Description = "Use stock Swarm managers instead of skepd" };
+        var source = new Option<string?>("--engine-source")
+        {
+            Description = "Where hosts get Docker Engine: distribution (default), docker for Docker's repository, or a mirror's URL",
+            HelpName = "source",
+        };
         var network = new NetworkOptions();
         var common = new HostOptions();
         var command = new Command("up", """
@@ -33,7 +38,7 @@ internal static class UpCommand
               skep up root@m[1:3] admin@node[1:40]                  three managers and forty workers
               skep up --wireguard root@192.0.2.[1:3]                rented servers with public addresses
               skep up admin@node41                                  one more worker, later
-            """) { hosts, managers, name, stock, network.WireGuard, network.Firewall };
+            """) { hosts, managers, name, stock, source, network.WireGuard, network.Firewall, network.OpenPorts };
         common.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
@@ -45,6 +50,7 @@ internal static class UpCommand
                 Name = arguments.GetValue(name)!,
                 Managers = arguments.GetValue(managers),
                 HasStockManagers = arguments.GetValue(stock),
+                EngineSource = arguments.GetValue(source),
                 Network = network.Of(arguments),
                 OfferMesh = mayAsk ? NetworkOptions.OfferMesh : null,
             };

@@ -27,6 +27,8 @@ public static class AccessPlan
         foreach (var host in Present(spec, seen).Where(host => spec.Access?.FileHosts.Contains(host.Target.ToString()) == true))
         {
             var (facts, node) = (seen.Hosts[host.Target], seen.NodeOf(host.Target));
+            if (Network.HostFirewallPlan.ForAccess(spec, host, facts) is { } ports)
+                yield return ports;
             if (Certify(spec, host, facts) is { } certify && facts.SkepVersion is not null)
                 yield return certify;
             if (node?.Role == HostRole.Manager && !spec.HasStockManagers && !facts.SkepdServesTls)

@@ -42,7 +42,7 @@ internal static class FaultyEngines
             if (nodes.Count > 0)
                 yield return new Finding(fault.Severity, Checks.Some(nodes.Select(node => node.Hostname)),
                     $"Docker Engine {Checks.Some(nodes.Select(node => node.EngineVersion))} has a known bug: "
-                    + $"{fault.Problem}", fault.Remedy + (fault.Issue > 0 ? $". See {Issue(fault.Issue)}" : ""));
+                    + $"{fault.Problem}", fault.Remedy + UpgradeSteps(seen) + (fault.Issue > 0 ? $". See {Issue(fault.Issue)}" : ""));
         }
         var odd = engines.Where(node => OddKeys.Any(range => Has(node, range.First, range.Last))).ToList();
         var encrypted = cluster.Networks.Where(network => network.IsEncrypted).Select(network => network.Name).ToList();
@@ -52,9 +52,15 @@ internal static class FaultyEngines
                 $"on encrypted networks ({Checks.Some(encrypted)}), containers on this node cannot reach those on "
                 + $"other nodes: Docker Engine {Checks.Some(odd.Select(node => node.EngineVersion))} is incompatible "
                 + $"with {Checks.Some(engines.Except(odd).Select(node => node.EngineVersion))}",
-                $"upgrade these engines to 29.2.1 or newer. See {Issue(51798)}");
+                $"upgrade these engines to 29.2.1 or newer{UpgradeSteps(seen)}. See {Issue(51798)}");
         }
     }
+
+    /// <summary>Debian and Ubuntu have one version of the engine each.</summary>
+    private static string UpgradeSteps(Examination seen) => seen.Spec is not { } spec ? ""
+        : spec.EngineRepository is null && seen.Hosts.Any(host => host.Facts.HasDebianPackages)
+            ? $". To upgrade, add '{EngineSource.Key}: docker' to cluster.yaml, then run: skep upgrade engines --to VERSION"
+            : ". To upgrade: skep upgrade engines --to VERSION";
 
     /// <summary>Faults of networks between hosts do not matter to a host alone.</summary>
     private static bool IsLarge(ClusterFacts cluster) => cluster.Nodes.Count > 1;

@@ -14,12 +14,13 @@ internal static class NetworkChecks
     public static IEnumerable<Finding> Forwarding(Examination seen) => seen.Hosts.Where(host => host.Signs.LacksForwarding).Select(host =>
         new Finding(Severity.Problem, host.Name,
             "IP forwarding is off, so its containers and their published ports are cut off from other hosts",
-            $"ssh {host.Target} sysctl -w net.ipv4.ip_forward=1, and remove the setting that turns it off from /etc/sysctl.conf or /etc/sysctl.d"));
+            host.Target.RootCommand("sysctl -w net.ipv4.ip_forward=1")
+            + ", and remove the setting that turns it off from /etc/sysctl.conf or /etc/sysctl.d"));
 
     public static IEnumerable<Finding> Bridges(Examination seen) => seen.Hosts.Where(host => host.Signs.BridgeOverlap is not null).Select(host =>
         new Finding(Severity.Problem, host.Name,
             $"its route to {host.Signs.BridgeOverlap} overlaps the subnet of docker_gwbridge, so containers there get no answers from other hosts",
-            $"ssh {host.Target} ip route del {host.Signs.BridgeOverlap}, and remove it from whatever sets it, such as a VPN"));
+            host.Target.RootCommand($"ip route del {host.Signs.BridgeOverlap}") + ", and remove it from whatever sets it, such as a VPN"));
 
     public static IEnumerable<Finding> Ports(Examination seen)
     {
@@ -70,14 +71,20 @@ internal static class NetworkChecks
     /// <summary>VXLAN checks no sender, so the advice never opens a port to all.</summary>
     private static string Opening(Examination seen, SeenHost host, string protocol, string port)
     {
-        if (seen.Spec?.Mesh is not null)
-        {
-            return $"open {Network.Mesh.Port}/udp between the hosts, also in the provider's firewall, and let the host accept the mesh: "
-                + $"ssh {host.Target} iptables -I INPUT -i {Network.Mesh.Device} -j ACCEPT";
-        }
-        var others = seen.Hosts.Where(other => other != host).Select(other => other.Signs.Advertised ?? other.Facts.Addresses.ElementAtOrDefault(0)).OfType<string>().ToList();
-        return "open it to the cluster's nodes only, in all firewalls between them, including the provider's. On the host itself: "
-            + $"ssh {host.Target} iptables -I INPUT -p {protocol} --dport {port} -j ACCEPT -s {(others.Count is > 0 and <= 10 ? string.Join(',', others) : "RANGE_OF_THE_NODES")}";
+        var isMesh = seen.Spec?.Mesh is not null;
+        var between = isMesh
+            ? $"open {Network.Mesh.Port}/udp between the hosts, also in the provider's firewall"
+            : "open it to the cluster's nodes only, in all firewalls between them, including the provider's";
+        if (host.Facts.Network.HostFirewall is { IsEditable: true } firewall)
+            return $"{between}. To add lasting rules to {firewall.Name}, set 'open-ports: true' in cluster.yaml, then run: skep apply";
+        var others = seen.Hosts.Where(other => other != host)
+            .Select(other => other.Signs.Advertised ?? other.Facts.Addresses.ElementAtOrDefault(0)).OfType<string>().ToList();
+        var sources = others.Count is > 0 and <= 10 ? string.Join(',', others) : "RANGE_OF_THE_NODES";
+        var command = host.Facts.Network.HostFirewall is { Kind: Network.FirewallKind.Nftables, Place: var chain }
+            ? $"nft insert rule {chain} {(isMesh ? $"iifname {Network.Mesh.Device}" : $"ip saddr '{{ {sources} }}'")} "
+                + $"{protocol} dport {port} accept"
+            : $"iptables -I INPUT -p {protocol} --dport {port} -j ACCEPT {(isMesh ? $"-i {Network.Mesh.Device}" : $"-s {sources}")}";
+        return $"{between}. On the host itself, until its next reboot: {host.Target.RootCommand(command)}";
     }
 
     public static IEnumerable<Finding> PacketSizes(Examination seen)
@@ -88,13 +95,14 @@ internal static class NetworkChecks
             if (large.Count == 0)
                 continue;
             var first = hosts.First();
+            var raise = first.Target.RootCommand($"ip link set {first.Signs.Device} mtu {large.Max(network => network.Mtu)}");
             var all = seen.Hosts.All(host => host.Signs.Mtu <= hosts.Key);
             yield return new Finding(Severity.Problem, Checks.Some(hosts.Select(host => host.Name)),
                 $"the MTU of {first.Signs.Device} is {hosts.Key}, but packets of up to "
                 + $"{large.Max(network => network.Mtu)} bytes are sent on "
                 + $"{Checks.Some(large.Select(network => network.Name))}. Small requests work, but large responses are "
                 + "dropped",
-                $"{(all ? "" : $"ssh {first.Target} ip link set {first.Signs.Device} mtu {large.Max(network => network.Mtu)}, if the physical network supports it. Otherwise ")}recreate "
+                $"{(all ? "" : $"{raise}, if the physical network supports it. Otherwise ")}recreate "
                 + $"the networks with: docker network create -d overlay --opt com.docker.network.driver.mtu={hosts.Key}");
         }
     }
@@ -103,6 +111,8 @@ internal static class NetworkChecks
     {
         foreach (var host in seen.Hosts)
         {
+            if (MeshAddress(seen, host) is { } wrong)
+                yield return wrong;
             if (host.Signs.Advertised is not { } advertised || !host.Facts.Engine.IsActive || advertised == host.Facts.Network.Address?.ToString())
                 continue;
             var wanted = host.Spec.Address;
@@ -132,6 +142,18 @@ internal static class NetworkChecks
         static string Rejoin(string name) =>
             $"rejoin the node: run docker swarm leave on {name}, then docker swarm join --advertise-addr with the "
             + "correct address";
+    }
+
+    /// <summary>WireGuard learns a peer's real address from its packets, so a wrong one works until two hosts have one.</summary>
+    private static Finding? MeshAddress(Examination seen, SeenHost host)
+    {
+        if (host.Facts.Network.Key is not { } key || !IPAddress.TryParse(host.Spec.Address, out var wanted)
+            || host.Facts.Addresses.Contains($"{wanted}"))
+            return null;
+        var actual = seen.Hosts.Select(other => other.Facts.Network.Endpoints.GetValueOrDefault(key)).OfType<IPAddress>().ToList();
+        return actual.Count == 0 || actual.Contains(wanted) ? null : new(Severity.Advice, host.Name,
+            $"cluster.yaml specifies the address {wanted}, but its WireGuard packets come from {actual[0]}",
+            $"unless {wanted} is forwarded to this host, set 'address: {actual[0]}' in cluster.yaml, then run: skep apply");
     }
 
     public static IEnumerable<Finding> Subnets(Examination seen)

@@ -46,7 +46,7 @@ public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
     {
         var addresses = spec.Mesh is not null ? [] : spec.Hosts.Where(host => seen.Hosts.ContainsKey(host.Target))
             .Select(host => Mesh.EndpointOf(host, seen.Hosts[host.Target])).OfType<IPAddress>().Concat(KnownNodes(spec, seen).SelectMany(AddressesOf));
-        List<IPNetwork> sources = [.. addresses.Select(address => new IPNetwork(address, address.GetAddressBytes().Length * 8)).Concat(spec.Allow)];
+        List<IPNetwork> sources = [.. addresses.Select(PortRule.RangeOf).Concat(spec.Allow)];
         bool IsLetIn(IPAddress address) => spec.Mesh?.Contains(address) == true || sources.Exists(source => source.Contains(address));
         if (seen.Nodes.Except(KnownNodes(spec, seen)).FirstOrDefault(node => node.IsReady && !AddressesOf(node).All(IsLetIn)) is { } stranger)
         {
@@ -60,7 +60,7 @@ public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
         seen.Nodes.Where(node => node.Host is not null).Union(spec.Hosts.Select(host => seen.NodeOf(host.Target)).OfType<NodeFacts>());
 
     /// <summary>A stock manager's node may say 0.0.0.0.</summary>
-    private static IEnumerable<IPAddress> AddressesOf(NodeFacts node) =>
+    internal static IEnumerable<IPAddress> AddressesOf(NodeFacts node) =>
         IPAddress.TryParse(node.Address, out var address) && !address.Equals(IPAddress.Any) && !IPAddress.IsLoopback(address) ? [address] : [];
 
     private string Elements(AddressFamily family) =>

@@ -17,12 +17,15 @@ public sealed record HostNetwork
             ! wg show {{Mesh.Device}} public-key >/dev/null 2>&1 || ! systemctl is-enabled --quiet wg-quick@{{Mesh.Device}} ||
                 echo "mesh-mark=$(cat $wireguard.mark 2>/dev/null)"
             ! command -v skepd >/dev/null || echo "mesh-peers=$(sed -n 's/^# peer //p' $wireguard.conf 2>/dev/null | tr '\n' ';')"
+            ! command -v skepd >/dev/null || echo "mesh-endpoints=$(wg show {{Mesh.Device}} endpoints 2>/dev/null | tr '\t\n' ' ;')"
+            systemctl is-enabled --quiet {{MeshScripts.Watchdog}} 2>/dev/null || echo mesh-watchdog=none
         fi
         if [ -e {{FirewallScripts.Rules}} ]; then
             echo "firewall=$(PATH=$PATH:/usr/sbin:/sbin nft -t list table inet skep >/dev/null 2>&1 &&
                 systemctl is-enabled --quiet skep-firewall && sha256sum <{{FirewallScripts.Rules}} | cut -d' ' -f1 || echo {{Unloaded}})"
         fi
         echo "mtus=$(ip -o -4 addr show scope global 2>/dev/null | while read -r _ device _ address _; do printf '%s:%s ' "${address%/*}" "$(cat "/sys/class/net/$device/mtu" 2>/dev/null)"; done)"
+        {{HostFirewallScripts.Inspect}}
         """;
 
     /// <summary>Its public WireGuard key; null if it has none.</summary>
@@ -42,6 +45,15 @@ public sealed record HostNetwork
     /// <summary>The <see cref="Firewall.Mark"/> of its rules; null if it has none.</summary>
     public string? FirewallMark { get; init; }
 
+    /// <summary>By key: the address that a peer's last packet came from, or else the configured one. Only managers list them.</summary>
+    public IReadOnlyDictionary<string, IPAddress> Endpoints { get; init; } = new Dictionary<string, IPAddress>();
+
+    /// <summary>Whether it has a key, but nothing that restarts a dead tunnel.</summary>
+    public bool LacksWatchdog { get; init; }
+
+    /// <summary>Null if the host accepts incoming connections by default.</summary>
+    public HostFirewall? HostFirewall { get; init; }
+
     /// <summary>By address: the MTU of the device that has it.</summary>
     public IReadOnlyDictionary<string, int> DeviceMtus { get; init; } = new Dictionary<string, int>();
 
@@ -58,6 +70,11 @@ public sealed record HostNetwork
             Mark = value("mesh-mark"),
             Peers = [.. (value("mesh-peers") ?? "").Split(';').Select(MeshPeer.Parse).OfType<MeshPeer>()],
             FirewallMark = value("firewall"),
+            Endpoints = (value("mesh-endpoints") ?? "").Split(';').Select(peer => peer.Split(' '))
+                .Where(peer => peer is [_, var endpoint] && IPEndPoint.TryParse(endpoint, out _))
+                .DistinctBy(peer => peer[0]).ToDictionary(peer => peer[0], peer => IPEndPoint.Parse(peer[1]).Address),
+            LacksWatchdog = value("mesh-watchdog") is not null,
+            HostFirewall = HostFirewall.Parse(value),
             DeviceMtus = (value("mtus") ?? "").Split(' ').Select(device => device.Split(':'))
                 .Where(device => device is [_, var mtu] && Number(mtu) is not null)
                 .DistinctBy(device => device[0]).ToDictionary(device => device[0], device => Number(device[1])!.Value),

@@ -16,7 +16,6 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
     /// <summary>WireGuard's and UDP's headers, over IPv6.</summary>
     private const int Overhead = 80;
 
-    private const int EthernetMtu = 1500;
     private const int KeepaliveSeconds = 25;
 
     /// <summary>Reserved for benchmarks (RFC 2544), so neither Docker's pools, a provider nor Tailscale uses it.</summary>
@@ -90,12 +89,8 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
     }
 
     /// <summary>Networks keep the MTU that they were created with, so the first hosts decide it for good.</summary>
-    private static int MtuOf(List<(HostSpec Spec, HostFacts Facts)> hosts)
-    {
-        var devices = hosts.Select(host => host.Facts.Network.DeviceMtus.GetValueOrDefault(
-            $"{EndpointOf(host.Spec, host.Facts)}", host.Facts.Network.DeviceMtus.GetValueOrDefault(host.Facts.Addresses.ElementAtOrDefault(0) ?? "", EthernetMtu)));
-        return hosts.Max(host => host.Facts.Network.Mtu) ?? (devices.Append(EthernetMtu).Min() - Overhead);
-    }
+    private static int MtuOf(List<(HostSpec Spec, HostFacts Facts)> hosts) =>
+        hosts.Max(host => host.Facts.Network.Mtu) ?? (NetworkMtu.Between(hosts) - Overhead);
 
     private static void RequireDistinct<T>(List<MeshPeer> peers, Func<MeshPeer, T> of, string what)
     {

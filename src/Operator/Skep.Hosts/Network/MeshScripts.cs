@@ -6,7 +6,9 @@ internal static class MeshScripts
     /// <summary>Followed by .key, .conf and .mark.</summary>
     public const string Files = $"/etc/wireguard/{Mesh.Device}";
 
-    /// <summary>Installs the programs, and creates the private key, which never leaves the host.</summary>
+    public const string Watchdog = "skep-mesh-watchdog.service";
+
+    /// <summary>Installs the programs and the watchdog, and creates the private key, which never leaves the host.</summary>
     public const string Install = HostScripts.InstallPackage + $$"""
 
         [ -d /run/systemd/system ] || fail "the WireGuard mesh requires systemd"
@@ -26,6 +28,35 @@ internal static class MeshScripts
             sync {{Files}}.key.new
             mv {{Files}}.key.new {{Files}}.key
         fi
+        {{InstallWatchdog}}
+        """;
+
+    /// <summary>
+    /// wg-quick's unit stays active when its interface is gone, so systemd cannot restart it. A unit that the admin has stopped
+    /// stays stopped.
+    /// </summary>
+    public const string InstallWatchdog = $$"""
+        set -e
+        umask 022
+        cat >/etc/systemd/system/{{Watchdog}} <<'END'
+        [Unit]
+        Description=Restarts Skep's WireGuard mesh when its interface is gone
+        After=wg-quick@{{Mesh.Device}}.service
+
+        [Service]
+        ExecStart=/bin/sh -c 'while sleep 5; do \
+            ip -o -4 address show dev {{Mesh.Device}} up 2>/dev/null | grep -q inet && continue; \
+            systemctl is-active wg-quick@{{Mesh.Device}} | grep -qxE "active|failed" || continue; \
+            echo "{{Mesh.Device}} is down: restarting wg-quick@{{Mesh.Device}}"; \
+            flock {{Files}}.lock systemctl restart wg-quick@{{Mesh.Device}} || sleep 25; \
+            done'
+        Restart=always
+
+        [Install]
+        WantedBy=multi-user.target
+        END
+        sync /etc/systemd/system/{{Watchdog}}
+        systemctl enable --now --quiet {{Watchdog}}
         """;
 
     /// <summary>
@@ -64,11 +95,17 @@ internal static class MeshScripts
         """;
 
     /// <summary>Fails unless one of the managers answers in the mesh. The arguments are WireGuard's port and their addresses.</summary>
-    public const string Reach = """
+    public const string Reach = $$"""
         port=$1; shift
         for try in 1 2 3 4 5; do
             for manager; do timeout 3 bash -c 'exec 3<>"/dev/tcp/$1/2377"' bash "$manager" 2>/dev/null && exit; done
             sleep 1
+        done
+        for manager; do
+            wg show {{Mesh.Device}} dump | awk -v ip="$manager/32" -v now="$(date +%s)" '$4 == ip && now - $5 < 180' | grep -q . || continue
+            echo "its WireGuard tunnel works, but no manager accepts port 2377/tcp on {{Mesh.Device}}. Check that skepd runs there," \
+                "and open the managers' own firewalls: set 'open-ports: true' in cluster.yaml, and run: skep apply" >&2
+            exit 1
         done
         echo "it reaches no manager through WireGuard. Open port $port/udp between the hosts, also in the provider's firewall. If a host is behind NAT, set its public address in cluster.yaml" >&2
         exit 1
@@ -76,8 +113,9 @@ internal static class MeshScripts
 
     public const string Remove = $$"""
         if [ -e {{Files}}.key ]; then
+            systemctl disable --now --quiet {{Watchdog}} 2>/dev/null
             systemctl disable --now --quiet wg-quick@{{Mesh.Device}}
-            rm -rf {{Files}}.* /etc/systemd/system/wg-quick@{{Mesh.Device}}.service.d
+            rm -rf {{Files}}.* /etc/systemd/system/wg-quick@{{Mesh.Device}}.service.d /etc/systemd/system/{{Watchdog}}
         fi
         """;
 }

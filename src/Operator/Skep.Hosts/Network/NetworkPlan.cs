@@ -19,6 +19,8 @@ public static class NetworkPlan
         var hosts = spec.Hosts.Where(host => seen.Hosts.ContainsKey(host.Target))
             .Where(host => scope?.Contains(host.Target) != false || seen.NodeOf(host.Target) is not null
                 || seen.IsReconnecting(host.Target)).ToList();
+        foreach (var change in HostFirewallPlan.Changes(spec, seen, hosts, mesh))
+            yield return change;
         // A dry run shows the peers that change once the new hosts have their keys.
         var isGrowing = hosts.Exists(host => seen.Hosts[host.Target].Network.Key is null);
         foreach (var host in hosts)
@@ -32,6 +34,8 @@ public static class NetworkPlan
             var self = peers.GetValueOrDefault(network.Key ?? "");
             if (mesh is not null && self is null)
                 yield return new HostChange.InstallWireGuard(host);
+            else if (mesh is not null && network.LacksWatchdog)
+                yield return new HostChange.InstallMeshWatchdog(host);
             if (mesh is not null && (isGrowing || network.Mark != mesh.Mark))
                 yield return new HostChange.SetPeers(host, mesh, self?.Address);
             if (network.FirewallMark != firewall?.Mark)
@@ -40,7 +44,7 @@ public static class NetworkPlan
     }
 
     /// <summary>The cluster's labels with the defaults for new networks.</summary>
-    /// <param name="mtu">That of the mesh; null to leave it as it is.</param>
+    /// <param name="mtu">That of the mesh, or of the hosts' network; null to leave it as it is.</param>
     public static Dictionary<string, string> LabelsOf(ClusterSpec spec, int? mtu)
     {
         var labels = new Dictionary<string, string>();

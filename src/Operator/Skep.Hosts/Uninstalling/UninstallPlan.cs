@@ -1,6 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
-
 namespace Skep.Hosts.Uninstalling;
 
 /// <summary>What a cluster has on one host.</summary>
@@ -10,8 +7,6 @@ namespace Skep.Hosts.Uninstalling;
 public sealed record InstalledHost(SshTarget Target, HostFacts Facts, IReadOnlyList<string> Clusters,
     IReadOnlyList<string> Services, IReadOnlyList<string> Volumes, IReadOnlyList<string> KeptStates)
 {
-    private const string OrganizationOid = "2.5.4.10";
-
     public bool HasManager => Facts.SkepVersion is not null || Facts.Engine.IsManager;
 
     /// <summary>Reads what <see cref="UninstallScripts.Inspect"/> printed.</summary>
@@ -22,12 +17,7 @@ public sealed record InstalledHost(SshTarget Target, HostFacts Facts, IReadOnlyL
         return new(target, HostFacts.Parse(output), [.. values["certificate"].Select(ClusterOf).Distinct()], All("service"), All("volume"), All("kept"));
     }
 
-    private static string ClusterOf(string base64)
-    {
-        using var certificate = X509Certificate2.CreateFromPem(Encoding.ASCII.GetString(Convert.FromBase64String(base64)));
-        return certificate.SubjectName.EnumerateRelativeDistinguishedNames()
-            .FirstOrDefault(name => !name.HasMultipleElements && name.GetSingleElementType().Value == OrganizationOid)?.GetSingleElementValue() ?? "";
-    }
+    private static string ClusterOf(string base64) => NodeCertificate.Parse(base64)?.ClusterId ?? "of a damaged certificate";
 }
 
 /// <summary>What skep uninstall removes and keeps. Pure.</summary>
@@ -63,6 +53,7 @@ public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnly
             (facts.SystemImages is [_, ..], "the system image"),
             (facts.Network.Key is not null, "the WireGuard interface and its key"),
             (facts.Network.FirewallMark is not null, "Skep's firewall rules"),
+            (facts.Network.HostFirewall?.OwnRules.Any() == true, $"the rules that Skep has added to {facts.Network.HostFirewall?.Name}"),
             (facts.EngineTls is not null, "the engine's TLS access, which restarts the engine"),
         ];
         if (parts.Any(part => part.IsThere))

@@ -81,6 +81,7 @@ internal static class UninstallScripts
         {{{MeshScripts.Remove}}}
         {{{FirewallScripts.Remove}}}
         set -e
+        {{{HostFirewallScripts.Remove}}}
         [ ! -x /usr/lib/skep/docker-socket ] || /usr/lib/skep/docker-socket give
         systemctl disable --now --quiet skepd.service skepd.socket 2>/dev/null || true
         systemctl stop skepd-away.service 2>/dev/null || true
@@ -95,7 +96,7 @@ internal static class UninstallScripts
         [ ! -d /var/lib/skep ] || { find /var/lib/skep -mindepth 1 -delete; rmdir /var/lib/skep 2>/dev/null || true; }
         rm -f /usr/local/bin/skep /usr/local/bin/skepd /usr/local/bin/skep-lab
         rm -rf /usr/local/share/skep /usr/lib/skep /etc/skep /etc/default/skepd /etc/sysctl.d/90-skep.conf \
-            /var/lib/skep-system-image /var/lib/skep-recovery /var/cache/skep /run/skep.sock /run/skep-removed
+            /var/lib/skep-system-image /var/lib/skep-recovery /var/cache/skep /run/skep.sock /run/skep-taken.sock /run/skep-removed
         [ ! -d /run/systemd/system ] || systemctl daemon-reload
         """;
 

@@ -22,6 +22,7 @@ public sealed class ApplyOperation
     private readonly ClusterHosts _hosts;
     private readonly NodeGuard _guard;
     private readonly ApplyReport _report;
+    private bool _areStopsConfirmed;
 
     private ApplyOperation(OperationContext context, ApplyRequest request, ClusterSpec spec, ClusterHosts hosts)
     {
@@ -127,6 +128,7 @@ public sealed class ApplyOperation
             using var link = await _hosts.ConnectAsync(cancellation);
             await review(link.Api, cancellation);
         }
+        await ConfirmAddonStopsAsync(cancellation);
         DataGuards.Report(_guard, await ChooseSurplusAsync(cancellation), isDryRun: false, _context.Output);
         var missing = MissingOf(Groups);
         if (Groups is not null)
@@ -141,6 +143,7 @@ public sealed class ApplyOperation
             MissingMachines = missing,
             LeavingMachines = LeavingOf(wanted),
             Agree = ConfirmLosses,
+            ApprovePorts = ConfirmPorts,
             Settled = WriteFile,
         };
         var nodes = await maker.MakeAsync(ScopeOf(wanted), cancellation);
@@ -150,6 +153,28 @@ public sealed class ApplyOperation
             : await Groups.DestroySurplusAsync(nodes, _hosts.Ssh, cancellation))
             _report.Step(null, $"{name}: machine destroyed");
         return await FinishAsync(maker, nodes, cancellation);
+    }
+
+    /// <summary>Add-ons stop last, but the question comes before the first change of a host.</summary>
+    private async Task ConfirmAddonStopsAsync(CancellationToken cancellation)
+    {
+        if (_spec.Addons.All(addon => addon.IsWanted))
+            return;
+        List<AddonStep> stops;
+        try
+        {
+            stops = [.. (await PlanAddonsAsync(Wanted(), cancellation)).Where(step => step.Stops && step.Addon != Addon.Monitor)];
+        }
+        catch (CommandException)
+        {
+            // This run may have to start the managers first. Each add-on then asks for itself.
+            return;
+        }
+        if (stops.Count == 0)
+            return;
+        _report.Changes("After the hosts' changes, this will:", stops.Select(step => new PlannedChange(_spec.Name, step.Text)));
+        _context.Confirm();
+        _areStopsConfirmed = true;
     }
 
     /// <summary>All that follows the changes of the hosts.</summary>
@@ -169,7 +194,7 @@ public sealed class ApplyOperation
             _report.Summary(managers, nodes.Count - managers, failures.Count, maker.Times);
         // On a manager, docker reaches the cluster already. A context that went there by ssh would call itself without end.
         if (_context.DockerContexts is { } contexts && reachable.Count > 0 && !reachable.Any(maker.IsThisAccount))
-            await UseContextAsync(contexts, reachable, cancellation);
+            await UseContextAsync(contexts, reachable, maker.Answering, cancellation);
         if (failures.Count > 0 && _request.PlanAddons is not null)
             _context.Report("note: the add-ons stay as they are until no host fails. To upgrade them without it: skep upgrade addons");
 
@@ -187,10 +212,13 @@ public sealed class ApplyOperation
         };
     }
 
-    private async Task UseContextAsync(DockerContexts contexts, IReadOnlyList<SshTarget> managers, CancellationToken cancellation)
+    private async Task UseContextAsync(
+        DockerContexts contexts, IReadOnlyList<SshTarget> managers, IEnumerable<SshTarget> hosts, CancellationToken cancellation)
     {
         if (await contexts.UseAsync(_spec.Name, managers, _context.Ssh.Identity, cancellation) is { } news)
             _context.Report(news);
+        if (_context.Ssh.Identity is { } identity)
+            contexts.RememberKey(_spec.Name, identity, hosts);
         // A cluster of skep's machine commands needs the other files of its folder too.
         contexts.Remember(_spec.Name, ClusterHome.Here.Owns(Options.File) ? null : Options.File, Options.Packages);
     }
@@ -202,7 +230,12 @@ public sealed class ApplyOperation
         await using var tunnel = _hosts.Ssh.Forward(manager, _spec.ManagerSocket);
         using var api = _hosts.Ssh.Connect(manager, _spec.ManagerSocket);
         var steps = plan(await AddonFacts.ReadAsync(api, cancellation));
-        await AddonSteps.RunAsync(_context with { Host = tunnel.Address }, steps, _request.Addons, cancellation);
+        var context = (_areStopsConfirmed ? _context.Confirmed() : _context) with
+        {
+            Host = tunnel.Address,
+            StartAddon = (inner, addon, stop) => _context.StartAddon(inner with { Confirm = _context.Confirm }, addon, stop),
+        };
+        await AddonSteps.RunAsync(context, steps, _request.Addons, cancellation);
         return steps;
     }
 
@@ -246,12 +279,20 @@ public sealed class ApplyOperation
         _context.Confirm();
     }
 
-    private void WriteFile(string clusterId, IReadOnlySet<SshTarget> answered)
+    private bool ConfirmPorts(IReadOnlyList<HostChange.OpenPorts> changes)
+    {
+        _report.Changes("The hosts' firewalls need these rules:", changes.Select(Planned));
+        return PortApproval.Ask(_context, Options.IsUnattended, _spec.Size, changes);
+    }
+
+    private void WriteFile(ClusterSpec settled, IReadOnlySet<SshTarget> answered)
     {
         var present = File.Exists(Options.File) ? TextFile.Read(Options.File) : null;
         var text = _request.EditFile(present, answered);
-        if (_spec.ClusterId != clusterId)
-            text = ClusterFile.Set(text, "cluster", clusterId);
+        if (_spec.ClusterId != settled.ClusterId)
+            text = ClusterFile.Set(text, "cluster", settled.ClusterId!);
+        if (_spec.OpensPorts is null && settled.OpensPorts == true)
+            text = ClusterFile.Set(text, "open-ports", "true");
         if (text != present)
             TextFile.Write(Options.File, text);
     }
@@ -288,7 +329,19 @@ public sealed class ApplyOperation
 
     private static PlannedChange Planned(HostChange change) => new($"{change.Host.Target}", change.Text);
 
-    private static Dictionary<string, string> FailuresOf(ClusterMaker maker, IEnumerable<KeyValuePair<string, string>>? lost) =>
-        maker.Failures.Select(failure => KeyValuePair.Create($"{failure.Key}", failure.Value))
+    /// <returns>Empty unless the cluster has lost the host too. A retry does not help then.</returns>
+    private string ReplacementAdvice(ClusterMaker maker, SshTarget target)
+    {
+        var node = maker.Nodes.FirstOrDefault(node => node.Host == $"{target}");
+        var isNew = node is null && ScopeOf(_spec)?.Contains(target) == true;
+        return _spec.ClusterId is not null && !isNew && node?.IsReady != true && maker.Unreachable.Contains(target)
+            && _spec.Hosts.Any(host => host.Target == target)
+            ? $". If it is lost for good, replace its address in {Options.File} with that of a new host, which takes its role, "
+                + "and run: skep apply"
+            : "";
+    }
+
+    private Dictionary<string, string> FailuresOf(ClusterMaker maker, IEnumerable<KeyValuePair<string, string>>? lost) =>
+        maker.Failures.Select(failure => KeyValuePair.Create($"{failure.Key}", failure.Value + ReplacementAdvice(maker, failure.Key)))
             .OrderBy(failure => failure.Key, StringComparer.Ordinal).Concat(lost ?? []).ToDictionary();
 }

@@ -65,7 +65,7 @@ internal sealed class ApplyReport(OperationContext context, ClusterSpec spec)
     {
         Phase.Engine => "engines",
         Phase.WireGuard or Phase.Peers => "WireGuard",
-        Phase.Firewall => "firewall",
+        Phase.Ports or Phase.Firewall => "firewall",
         Phase.Skepd or Phase.Certificates or Phase.Settings => "skepd",
         Phase.SystemImage => "system image",
         Phase.Init => "the cluster",

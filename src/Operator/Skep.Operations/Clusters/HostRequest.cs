@@ -13,6 +13,9 @@ public sealed record HostRequest(string File)
 
     public bool IsDryRun { get; init; }
 
+    /// <summary>Whether a question would fail: there is neither a terminal nor --yes.</summary>
+    public bool IsUnattended { get; init; }
+
     /// <summary>The user's options, each after a space, for the commands that errors suggest.</summary>
     public string RetryOptions { get; init; } = "";
 }

@@ -14,6 +14,9 @@ public sealed record UpRequest(HostRequest Options, IReadOnlyList<SshTarget> Hos
 
     public bool HasStockManagers { get; init; }
 
+    /// <summary>The value for that key of cluster.yaml; null leaves it as it is.</summary>
+    public string? EngineSource { get; init; }
+
     public NetworkKeys Network { get; init; } = new();
 
     /// <summary>Gets the reason for a WireGuard mesh, and asks whether to create one. Null only warns.</summary>
@@ -31,6 +34,8 @@ public static class UpOperation
     public static async Task<ApplyResult> RunAsync(OperationContext context, UpRequest request, CancellationToken cancellation)
     {
         var (targets, file, network) = (request.Hosts.ToHashSet(), request.Options.File, request.Network);
+        if (request.EngineSource is not null)
+            _ = EngineSource.UrlOf(request.EngineSource);
         var present = File.Exists(file) ? ClusterFile.Open(file) : null;
         var added = Roles(present, targets, request.Managers);
         if (present is null)
@@ -42,19 +47,22 @@ public static class UpOperation
                 && await PublicAddresses.FindInNewClusterAsync(added, ssh, context.Clock, cancellation) is { } exposed)
                 network = network with { WireGuard = OfferMesh(context, request, exposed) };
         }
+        string WithKeys(string text) =>
+            network.SetIn(request.EngineSource is { } source ? ClusterFile.Set(text, EngineSource.Key, source) : text);
         var empty = ClusterFile.Write(new ClusterSpec { Name = request.Name, HasStockManagers = request.HasStockManagers });
         var spec = ClusterFile.Parse(
-            network.SetIn(present is null ? empty : ClusterFile.Read(file)), file, Environment.GetEnvironmentVariable);
+            WithKeys(present is null ? empty : ClusterFile.Read(file)), file, Environment.GetEnvironmentVariable);
         spec = spec with { Hosts = [.. spec.Hosts, .. added] };
         return await ApplyOperation.RunAsync(context, new(request.Options, spec)
         {
             Scope = _ => targets,
             EditFile = (text, answered) =>
-                ClusterFile.Add(network.SetIn(text ?? empty), added.Where(host => answered.Contains(host.Target))),
+                ClusterFile.Add(WithKeys(text ?? empty), added.Where(host => answered.Contains(host.Target))),
             // Without a cluster there is no file either, and the next run needs all hosts.
             RetryCommand = failed => File.Exists(file)
                 ? Command(spec, [.. failed])
-                : $"{Command(spec, targets)} --name {spec.Name}{(spec.HasStockManagers ? " --stock" : "")}{network.Options}",
+                : $"{Command(spec, targets)} --name {spec.Name}{(spec.HasStockManagers ? " --stock" : "")}{network.Options}"
+                    + (request.EngineSource is null ? "" : $" --engine-source {request.EngineSource}"),
         }, cancellation);
     }
 

@@ -56,6 +56,9 @@ public sealed class ContextMetadata
 
     /// <summary>Skep's own: the folder that --packages named last.</summary>
     public string? Packages { get; set; }
+
+    /// <summary>Skep's own, by host: the key file that --identity named last.</summary>
+    public Dictionary<string, string>? Identities { get; set; }
 }
 
 public sealed class ContextEndpoint

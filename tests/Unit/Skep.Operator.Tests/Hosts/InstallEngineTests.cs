@@ -98,6 +98,21 @@ public sealed class InstallEngineTests : IDisposable
         Assert.Equal(needsModules, File.ReadAllText(Log).Contains("kernel-modules-extra-6.12", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_kernel_whose_modules_have_left_the_repository_is_replaced_before_the_engine_starts(bool isInstalled)
+    {
+        Program("rpm", "echo 10");
+        Program("uname", "echo 6.12");
+        Program("systemctl", "");
+        Program("dnf", $"case $* in *extra-6.12) exit 1 ;; esac\n{Dnf}");
+        var (code, reason) = await RunAsync("", step: "", isInstalled ? HostScripts.StartEngine : HostScripts.InstallEngine);
+        Assert.Equal(1, code);
+        Assert.EndsWith("sudo reboot", reason, StringComparison.Ordinal);
+        Assert.EndsWith("dnf upgrade -y -q kernel*\n", File.ReadAllText(Log), StringComparison.Ordinal);
+    }
+
     private string Log => Path.Combine(_programs.FullName, "log");
 
     private void Managers(string manager)
@@ -119,9 +134,10 @@ public sealed class InstallEngineTests : IDisposable
     }
 
     /// <returns>The exit code, and the last line of errors.</returns>
-    private async Task<(int Code, string Reason)> RunAsync(string version, string step = "download")
+    private async Task<(int Code, string Reason)> RunAsync(
+        string version, string step = "download", string text = HostScripts.InstallEngine)
     {
-        using var script = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", HostScripts.InstallEngine, "sh", version, step]) { Environment = { ["PATH"] = _programs.FullName }, RedirectStandardError = true })!;
+        using var script = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", text, "sh", version, step]) { Environment = { ["PATH"] = _programs.FullName }, RedirectStandardError = true })!;
         var errors = await script.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         await script.WaitForExitAsync(TestContext.Current.CancellationToken);
         return (script.ExitCode, errors.TrimEnd().Split('\n')[^1]);

@@ -67,6 +67,12 @@ public sealed class SshTests
     }
 
     [Theory]
+    [InlineData("Please login as the user \"ubuntu\" rather than the user \"root\".\n\n", "Warning: Permanently added", "Use ubuntu@h1")]
+    [InlineData("This account is currently not available.\n", "", "after printing: This account is currently not available.")]
+    public void A_disabled_login_explains_itself_on_standard_output(string output, string errors, string reason) =>
+        Assert.EndsWith(reason, SshException.From(SshTarget.Parse("root@h1"), 142, errors, output).Reason);
+
+    [Theory]
     [InlineData("root@db3", "ssh-keygen -R 'db3'")]
     [InlineData("root@db3:22", "ssh-keygen -R 'db3'")]
     [InlineData("root@db3:2222", "ssh-keygen -R '[db3]:2222'")]
