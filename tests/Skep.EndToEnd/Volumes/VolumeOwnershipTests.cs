@@ -82,7 +82,7 @@ public sealed class VolumeOwnershipTests
         await Eventually.SeeAsync("the advice", 180,
             () => cluster.TrySkepAsync("status"), status => status.Out.Contains($"skep {Release}", StringComparison.Ordinal));
 
-        await cluster.SkepAsync(Release);
+        await cluster.SkepAsync($"{Release} --yes");
         Assert.Equal("kept", await cluster.ExecAsync("notes_app", "cat /data/note"));
     }
 }
