@@ -24,6 +24,13 @@ public static class DockerLabels
     /// <summary>Of the cluster: the MTU of the network between the nodes, for overlay networks that name none.</summary>
     public const string NetworkMtu = "skep.network.mtu";
 
+    /// <summary>Of the cluster: "false" if <see cref="NetworkMtu"/> is not that of a WireGuard mesh.</summary>
+    public const string NetworkMesh = "skep.network.mesh";
+
+    /// <param name="cluster">The cluster's labels.</param>
+    public static bool HasMesh(IReadOnlyDictionary<string, string>? cluster) =>
+        cluster?.ContainsKey(NetworkMtu) == true && cluster.GetValueOrDefault(NetworkMesh) != "false";
+
     /// <summary>Of the cluster: "true" encrypts all new overlay networks.</summary>
     public const string NetworkEncrypted = "skep.network.encrypted";
 

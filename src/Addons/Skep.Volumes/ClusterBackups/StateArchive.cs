@@ -68,7 +68,7 @@ public static class StateArchive
             Unsaved = [.. local.Except(backups.Keys).Order(StringComparer.Ordinal)],
             Saved = backups.Values.Where(backup => local.Contains(backup.Volume) && backup.State.Saved is not null)
                 .ToDictionary(backup => backup.Volume, backup => backup.State.Saved!.Value),
-            HasMesh = swarm.Spec.Labels?.ContainsKey(DockerLabels.NetworkMtu) == true,
+            HasMesh = DockerLabels.HasMesh(swarm.Spec.Labels),
             HasUsers = await api.Configs.FindAsync(Docker.Access.UserList.ConfigName, cancellation) is not null,
             IsLocked = swarm.Spec.EncryptionConfig.AutoLockManagers,
             IsPaused = swarm.Spec.Labels?.GetValueOrDefault(pausedLabel) == "true",

@@ -77,7 +77,9 @@ public sealed class NodeAssessment
                 if (service is null && kind != DataKind.Volume)
                     continue;
                 var hasMoved = kind == DataKind.Volume && service?.Spec.IsPerNode() != true && IsRecordedElsewhere(name, node);
-                if (_current.Contains(task) && !(hasMoved && task.HasEnded()))
+                // A lost node never reports the end of the task that skep node recover has replaced.
+                var isOver = task.HasEnded() || (!task.IsWanted() && !_readyNodes.Contains(node.ID));
+                if (_current.Contains(task) && !(hasMoved && isOver))
                 {
                     var data = DataOf(kind, name, service, node, DataEvidence.Current);
                     var isPerReplica = DataMounts.IsTemplate(mount) || _spread.Contains(task.ServiceID);

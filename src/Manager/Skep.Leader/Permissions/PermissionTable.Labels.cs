@@ -45,7 +45,7 @@ public static partial class PermissionTable
         (Impact.SystemState, "skep.", "follow follow.* access.*"),
 
         // Those of the cluster, nodes, volumes and containers.
-        (Impact.Cluster, "skep.", "name colour paused recovery network.mtu network.encrypted addons.*"),
+        (Impact.Cluster, "skep.", "name colour paused recovery network.mtu network.mesh network.encrypted addons.*"),
         (Impact.Cluster, "skep.", "namespace host machine decision drained maintenance exchange prune-images simulated"),
         (Impact.Cluster, "skep.", "files unprotected uninstalling"),
     ];

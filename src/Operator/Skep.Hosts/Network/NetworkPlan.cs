@@ -50,6 +50,8 @@ public static class NetworkPlan
         var labels = new Dictionary<string, string>();
         if (mtu is not null)
             labels[DockerLabels.NetworkMtu] = mtu.Value.ToString(CultureInfo.InvariantCulture);
+        if (mtu is not null && spec.Mesh is null)
+            labels[DockerLabels.NetworkMesh] = "false";
         if (spec.EncryptsOverlays is { } isEncrypted)
             labels[DockerLabels.NetworkEncrypted] = isEncrypted ? "true" : "false";
         return labels;

@@ -180,6 +180,18 @@ public sealed class NodeCostTests
         Assert.Equal(("w1", 0), (spec.PinnedNode(), spec.Labels.Count));
     }
 
+    [Fact]
+    public void A_lost_node_is_free_once_its_volume_is_recovered_although_its_task_never_ends()
+    {
+        Add("db", Volume("data"), "w1");
+        _tasks[0].DesiredState = TaskState.Remove;
+        _nodes[0].Status = new() { State = NodeState.Down };
+        Assert.Equal("data", AtRisk(NodeAction.Remove));
+
+        _records["data"] = new("data", "id", "w2", "w2");
+        Assert.Equal("", AtRisk(NodeAction.Remove));
+    }
+
     private NodeCost Cost(NodeAction action) => NodeCost.Of(_nodes[0], action, Assessment);
 
     private string AtRisk(NodeAction action) => string.Join(' ', Cost(action).AtRisk.Select(data => data.Name));

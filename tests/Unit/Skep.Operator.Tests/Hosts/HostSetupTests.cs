@@ -1,5 +1,7 @@
 using Skep.Client;
+using Skep.Docker;
 using Skep.Hosts;
+using Skep.Hosts.Network;
 using Xunit;
 
 namespace Skep.UnitTests.Hosts;
@@ -33,7 +35,7 @@ public sealed class HostSetupTests
     [InlineData(1450, 1450)]
     [InlineData(1500, null)]
     [InlineData(9000, null)]
-    public void A_new_cluster_gets_the_MTU_of_the_advertised_device(int device, int? mtu)
+    public void A_new_cluster_gets_the_MTU_of_the_advertised_device_and_no_mesh(int device, int? mtu)
     {
         var spec = Parse(OneManager);
         var facts = new HostFacts
@@ -42,6 +44,8 @@ public sealed class HostSetupTests
             Network = new() { DeviceMtus = new Dictionary<string, int> { ["100.64.0.1"] = 1280, ["192.0.2.1"] = device } },
         };
         Assert.Equal(mtu, Changes<HostChange.Init>(spec, facts, cluster: null).Single().Mtu);
+        Assert.False(DockerLabels.HasMesh(NetworkPlan.LabelsOf(spec, mtu)));
+        Assert.True(DockerLabels.HasMesh(NetworkPlan.LabelsOf(Parse("wireguard: true"), 1370)));
     }
 
     [Theory]
