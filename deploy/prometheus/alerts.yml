@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: The cluster has no leader
           description: Containers keep running, but nothing can be changed, and tasks that fail are not replaced. Most managers are down, or cannot reach each other on port 2377.
-          remedy: Start the managers that are down. If most of them are permanently lost, run 'docker swarm init --force-new-cluster' on one that is left.
+          remedy: Start the managers that are down. If they run, or are permanently lost, 'skep doctor' asks each of them and says what to do.
       - alert: SkepQuorumAtRisk
         expr: max without (instance) (skep_cluster_quorum_margin) == 0 and max without (instance) (sum without (state) (skep_cluster_managers{state="unreachable"})) > 0
         for: 1m
@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: The disk of the manager {{ $labels.instance }} is nearly full
           description: "{{ $value | humanizePercentage }} are free. A manager that cannot write its log stops."
-          remedy: Free space on the disk that has skepd's data directory ('docker system prune' helps if the engine is on the same disk), or enlarge it.
+          remedy: Free space on the disk that has skepd's data directory ('docker image prune' helps if the engine is on the same disk), or enlarge it.
       - alert: SkepSnapshotsFail
         expr: increase(skep_log_snapshot_failures_total[15m]) > 0
         labels: {severity: warning}
@@ -142,7 +142,7 @@ groups:
         annotations:
           summary: The disk {{ $labels.path }} of the node {{ $labels.node }} is nearly full
           description: "{{ $value | humanizePercentage }} are free. New images do not fit, and containers fail when they write."
-          remedy: Run 'docker system prune' on the node, or enlarge the disk.
+          remedy: Run 'docker image prune' on the node, or enlarge the disk.
       - alert: SkepNodeMemoryLow
         expr: skep_node_memory_available_bytes / skep_node_memory_bytes < 0.05
         for: 5m
@@ -179,19 +179,22 @@ groups:
           description: No node can take them. docs/reference/metrics.md explains the reasons.
           remedy: "'docker service ps --no-trunc' shows the whole reason. Add nodes, free resources, or change the service's constraints."
       - alert: SkepTasksFlap
-        expr: max without (instance) (increase(skep_service_tasks_failed_total[10m])) > 5
+        # A reboot ends many tasks at once. A crash loop goes on.
+        expr: >-
+          max without (instance) (increase(skep_service_tasks_failed_total[10m])) > 5
+          and max without (instance) (changes(skep_service_tasks_failed_total[10m])) > 4
         labels: {severity: warning}
         annotations:
           summary: Tasks of the service {{ $labels.service }} fail repeatedly
           description: "{{ $value | humanize }} tasks failed in ten minutes, and were replaced."
-          remedy: "'docker service logs {{ $labels.service }}' shows their output. 'docker service rollback {{ $labels.service }}' restores the previous version."
+          remedy: "'skep why {{ $labels.service }}' shows their last output, and what helps."
       - alert: SkepUpdatePaused
         expr: max without (instance) (skep_service_update{state=~"paused|rollback_paused"}) > 0
         labels: {severity: warning}
         annotations:
           summary: The update of the service {{ $labels.service }} stopped half-way
           description: New tasks failed, so some tasks still have the old version.
-          remedy: "'docker service ps {{ $labels.service }}' shows what failed. Fix it with another 'docker service update', or run 'docker service rollback {{ $labels.service }}'."
+          remedy: "'skep why {{ $labels.service }}' shows what failed, and how to resume or roll back the update."
       - alert: SkepUpdateRolledBack
         expr: max without (instance) (skep_service_update{state="rollback_completed"}) > 0 unless max without (instance) (skep_service_update{state="rollback_completed"} offset 1h)
         labels: {severity: warning}

@@ -25,6 +25,11 @@ public sealed class HealthTests
     [Long(Part.Health4)]
     public Task The_fourth_quarter_of_the_scenarios_passes() => RunShardAsync(4);
 
+    [Fact]
+    [Long(Part.Wireguard)]
+    public Task A_dead_tunnel_is_named_or_restarted() =>
+        LabScript.RunAsync("health", minutes: 20, "--wireguard", "stopped_tunnel", "killed_tunnel");
+
     /// <remarks>The limit allows for failures, each of which costs a new cluster.</remarks>
     private static Task RunShardAsync(int shard) =>
         LabScript.RunAsync("health", minutes: 60, "--shard", $"{shard}/4", "singles", "pairs");

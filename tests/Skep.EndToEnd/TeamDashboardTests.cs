@@ -71,7 +71,7 @@ public sealed class TeamDashboardTests : IAsyncDisposable
         await SeesAsync("If one more manager fails, the cluster loses its quorum.", "start it again", "docker node promote");
 
         await second.KillAsync();
-        await SeesAsync("The cluster has no leader, so it cannot be changed.", "The state of nodes and tasks is unknown.");
+        await SeesAsync("This manager reaches no leader, so it cannot change the cluster.", "The state of nodes and tasks is unknown.");
 
         Task SeesAsync(params string[] texts) => Eventually.SeeAsync($"the page to say {string.Join(" and ", texts)}", 60, page.TextAsync, seen => texts.All(text => seen.Contains(text, StringComparison.Ordinal)));
     }

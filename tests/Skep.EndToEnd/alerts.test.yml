@@ -147,6 +147,13 @@ tests:
       - {series: 'skep_service_tasks_failed_total{instance="m1", service="web"}', values: 0+1x120}
     promql_expr_test:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: [{labels: '{alertname="SkepTasksFlap"}', value: 1}]}
+  # Three reboots end three replicas each.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="skep-managers", instance="m1"}', values: 1+0x120}
+      - {series: 'skep_service_tasks_failed_total{instance="m1", service="web"}', values: 0+0x6 3+0x1 6+0x1 9+0x100}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: []}
   - interval: 1m
     input_series:
       - {series: 'up{job="skep-managers", instance="m1"}', values: 1+0x120}

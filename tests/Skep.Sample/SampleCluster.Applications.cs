@@ -79,6 +79,7 @@ public sealed partial class SampleCluster
             [RecordLabels.ReleaseNumber] = number.ToString(CultureInfo.InvariantCulture),
             [$"{RecordLabels.ReleaseNumber}.outcome"] = outcome,
             [$"{RecordLabels.ReleaseNumber}.action"] = "deploy",
+            [$"{RecordLabels.ReleaseNumber}.previous"] = (number - 1).ToString(CultureInfo.InvariantCulture),
             [$"{RecordLabels.ReleaseNumber}.user"] = user,
             [$"{RecordLabels.ReleaseNumber}.time"] = $"{Morning.AddHours(-hoursAgo):O}",
             [$"{RecordLabels.ReleaseNumber}.commit"] = (0x3f9a1c7L * number % 0xfffffff).ToString("x7", CultureInfo.InvariantCulture),
@@ -149,6 +150,21 @@ public sealed partial class SampleCluster
         else
             _services.RemoveAt(index);
         return this;
+    }
+
+    /// <summary>The node is down, and its tasks run on the next one, except for its proxy.</summary>
+    public SampleCluster Lost(string name)
+    {
+        var index = _nodes.FindIndex(node => node.Name == name);
+        var (lost, next) = (_nodes[index], _nodes[(index + 1) % _nodes.Count]);
+        _nodes[index] = lost with { State = "down" };
+        foreach (var (service, tasks) in _tasks)
+        {
+            _tasks[service] = tasks.ConvertAll(task => task.NodeId != lost.Id ? task
+                : task.Service == EdgeNames.Edge ? task with { DesiredState = "shutdown" }
+                : task with { NodeId = next.Id, Node = next.Name });
+        }
+        return Change(EdgeNames.Edge, edge => edge with { Running = edge.Running - 1, Wanted = edge.Wanted - 1 });
     }
 
     public SampleCluster Restarted(string service, DateTimeOffset at)

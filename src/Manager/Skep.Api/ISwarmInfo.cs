@@ -10,6 +10,9 @@ public interface ISwarmInfo
     /// </summary>
     string PingStatus { get; }
 
+    /// <summary>Whether this host is a manager that knows no leader. Reading it must not block.</summary>
+    bool LacksLeader => false;
+
     /// <summary>Whether the engine itself manages a swarm in which skepd has no part. Then the engine answers everything, as if there were no skepd. Reading it must not block.</summary>
     bool IsManagedByEngine => false;
 

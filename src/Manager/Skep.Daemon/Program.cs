@@ -123,12 +123,12 @@ static async Task<int> RunAsync(Options options, Func<Options> readAgain)
         systemd.Notify(ServiceState.Stopping);
         await api.StopAsync();
         if (failure is null) return 0;
-        await Console.Error.WriteLineAsync("skepd: " + StartFailure.Describe(failure));
+        await StartFailure.ReportAsync(failure);
         return 1;
     }
     catch (Exception e) when (StartFailure.IsExpected(e))
     {
-        await Console.Error.WriteLineAsync("skepd: " + StartFailure.Describe(e));
+        await StartFailure.ReportAsync(e);
         return 1;
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Hosting.Systemd;
 using Skep.Api.Hosting;
 using Skep.Log;
 
@@ -11,6 +12,16 @@ internal static class StartFailure
         or StateFormatException or SnapshotDamagedException or StateDivergedException
         or InvalidManagerCertificateException or InvalidDataException
         or IOException or UnauthorizedAccessException;
+
+    /// <summary>Says why skepd ends, on stderr and to systemd, where skep status and skep doctor find it.</summary>
+    public static async Task ReportAsync(Exception failure)
+    {
+        var text = Describe(failure);
+        await Console.Error.WriteLineAsync($"skepd: {text}");
+        var isDamaged = failure is LogCorruptException or SnapshotDamagedException or StateDivergedException
+            or InvalidManagerCertificateException or InvalidDataException;
+        new SystemdNotifier().Notify(new($"STATUS={text}{(isDamaged ? $"\nERRNO={Docker.SkepdStatus.DamagedState}" : "")}"));
+    }
 
     /// <summary>The messages of the failure and of its causes, in one line.</summary>
     public static string Describe(Exception failure)

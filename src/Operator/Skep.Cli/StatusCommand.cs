@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Skep.Cli.Machines;
 using Skep.Client;
-using Skep.Client.View;
 using Skep.Docker;
 using Skep.Operations;
 using Skep.Operations.Monitoring;
@@ -59,26 +58,32 @@ internal static class StatusCommand
             if (awaited is not null)
                 throw new CommandException("--wait needs a selected machine template: skep machine template use NAME");
             using var api = DockerApi.Connect(address);
-            // A deployer sees only its project.
-            if ((arguments.GetValue(project) ?? (await api.PermitAsync(cancellation)).Project) is [_, ..] name)
-                await ProjectStatus.ShowAsync(api, name, isJson, cancellation);
-            else
-                await ShowAsync(api, isJson, cancellation);
+            var result = arguments.GetValue(project) is [_, ..] name
+                ? new StatusResult.OfProject(name)
+                : await StatusOperation.RunAsync(arguments.Context(), api, cancellation);
+            switch (result)
+            {
+                case StatusResult.OfProject one:
+                    await ProjectStatus.ShowAsync(api, one.Name, isJson, cancellation);
+                    break;
+                case StatusResult.Current current:
+                    Show(current.Status, isJson);
+                    break;
+                case StatusResult.Unavailable unavailable:
+                    ShowUnavailable(unavailable, isJson);
+                    throw unavailable.Failure;
+            }
         });
     }
 
-    private static async Task ShowAsync(DockerApi api, bool isJson, CancellationToken cancellation)
+    private static void ShowUnavailable(StatusResult.Unavailable result, bool isJson)
     {
-        try
-        {
-            Show(await ClusterStatus.ReadAsync(api, cancellation), isJson);
-        }
-        catch (DockerException e) when (e.Status is 503 or 500)
-        {
-            if (await (await ClusterViews.OpenAsync(api, cancellation, isFresh: true)).OverviewAsync(null, cancellation) is { IsOutdated: true } verdict)
-                ShowOutdated(verdict, isJson);
-            throw;
-        }
+        if (result.LastKnown is { } verdict)
+            ShowOutdated(verdict with { Problems = result.Problems }, isJson);
+        else if (!isJson)
+            HealthOutput.Write(result.Problems, DateTimeOffset.UtcNow);
+        else if (result.Problems.Count > 0)
+            Console.WriteLine(HealthOutput.AddTo([], "critical", result.Problems).ToJsonString());
     }
 
     private static void ShowOutdated(Overview verdict, bool isJson)

@@ -254,10 +254,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
     public Task PrepareAsync(HostChange.UpgradeEngine upgrade, bool isDryRun, CancellationToken cancellation) =>
         RunAsync(upgrade, HostScripts.InstallEngine, EngineArguments(upgrade.To, isDryRun ? "check" : "download"), cancellation);
 
-    private string[] EngineArguments(string? version, string? step = null) =>
-        spec.EngineRepository is { } repository ? [version ?? "", step ?? "", repository]
-        : step is null ? [version ?? ""]
-        : [version ?? "", step];
+    private string[] EngineArguments(string? version, string step = "") => [version ?? "", step, spec.EngineRepository ?? ""];
 
     /// <summary>Drains a node, does what restarts its engine, and uses the node again when it is back.</summary>
     private async Task RestartEngineAsync(NodeFacts node, ManagerLink managers, Func<Task> restart, CancellationToken cancellation)

@@ -1,8 +1,8 @@
 namespace Skep.Client;
 
 /// <summary>
-/// Sends requests to the first of a cluster's managers, or to whichever other one answers when that one does not: each is as good as another. A choice holds until its manager
-/// fails.
+/// Sends requests to the first of a cluster's managers, or to another when that one does not answer or has no leader. A
+/// choice holds until its manager fails.
 /// </summary>
 /// <param name="managers">For each, where its requests go and the connections that lead there.</param>
 /// <param name="changed">Gets the places of the former and the new manager.</param>
@@ -92,48 +92,63 @@ internal sealed class AnyManager(
         using var end = new CancellationTokenSource(PingTimeout, time);
         var former = _current;
         var first = PingAsync(former, end.Token);
-        var pings = new Dictionary<Task<Exception?>, int> { [first] = former };
+        var pings = new Dictionary<Task<Ping>, int> { [first] = former };
         await Task.WhenAny(first, Task.Delay(headStart, time, end.Token));
-        if (first is not { IsCompleted: true, Result: null })
+        if (first is not { IsCompleted: true, Result.IsGood: true })
         {
             foreach (var manager in Enumerable.Range(0, managers.Count).Where(other => other != former))
                 pings[PingAsync(manager, end.Token)] = manager;
         }
         try
         {
+            int? withoutLeader = null;
             while (pings.Count > 0)
             {
                 var ping = await Task.WhenAny(pings.Keys);
                 pings.Remove(ping, out var manager);
-                if (await ping is not null)
-                    continue;
-                if (manager != former)
-                    changed(former, manager);
-                return _current = manager;
+                if ((await ping).IsGood)
+                    return Choose(manager);
+                if ((await ping).Failure is null && withoutLeader != former)
+                    withoutLeader = manager;
             }
             // One that answers and is no manager just now says best why.
-            return await first is HttpRequestException { StatusCode: not null } ? former : throw new HttpRequestException(
-                "no manager is responding", await first);
+            var failure = (await first).Failure;
+            return Choose(withoutLeader ?? (failure is HttpRequestException { StatusCode: not null } ? former
+                : throw new HttpRequestException("no manager is responding", failure)));
         }
         finally
         {
             await end.CancelAsync();
         }
+
+        int Choose(int manager)
+        {
+            if (manager != former)
+                changed(former, manager);
+            return _current = manager;
+        }
     }
 
-    /// <returns>Why it is no manager that answers; null if it is one.</returns>
-    private async Task<Exception?> PingAsync(int manager, CancellationToken cancellation)
+    private async Task<Ping> PingAsync(int manager, CancellationToken cancellation)
     {
         try
         {
             using var ping = new HttpRequestMessage(HttpMethod.Get, new Uri(managers[manager].Address, "/_ping"));
             using var answer = await _managers[manager].SendAsync(ping, cancellation);
             // Newer engines say what they are in the swarm. One that was demoted cannot help.
-            return answer.IsSuccessStatusCode && !(answer.Headers.TryGetValues("Swarm", out var role) && role.First() != "active/manager") ? null : new HttpRequestException("not a swarm manager", null, answer.StatusCode);
+            return answer.IsSuccessStatusCode && !(answer.Headers.TryGetValues("Swarm", out var role) && role.First() != "active/manager")
+                ? new(null, answer.Headers.Contains(Docker.PingHeaders.NoLeader))
+                : new(new HttpRequestException("not a swarm manager", null, answer.StatusCode));
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
         {
-            return e;
+            return new(e);
         }
+    }
+
+    /// <param name="Failure">Why it is no manager that answers; null if it is one.</param>
+    private sealed record Ping(Exception? Failure, bool LacksLeader = false)
+    {
+        public bool IsGood => Failure is null && !LacksLeader;
     }
 }

@@ -51,6 +51,9 @@ public enum TaskError
 
     /// <summary>Stock managers have assigned the task without an address, and the engine has refused it.</summary>
     MissingAttachment,
+
+    /// <summary>Something else has removed the container, such as a prune or the engine's restart.</summary>
+    NoSuchContainer,
 }
 
 /// <summary>All that a task's error says, as types.</summary>
@@ -97,6 +100,7 @@ public static partial class TaskErrors
         (TaskError.UnknownUser, UnknownUser()),
         (TaskError.DiskFull, DiskFull()),
         (TaskError.MissingAttachment, MissingAttachment()),
+        (TaskError.NoSuchContainer, NoSuchContainer()),
     ];
 
     public static TaskError Error(this Types.Task task) => Classify(task.Status.Err);
@@ -167,6 +171,9 @@ public static partial class TaskErrors
 
     [GeneratedRegex("missing network attachments")]
     private static partial Regex MissingAttachment();
+
+    [GeneratedRegex("^No such container")]
+    private static partial Regex NoSuchContainer();
 
     [GeneratedRegex(@"\b(?:secret|config) (?<id>[a-z0-9]{25})\b")]
     private static partial Regex FileId();

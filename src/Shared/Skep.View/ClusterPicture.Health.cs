@@ -52,6 +52,7 @@ public abstract partial class ClusterPicture
             IsSkep = IsSkep,
             Managers = Managers,
             Configs = Configs,
+            Releases = Releases,
             Schedules = Schedules,
             Repositories = Repositories,
             ClusterBackup = ClusterBackup,

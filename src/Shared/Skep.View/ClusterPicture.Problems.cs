@@ -24,6 +24,10 @@ public abstract partial class ClusterPicture
 
     public Overview Overview => _overview.Value;
 
+    private Dictionary<string, NodeRow> NodesById => field ??= Nodes.ToDictionary(node => node.Id);
+
+    private ReleaseRecords Releases => field ??= new(Configs, Time);
+
     private DataProblems Data => _data ??= new(DataServices, BackupState.ByVolume(SecretLabels), Nodes, HasBackupScheduler, Time);
 
     /// <summary>Nearly all services simply run, and nobody looks at them again.</summary>
@@ -49,7 +53,8 @@ public abstract partial class ClusterPicture
         if (Services.FirstOrDefault(service => service.Id == serviceId) is not { } service)
             return [];
         var groups = new TaskGroups<TaskRow>(row => row);
-        foreach (var row in TasksOfService(serviceId, faults: true).Rows.Where(row => task.Length == 0 || row.Name == task))
+        var odd = TasksOfService(serviceId, faults: true).Rows.Where(row => !HasEndedWithEngine(row.State, row.NodeId, row.Created));
+        foreach (var row in odd.Where(row => task.Length == 0 || row.Name == task))
             groups.Add(row.State, row.Error, row.Since, (0, row.Name), row);
         var all = TasksOfService(serviceId, faults: false).Rows.Where(row => task.Length == 0 || row.Name == task);
         var about = CaseOf(service, groups.ToList()) with { IsVerbose = true, Tasks = () => all };
@@ -110,6 +115,13 @@ public abstract partial class ClusterPicture
     /// <summary>The tasks of each service that do not simply run (<see cref="TaskStates.IsOdd"/>), by service id.</summary>
     protected abstract IReadOnlyDictionary<string, IReadOnlyList<TaskGroup>> OddTasks { get; }
 
+    /// <summary>
+    /// Whether a failed task's engine has stopped since the task was created. That is no failure of its service. Earlier
+    /// crashes are forgotten too, and a crash loop shows again with its next two.
+    /// </summary>
+    protected bool HasEndedWithEngine(string state, string nodeId, DateTimeOffset created) =>
+        TaskStates.IsFailure(state) && NodesById.TryGetValue(nodeId, out var node) && created < node.StartedAt;
+
     /// <summary>Gathers tasks by their service.</summary>
     /// <param name="row">See <see cref="TaskGroups{T}"/>.</param>
     protected static IReadOnlyDictionary<string, IReadOnlyList<TaskGroup>> Gather<T>(IEnumerable<(string ServiceId, string State, string Error, DateTimeOffset Since, (long Slot, string Node) Place, T Task)> tasks, Func<T, TaskRow> row)
@@ -134,6 +146,7 @@ public abstract partial class ClusterPicture
         DoubtOf = volume => CopyConditions.DoubtOf(volume, service, Configs),
         Nodes = Nodes,
         Services = Services,
+        Releases = () => Releases.Of(service.Application),
         Tasks = () => TasksOfService(service.Id, faults: false).Rows,
         FailsSince = groups.Any(group => TaskStates.IsFailure(group.State)) ? FailsSince(service.Name) : null,
     };

@@ -19,30 +19,35 @@ internal static class ClusterProblems
         if (managers.Count == 0)
             yield break;
         // While nobody leads, nobody knows which of the others answer.
-        var lost = managers.Where(manager => manager.Role is "unreachable" or "unknown").Select(manager => manager.Name).ToList();
+        var absent = managers.Where(manager => manager.Role is "unreachable" or "unknown").ToList();
+        var lost = absent.ConvertAll(manager => manager.Name);
         var worker = nodes.FirstOrDefault(node => node is { Manager: "", State: "ready", Availability: "active" });
         var promote = Run.AsAdmin($"docker node promote {worker?.Name ?? "NODE"}");
         var margin = managers.Count - lost.Count - ((managers.Count / 2) + 1);
         if (!managers.Any(manager => manager.Role == "leader"))
         {
+            // This manager may be the one that is cut off, so it must not advise a new cluster.
             yield return new(Cause.NoLeader, Severity.Critical, Subject.Managers,
-                "The cluster has no leader, so it cannot be changed. Containers on working nodes keep running.",
+                "This manager reaches no leader, so it cannot change the cluster. Containers on working nodes keep running.",
                 Remedy.Of($"start the managers that are down{(lost.Count > 0 ? $" (check {ServiceProblems.Names(lost)})" : "")}")
-                    .Then($"If a majority is permanently lost, run {Run.AsAdmin("docker swarm init --force-new-cluster")} "
-                        + $"on a remaining manager"));
+                    .Then($"If they run, or are permanently lost, {Run.Doctor} asks each of them, and says what to do"))
+            { Nodes = absent.ConvertAll(manager => manager.NodeId) };
         }
-        else if (lost.Count > 0)
+        else if (absent is [var first, ..])
         {
             var (moved, restore) = NewAddress(managers, nodes);
-            var first = managers.First(manager => manager.Role is "unreachable" or "unknown");
-            var demoted = CommandName(nodes, first.NodeId, first.Name);
+            var demote = Run.AsAdmin($"docker node demote {CommandName(nodes, first.NodeId, first.Name)}");
+            var replace = nodes.Any(node => node.Id == first.NodeId && node.Labels.ContainsKey(DockerLabels.Host))
+                ? Remedy.Of($"put a new server's address in its place in cluster.yaml, and run {Run.AsAdmin("skep apply --accept-new-hosts")}")
+                : Remedy.Of($"{promote}, and then {demote}");
             yield return new(Cause.ManagerUnreachable, margin > 0 ? Severity.Warning : Severity.Critical, Subject.Managers,
                 string.Create(CultureInfo.InvariantCulture,
                     $"{ServiceProblems.Names(lost)} {(lost.Count == 1 ? "is" : "are")} unreachable from the other "
                     + $"managers.{(margin > 0 ? "" : " If one more manager fails, the cluster loses its quorum.")}{moved}"),
                 Remedy.Of($"{restore}start it again")
                     .Then($"If it runs, {Run.Doctor} finds the cause, such as a blocked port 2377 or a wrong route")
-                    .Then($"If its host is permanently lost: {promote}, and then {Run.AsAdmin($"docker node demote {demoted}")}"));
+                    .Then($"If its host is permanently lost: {replace}"))
+            { Nodes = absent.ConvertAll(manager => manager.NodeId) };
         }
         else if (managers.Count == 2)
         {
@@ -88,7 +93,8 @@ internal static class ClusterProblems
             Remedy.Of($"check the network to the managers")
                 .Then($"If a node is gone for good, drain it, such as: "
                     + $"{Run.UpdateNode(CommandName(nodes, silent[0]), "--availability drain")}"),
-            Since: silent.Min(node => node.Since));
+            Since: silent.Min(node => node.Since))
+        { Nodes = silent.Count <= MaxNodes ? silent.ConvertAll(node => node.Id) : [] };
     }
 
     /// <summary>Global services want no tasks then, and seem to be whole.</summary>

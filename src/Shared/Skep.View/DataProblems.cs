@@ -125,7 +125,7 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
             + $"{(node is null ? "no longer in the cluster" : "down")}. "
             + $"{(isSaved ? $"The newest backup is {Age(saved.Min())} old." : "Not all of its data has a backup.")}",
             node is null ? recover : Remedy.Of($"start {name} again; if it is permanently lost, {recover}"))
-        { LostNode = node?.Name, DataNode = name };
+        { LostNode = node?.Name, DataNode = name, Nodes = node is null ? [] : [node.Id] };
     }
 
     internal static Problem FullDiskOf(NodeRow node, Usage used) => new(Cause.DiskFull, Severity.Warning, Subject.Of(node),

@@ -42,9 +42,6 @@ internal static class FailedTasks
         // The managers have moved the task, which says nothing about its successor.
         if (service.IsWhole && Docker.TaskErrors.Classify(group.Error) == Docker.TaskError.Evicted)
             return false;
-        // SIGTERM comes from an engine that stops, and maintenance may take two restarts.
-        if (service.IsWhole && group is { Repeats: 2, Newest.ExitCode: 143 })
-            return false;
         // Tasks that run much longer than they used to will go on.
         var pause = (newest - group.Began) / (group.Repeats - 1);
         return !service.IsWhole || ((group.Repeats > 2 || pause < Short) && about.Now - newest < (2 * pause) + TimeSpan.FromSeconds(10));
@@ -66,6 +63,7 @@ internal static class FailedTasks
         return about.Problem(cause.Cause, text, cause.Remedy, since) with
         {
             TaskError = group.CommonError,
+            Nodes = group.OnlyNode,
             LogOf = isRefused || task.ContainerId is null ? null : task.Id,
         };
     }

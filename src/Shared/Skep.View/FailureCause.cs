@@ -10,7 +10,8 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
     public static FailureCause Of(ServiceCase about, TaskRow task)
     {
         var (service, needs, error, node) = (about.Service, about.Needs(), TaskErrors.Parse(task.Error), task.Node);
-        var rollback = Remedy.If(needs.HasPrevious && service.Update != "rollback_completed", Run.RollBack(service.Name));
+        var rollback = RollbackAdvice.ForTasks(about);
+        Remedy RollBackOr(Remedy otherwise) => rollback ?? otherwise;
         if (needs.Files.FirstOrDefault(file => file.Id == error.FileId) is { } file)
             return OfFile(service, file);
         return error.Kind switch
@@ -26,18 +27,24 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
                 Cause.MountNotShared, ErrorText.Short(task.Error),
                 $"on {node} and each other node where it fails: {Run.AsAdmin("mount --make-rshared /")}"),
             TaskError.MissingCommand or TaskError.MissingShell =>
-                new(Cause.BadCommand, $"the command {error.Detail} was not found in its image", rollback),
-            TaskError.CommandNotExecutable => new(Cause.BadCommand, $"the command {error.Detail} is not executable", rollback),
+                new(Cause.BadCommand, $"the command {error.Detail} was not found in its image",
+                    RollBackOr($"correct its command, or its image")),
+            TaskError.CommandNotExecutable => new(Cause.BadCommand, $"the command {error.Detail} is not executable",
+                RollBackOr($"correct its command, or make the file executable")),
             TaskError.WrongArchitecture =>
-                new(Cause.WrongArchitecture, $"its image does not support the architecture of {node}", rollback),
+                new(Cause.WrongArchitecture, $"its image does not support the architecture of {node}",
+                    RollBackOr($"build the image for that architecture too, or add a constraint on node.platform.arch")),
             TaskError.UnknownUser => new(
                 Cause.UnknownUser, $"its image has no user {error.Detail}",
                     $"{Run.Update(service.Name, "--user root")} runs it as root"),
             TaskError.DiskFull => new(
                 Cause.DiskFull, $"the disk of {node} is full",
-                $"on {node}, {Run.AsAdmin("docker system prune --force")} removes stopped containers and dangling images, "
+                $"on {node}, {Run.AsAdmin("docker image prune --force")} removes dangling images, "
                 + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
-            _ => new(Cause.TaskFailed, task.Error.Length > 0 ? ErrorText.Short(task.Error) : "no error was reported", rollback),
+            TaskError.NoSuchContainer => new(Cause.TaskFailed, $"its container was removed from {node}",
+                $"look for a job on {node} that removes containers, such as docker system prune"),
+            _ => new(Cause.TaskFailed, task.Error.Length > 0 ? ErrorText.Short(task.Error) : "no error was reported",
+                RollBackOr($"on {node}, {Run.AsAdmin("journalctl -u docker -n 20")} shows the engine's errors")),
         };
     }
 
@@ -76,10 +83,10 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
             + $"or the process with {Run.AsAdmin("ss -lntup")}");
     }
 
-    private static FailureCause OfImage(ServiceRow service, ServiceNeeds needs, TaskRow task, Remedy rollback)
+    private static FailureCause OfImage(ServiceRow service, ServiceNeeds needs, TaskRow task, RemedyCommand? rollback)
     {
         var hasChanged = needs.PreviousImage.Length > 0 && needs.PreviousImage != service.Image;
-        var before = Remedy.If(hasChanged && !rollback.IsEmpty, $"{rollback} returns to {needs.PreviousImage}; ");
+        var before = hasChanged && rollback is not null ? Remedy.Of($"{rollback} returns to {needs.PreviousImage}; ") : Remedy.None;
         var login = Run.AsAdmin($"skep image login {ImageName.RegistryOf(task.Image.Split('@')[0])}");
         return new(Cause.PullFailed, ErrorText.Short(task.Error),
             Remedy.Of($"{before}check that the image exists").Then($"If its registry needs credentials: {login}"));

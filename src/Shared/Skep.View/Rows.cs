@@ -36,6 +36,10 @@ public sealed record NodeRow(
     /// <summary>When its state or its settings changed last; null if that is not known.</summary>
     public DateTimeOffset? Since { get; init; }
 
+    /// <summary>When its engine first registered after its last start; null if that is not known.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? StartedAt { get; init; }
+
     /// <summary>Makes <see cref="Labels"/>. Pictures of thousands of nodes are made many times a minute, so it copies only what it must.</summary>
     public static IReadOnlyDictionary<string, string> LabelsOf(IReadOnlyDictionary<string, string>? ofNode, IReadOnlyDictionary<string, string>? ofEngine)
     {

@@ -29,6 +29,9 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     /// <summary>All its tasks: by slot, and the newest first within one. It is called only while the service lacks some.</summary>
     public Func<IEnumerable<TaskRow>> Tasks { get; init; } = () => [];
 
+    /// <summary>Those of its project, the newest first; empty if it belongs to none.</summary>
+    public Func<IEnumerable<ReleaseRow>> Releases { get; init; } = () => [];
+
     /// <summary>Whether to include transient problems, and those that are over.</summary>
     public bool IsVerbose { get; init; }
 

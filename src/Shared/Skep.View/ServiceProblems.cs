@@ -92,19 +92,21 @@ public static class ServiceProblems
         var (service, needs) = (about.Service, about.Needs());
         var what = $"The {(service.Update == "paused" ? "update" : "rollback")} of {service.Name} is paused";
         // A rollback is refused where the present settings name something that is gone.
-        var canRollBack = needs.HasPrevious && needs.Files.All(file => file.State == FileState.Present);
-        var (rollback, resume) = (Run.RollBack(service.Name), Run.Restart(service.Name));
+        var rollback = needs.Files.All(file => file.State == FileState.Present) ? RollbackAdvice.ForTasks(about) : null;
+        var resume = Run.Restart(service.Name);
+        // The task that paused it may have ended with its engine.
         if (failures is not [var failure, ..])
         {
+            var retry = Remedy.Of($"{resume} tries again");
             return about.Problem(Cause.UpdatePaused, $"{what}: {ErrorText.WithoutIds(service.UpdateMessage)}.",
-                canRollBack ? rollback : Remedy.Of($"{resume} tries again"));
+                rollback is null ? retry : retry.Then($"To give up the update instead: {rollback}"));
         }
 
         // A repair of the node does not change the service, so nothing would resume it.
         var (remedy, isRollback) = (failure.Remedy, failure.Remedy.Has(CommandKind.Rollback));
         if (!remedy.IsEmpty && !isRollback && !remedy.Has(CommandKind.Update))
             remedy = remedy.Then($"After the repair, {resume} resumes it");
-        if (canRollBack)
+        if (rollback is not null)
             remedy = remedy.IsEmpty || isRollback ? rollback : Remedy.Of($"{rollback}; or {remedy}");
         return failure with { Text = $"{what}. {failure.Text}", Remedy = remedy };
     }
@@ -120,13 +122,14 @@ public static class ServiceProblems
             "starting" when about.Needs().HealthCheck.Length > 0 => " Its health check has not passed yet.",
             _ => "",
         };
-        var rollback = Remedy.If(about.Service.Update == "updating" && about.Needs().HasPrevious,
-            $"{Run.RollBack(about.Service.Name)} ends the update");
+        var rollback = about.Service.Update == "updating" && RollbackAdvice.ForTasks(about) is { } undo
+            ? Remedy.Of($"{undo} ends the update")
+            : Remedy.None;
         var first = group.State == "starting"
             ? Remedy.Of($"check the logs: {Run.LastLogs(group.Newest.Id)}")
             : ForStuckTask(group.Newest.Node);
-        return about.Problem(Cause.SlowStart, $"{who} {group.State}.{why}",
-            Remedy.If(about.Now - group.Began >= UsualStart, first.Then(rollback)), group.Began);
+        var remedy = Remedy.If(about.Now - group.Began >= UsualStart, first.Then(rollback));
+        return about.Problem(Cause.SlowStart, $"{who} {group.State}.{why}", remedy, group.Began) with { Nodes = group.OnlyNode };
     }
 
     internal static Remedy ForStuckTask(string node) => Remedy

@@ -10,6 +10,9 @@ public sealed record TaskGroup(string State, string Error, int Count, TaskRow Ne
     /// <summary>What the errors have in common.</summary>
     public string CommonError { get; init; } = Error;
 
+    /// <summary>The ID of the newest task's node, if only one slot or node is concerned; otherwise empty.</summary>
+    public IReadOnlyList<string> OnlyNode => Places == 1 && Newest.NodeId.Length > 0 ? [Newest.NodeId] : [];
+
     /// <summary>The name of the network whose addresses they wait for; null for other errors.</summary>
     public string? FullNetwork =>
         Docker.TaskErrors.Parse(Error) is { Kind: Docker.TaskError.NoFreeAddress } error ? error.Detail : null;

@@ -76,7 +76,7 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
             case HostScripts.InstallEngine:
                 await InstallEngineAsync(arguments[0], isTrial: arguments is [_, not "", ..]);
                 break;
-            case HostScripts.StartEngine or Hosts.Nodes.HostDisks.Script:
+            case HostScripts.StartEngine or Hosts.Nodes.HostDisks.Script or Hosts.Faults.HostState.Script:
                 break;
             case HostScripts.RaiseNeighbourLimit:
                 host.NeighbourLimit = int.Parse(arguments[0], CultureInfo.InvariantCulture);
@@ -157,7 +157,7 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
         var now = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).TotalSeconds;
         var advertised = host.Engine.State == "inactive" ? "" : host.Address;
         var facts = await FactsAsync();
-        return string.Create(CultureInfo.InvariantCulture, $"begin={now:0.000}\n{facts}advertised={advertised}\ndevice=eth0\nmtu=1500\nthresholds={host.NeighbourLimit / 8} {host.NeighbourLimit / 2} {host.NeighbourLimit}\ncores=4\nfree={50L << 20}\npackets={host.Packets}\nend={now:0.000}\n");
+        return string.Create(CultureInfo.InvariantCulture, $"begin={now:0.000}\n{facts}advertised={advertised}\ndevice=eth0\nmtu=1500\nthresholds={host.NeighbourLimit / 8} {host.NeighbourLimit / 2} {host.NeighbourLimit}\ncores=4\npackets={host.Packets}\nend={now:0.000}\n");
     }
 
     /// <summary>Sends packets to a neighbour, and connects to others. Each host that is up answers.</summary>

@@ -28,6 +28,8 @@ internal sealed class SystemEndpoints(EngineClient engine, ISwarmInfo swarm, str
     {
         var headers = context.Http.Response.Headers;
         headers["Swarm"] = swarm.PingStatus;
+        if (swarm.LacksLeader)
+            headers[Docker.PingHeaders.NoLeader] = "true";
         headers.CacheControl = "no-cache, no-store, must-revalidate";
         headers.Pragma = "no-cache";
         var body = "OK";

@@ -20,6 +20,8 @@ internal sealed class SwarmInfo(SwarmAccess swarm) : ISwarmInfo
         var state => WordOf(state),
     };
 
+    public bool LacksLeader => !swarm.IsWorker && swarm.Lifecycle.Status is { State: LocalNodeState.Active, LeaderId: "" };
+
     public bool IsManagedByEngine => swarm.Lifecycle.Status.IsManagedByEngine;
 
     public bool IsManagedBySkepd => swarm.Lifecycle.Status.IsManagedBySkepd;

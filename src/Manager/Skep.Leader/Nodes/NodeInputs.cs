@@ -60,7 +60,11 @@ internal static class NodeInputs
             throw new ControlException(ControlError.PermissionDenied, "node is not accepted");
         var session = turn.State.Sessions.GetValueOrDefault(arrived.NodeId);
         if (arrived.SessionId.Length > 0 && (session?.SessionId != arrived.SessionId || session.Run != arrived.Run))
-            turn.Emit(new Mutation { SetNodeSession = new HeldSession { NodeId = arrived.NodeId, Run = arrived.Run, SessionId = arrived.SessionId } });
+        {
+            var held = new HeldSession { NodeId = arrived.NodeId, Run = arrived.Run, SessionId = arrived.SessionId };
+            held.EngineStartedAt = arrived.IsResumed ? session?.EngineStartedAt : SwarmTime.ToWire(turn.Now);
+            turn.Emit(new Mutation { SetNodeSession = held });
+        }
         if (arrived.Description is { } description && !description.Equals(present.Description))
         {
             var node = present.Clone();

@@ -5,13 +5,18 @@ namespace Skep.Hosts.Doctor;
 /// <param name="Find">Finds what is wrong, from what was seen alone.</param>
 public sealed record Check(string Name, bool NeedsHosts, Func<Examination, IEnumerable<Finding>> Find);
 
-/// <summary>All checks of skep doctor.</summary>
+/// <summary>All checks of skep doctor. Those that find causes come before those that find their symptoms.</summary>
 public static class Checks
 {
     public static IReadOnlyList<Check> All { get; } =
     [
+        new("Docker, skepd, tunnels and forwarding", true, HealthChecks.HostFaults),
+        new("routes into docker_gwbridge", true, NetworkChecks.Bridges),
+        new("ports between hosts", true, NetworkChecks.Ports),
+        new("packet sizes (MTU)", true, NetworkChecks.PacketSizes),
+        new("MTU black holes", true, NetworkChecks.BlackHoles),
         new("managers and quorum", false, ManagerChecks.Quorum),
-        new("health of applications", false, HealthChecks.Find),
+        new("health of applications", false, HealthChecks.Others),
         new("number of managers", false, ManagerChecks.Number),
         new("nodes and engines", false, HostChecks.Engines),
         new("machines", false, HostChecks.Machines),
@@ -30,11 +35,6 @@ public static class Checks
         new("add-on versions", false, UpkeepChecks.Addons),
         new("neighbour tables", true, HostChecks.Neighbours),
         new("firewall backend", true, HostChecks.Firewall),
-        new("IP forwarding", true, NetworkChecks.Forwarding),
-        new("routes into docker_gwbridge", true, NetworkChecks.Bridges),
-        new("ports between hosts", true, NetworkChecks.Ports),
-        new("packet sizes (MTU)", true, NetworkChecks.PacketSizes),
-        new("MTU black holes", true, NetworkChecks.BlackHoles),
         new("exposed ports", true, ExposureChecks.Ports),
         new("unencrypted traffic", false, ExposureChecks.ClearText),
         new("WireGuard peers and firewall rules", true, ExposureChecks.Members),

@@ -44,7 +44,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             LostMachines = LostMachines,
             Unreachable = unreachable,
             Silent = silent.Keys.ToHashSet(),
-            Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true })], cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
+            Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true, State.DeadTunnel: null })],
+                cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
             Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
             Refusals = cluster is { IsSkep: true } ? await RefusalsAsync(unseen, cancellation) : [],
             SharedMounts = cluster is null ? [] : await SharedMountsAsync(hosts, cluster, unseen, cancellation),
@@ -72,7 +73,10 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             try
             {
                 var output = await ssh.RunAsync(host.Target, HostSigns.Script, cancellation: stop);
-                seen[host.Target] = new SeenHost(host, HostFacts.Parse(output), HostSigns.Parse(output, began, DateTimeOffset.UtcNow));
+                seen[host.Target] = new SeenHost(host, HostFacts.Parse(output), HostSigns.Parse(output, began, DateTimeOffset.UtcNow))
+                {
+                    State = Faults.HostState.Parse(output),
+                };
             }
             catch (SshException e) when (e.IsSilent)
             {

@@ -1,9 +1,13 @@
+using Skep.Hosts.Faults;
+
 namespace Skep.Hosts.Doctor;
 
 /// <summary>A host that answered.</summary>
 public sealed record SeenHost(HostSpec Spec, HostFacts Facts, HostSigns Signs)
 {
     public SshTarget Target => Spec.Target;
+
+    public HostState State { get; init; } = new();
 
     /// <summary>The host's own name, which docker shows too.</summary>
     public string Name => Facts.Hostname.Length > 0 ? Facts.Hostname : Target.ToString();
@@ -58,6 +62,14 @@ public sealed record Examination
 
     /// <summary>What could not be looked at, and why.</summary>
     public IReadOnlyList<string> Unseen { get; init; } = [];
+
+    /// <summary>The faults of the hosts that answered, and the problems of <see cref="Overview"/> that they do not explain.</summary>
+    public Diagnosis Diagnose() =>
+        Diagnosis.Of(Overview, [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? []))]);
+
+    /// <summary>The hosts that have a fault with this effect, which other checks need not report again.</summary>
+    public IReadOnlySet<SshTarget> Faulty(Effects effect) =>
+        Diagnose().Faults.Where(fault => fault.Effects.HasFlag(effect)).Select(fault => fault.Report.Host.Target).ToHashSet();
 
     /// <summary>The hosts of the cluster's nodes, by the nodes' ids. A stopped engine cannot say which node it is, but the node has a label with the host's name.</summary>
     public IReadOnlyDictionary<string, SeenHost> HostsOfNodes()

@@ -17,12 +17,12 @@ internal static class HostChecks
 
     public static IEnumerable<Finding> Engines(Examination seen)
     {
-        var hosts = seen.HostsOfNodes();
+        var (hosts, explained) = (seen.HostsOfNodes(), seen.Faulty(Faults.Effects.Heartbeats));
         var leader = seen.Cluster?.Nodes.FirstOrDefault(node => node.IsLeader)?.Id ?? "";
         foreach (var (host, reason) in seen.Unreachable)
             yield return new Finding(Severity.Problem, host.ToString(), $"cannot inspect the host: {reason}",
                 $"check that 'ssh {host}' works, then run skep doctor again");
-        foreach (var host in seen.Hosts.Where(host => !host.HasWorkingEngine))
+        foreach (var host in seen.Hosts.Where(host => !host.HasWorkingEngine && !explained.Contains(host.Target)))
         {
             var leads = hosts.GetValueOrDefault(leader) == host;
             yield return host.Facts.EngineVersion is null
@@ -31,13 +31,14 @@ internal static class HostChecks
                     "Docker Engine is not "
                     + $"responding{(leads ? ", although this host is the leader. The cluster may look healthy while this host's containers are down" : "")}", $"ssh {host.Target} systemctl start docker. If it fails: journalctl -u docker", new Repair.Run(host.Target, HostScripts.StartEngine));
         }
-        var outside = seen.Hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.State: "inactive", Spec.Machine: null }).ToList();
+        var outside = seen.Hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.State: "inactive", Spec.Machine: null })
+            .Where(host => !explained.Contains(host.Target)).ToList();
         if (seen.Cluster is not null && outside.Count > 0)
             yield return new Finding(Severity.Problem, Checks.Some(outside.Select(host => host.Name)),
                 "in cluster.yaml, but not in the cluster", "skep apply");
         foreach (var node in seen.Cluster?.Nodes.Where(node => !node.IsReady) ?? [])
         {
-            if (hosts.GetValueOrDefault(node.Id) is not { HasWorkingEngine: true } host)
+            if (hosts.GetValueOrDefault(node.Id) is not { HasWorkingEngine: true } host || explained.Contains(host.Target))
                 continue;
             yield return new Finding(Severity.Problem, node.Hostname,
                 "its engine responds locally, but sends no heartbeats to the managers",
@@ -99,10 +100,13 @@ internal static class HostChecks
                     $"a synced write to the Raft log's disk takes {host.Signs.Sync.Value.TotalMilliseconds:0} ms, "
                     + $"which delays every change to the cluster"),
                         "move the manager to a faster disk (SSD), or move other write-heavy workloads off this disk");
-            if (host.Signs.Free < LeastFree)
-                yield return new Finding(Severity.Problem, host.Name,
-                    $"only {host.Signs.Free.Value / 1024} MiB free on the engine's or the manager's disk",
-                        $"ssh {host.Target} docker system prune, or enlarge the disk");
+            var disks = host.State.EngineDisks.Append(host.State.SkepdDisk).OfType<Faults.HostDisk>().DistinctBy(disk => disk.Mount);
+            foreach (var disk in disks.Where(disk => disk is { Free: < LeastFree, IsFull: false }))
+            {
+                var prune = host.State.EngineDisks.Contains(disk) ? $", such as with: {host.Target.RootCommand("docker image prune")}" : "";
+                yield return new Finding(Severity.Problem, host.Name, $"only {disk.Free / 1024} MiB are free on {disk.Mount}",
+                    $"enlarge the disk, or free space{prune}");
+            }
         }
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Skep.Hosts.Doctor;
 
-/// <summary>The measurements that tell whether a host works well. One script takes them, together with <see cref="HostFacts"/>.</summary>
+/// <summary>The measurements that tell whether a host works well. One script takes them, with <see cref="HostFacts"/> and <see cref="Faults.HostState"/>.</summary>
 public sealed record HostSigns
 {
     /// <summary>How many writes the script times at once.</summary>
@@ -20,7 +20,6 @@ public sealed record HostSigns
         [ -n "$device" ] || device=$(ip -o route show default 2>/dev/null | sed -n '1s/.* dev \([^ ]*\).*/\1/p')
         echo "device=$device"
         echo "mtu=$(cat "/sys/class/net/$device/mtu" 2>/dev/null)"
-        echo "forwards=$(cat /proc/sys/net/ipv4/ip_forward 2>/dev/null)"
         echo "bridge=$(ip -4 route show dev docker_gwbridge 2>/dev/null | cut -d' ' -f1 | tr '\n' ' ')"
         echo "elsewhere=$(ip -4 route show 2>/dev/null | awk '!/docker_gwbridge/ { print ($1 ~ /^[0-9]/ ? $1 : $2) }' | grep '^[0-9]' | tr '\n' ' ')"
         echo "thresholds=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh[123] 2>/dev/null | tr '\n' ' ')"
@@ -40,7 +39,6 @@ public sealed record HostSigns
         fi
         echo "untagged=$(timeout 10 docker -H unix://$engine images --format '{{.Tag}}' 2>/dev/null | grep -c '<none>')"
         echo "cores=$(nproc 2>/dev/null)"
-        echo "free=$(df -Pk "${root:-/var/lib/docker}" ${log:+"$log"} 2>/dev/null | awk 'NR > 1 && (least == "" || $4 < least) { least = $4 } END { print least }')"
         for folder in /var/lib/skep "${root:-/var/lib/docker}/swarm"; do
             [ ! -s "$folder/certificates/swarm-node.crt" ] || certificates="$certificates $(base64 <"$folder/certificates/swarm-node.crt" | tr -d '\n')"
         done
@@ -49,6 +47,7 @@ public sealed record HostSigns
         echo "complaints=$(timeout 10 journalctl -q --no-pager -u docker --since -1min 2>/dev/null | sed -n 's/.*Was able to connect to \([0-9a-f]*\) but other probes failed.*/\1/p' | awk '{ lines++; if (!known[$1]++) others++ } END { print (lines > 4 ? others : 0) }')"
         {{{Connections.CountPackets}}}
         echo "end=$(date +%s.%N)"
+        {{{Faults.HostState.Script}}}
         """;
 
     /// <summary>The host's clock, beside the operator's; null where the host cannot say.</summary>
@@ -69,9 +68,6 @@ public sealed record HostSigns
     /// <summary>Whether the engine is told to make its firewall rules with nftables, and not that clusters may do so.</summary>
     public bool WantsNftables { get; init; }
 
-    /// <summary>Whether net.ipv4.ip_forward is 0 on a node. The engine sets it only when it starts.</summary>
-    public bool LacksForwarding { get; init; }
-
     /// <summary>A route that takes all or a part of docker_gwbridge's subnet to another device; null if there is none.</summary>
     public string? BridgeOverlap { get; init; }
 
@@ -84,9 +80,6 @@ public sealed record HostSigns
     public int UntaggedImages { get; init; }
 
     public int Cores { get; init; } = 1;
-
-    /// <summary>The free space in KiB on the disk of the engine or of the manager, whichever has less.</summary>
-    public long? Free { get; init; }
 
     public IReadOnlyList<CertificateLife> Certificates { get; init; } = [];
 
@@ -116,7 +109,6 @@ public sealed record HostSigns
             Mtu = (int?)Number("mtu"),
             Thresholds = [.. Numbers("thresholds").Select(number => (int)number)],
             WantsNftables = values.ContainsKey("nftables"),
-            LacksForwarding = Number("forwards") == 0 && values.ContainsKey("advertised"),
             BridgeOverlap = (from bridge in AddressPools.Parse(Words("bridge"))
                              from route in AddressPools.Parse(Words("elsewhere"))
                              where route.PrefixLength >= bridge.PrefixLength && bridge.Contains(route.BaseAddress)
@@ -125,7 +117,6 @@ public sealed record HostSigns
             Busy = Numbers("busy") is [var worked, > 600 and var age] ? worked / age : null,
             UntaggedImages = (int)(Number("untagged") ?? 0),
             Cores = (int)(Number("cores") ?? 1),
-            Free = (long?)Number("free"),
             Certificates = [.. Words("certificates").Select(pem => CertificateLife.FromPem(Encoding.ASCII.GetString(Convert.FromBase64String(pem))))],
             Complaints = (int)(Number("complaints") ?? 0),
             Packets = (long?)Number("packets"),

@@ -11,12 +11,6 @@ internal static class NetworkChecks
     /// <summary>How full a subnet may be.</summary>
     private const double MostTaken = 0.8;
 
-    public static IEnumerable<Finding> Forwarding(Examination seen) => seen.Hosts.Where(host => host.Signs.LacksForwarding).Select(host =>
-        new Finding(Severity.Problem, host.Name,
-            "IP forwarding is off, so its containers and their published ports are cut off from other hosts",
-            host.Target.RootCommand("sysctl -w net.ipv4.ip_forward=1")
-            + ", and remove the setting that turns it off from /etc/sysctl.conf or /etc/sysctl.d"));
-
     public static IEnumerable<Finding> Bridges(Examination seen) => seen.Hosts.Where(host => host.Signs.BridgeOverlap is not null).Select(host =>
         new Finding(Severity.Problem, host.Name,
             $"its route to {host.Signs.BridgeOverlap} overlaps the subnet of docker_gwbridge, so containers there get no answers from other hosts",

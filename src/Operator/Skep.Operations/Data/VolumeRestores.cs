@@ -48,6 +48,31 @@ public static class VolumeRestores
             var (done, result) = await recovery.RunAsync(all, plan, replaces, cancellation);
             Record(session, done, result);
         }, plan => plan.Place.VolumeNames);
+        if (all.Places.Rejoined is null && !session.HasFailed)
+        {
+            foreach (var line in ReplacementSteps(all.Places.Node))
+                session.Report(line);
+        }
+    }
+
+    /// <summary>A lost manager still counts for the quorum, and a lost host stays in cluster.yaml.</summary>
+    internal static IEnumerable<string> ReplacementSteps(Docker.Types.Node node)
+    {
+        var (name, labels) = (node.Description.Hostname, node.Spec.Labels ?? []);
+        if (labels.ContainsKey(Hosts.NodeFacts.MachineLabel))
+            return [$"To replace {name}, remove its machine if it still exists, and run: skep apply"];
+        if (labels.GetValueOrDefault(Hosts.NodeFacts.HostLabel) is { } host)
+        {
+            return
+            [
+                $"To replace {name}:",
+                $"  1. In cluster.yaml, change {host} to the address of a new server.",
+                "  2. Run: skep apply --accept-new-hosts",
+                $"  3. Move the DNS records of {name} to the new server.",
+            ];
+        }
+        return node.Spec.Role != "manager" ? []
+            : [$"To replace the manager {name}, promote another node, and run: docker node demote {node.ID} && docker node rm --force {node.ID}"];
     }
 
     internal static void Record(VolumeSession session, RestorePlan plan, RestoreResult result)

@@ -22,7 +22,7 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
             .OrderBy(service => service.Name, StringComparer.Ordinal),
     ];
 
-    public Overview? Overview { get; init; }
+    public Overview? Overview { get; internal set; }
 
     /// <summary>Global services that lack tasks. The Docker API does not count a task that waits to replace a failed one.</summary>
     public IReadOnlyList<ServiceRow> Short { get; init; } = [];

@@ -30,6 +30,7 @@ internal sealed class StockPicture : ClusterPicture
         Networks = [.. Rows(lists).OrderBy(network => network.Name, StringComparer.Ordinal)];
         Managers = [.. MakeManagers().OrderBy(manager => manager.Name, StringComparer.Ordinal)];
         OddTasks = Gather(lists.Tasks.Where(task => task.ServiceID.Length > 0 && IsOdd(task))
+            .Where(task => !HasEndedWithEngine(task.Status.State.Name(), task.NodeID, TimeOf(task.CreatedAt)))
             .Select(task => (task.ServiceID, task.Status.State.Name(), ErrorOf(task),
             TimeOf(task.Status.State is TaskState.New or TaskState.Pending ? task.CreatedAt : task.Status.Timestamp),
             (task.Slot, task.Slot == 0 ? task.NodeID : ""), task)), Row);
@@ -164,6 +165,8 @@ internal sealed class StockPicture : ClusterPicture
             node.Status.Message)
         {
             Since = node.UpdatedAt?.ToDateTimeOffset(),
+            // Stock managers update a node when it registers, and do not say why.
+            StartedAt = node.UpdatedAt?.ToDateTimeOffset(),
         };
     }
 

@@ -18,6 +18,14 @@ public sealed record Cause(string Name)
     public static readonly Cause DiskFull = new("disk-full");
     public static readonly Cause NetworkFull = new("network-full");
 
+    // Hosts. Only a command with SSH finds these.
+    public static readonly Cause DiskReadOnly = new("disk-read-only");
+    public static readonly Cause TunnelDown = new("tunnel-down");
+    public static readonly Cause EngineDown = new("engine-down");
+    public static readonly Cause RuntimeDown = new("runtime-down");
+    public static readonly Cause SkepdDown = new("skepd-down");
+    public static readonly Cause FirewallRulesMissing = new("firewall-rules-missing");
+
     // Tasks that wait.
     public static readonly Cause NoSuitableNode = new("no-suitable-node");
     public static readonly Cause UnknownConstraint = new("unknown-constraint");

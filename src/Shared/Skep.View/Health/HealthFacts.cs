@@ -54,7 +54,7 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
     /// <summary>The conditions that <see cref="ConditionTable"/> has judged so far.</summary>
     public IReadOnlyList<Condition> Judged { get; set; } = [];
 
-    public ReleaseRecords Releases => field ??= new(Configs, now);
+    public required ReleaseRecords Releases { get; init; }
 
     public ClusterConditions Cluster => field ??= new(this);
 

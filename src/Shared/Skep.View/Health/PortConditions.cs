@@ -35,15 +35,16 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
         var isRefused = failure.Cause == ProbeFailure.Refused;
         var text = $"Port {failure.Port} of {service.Name} on {task.Node} {(isRefused ? "refuses connections" : "does not answer")}.";
         // A lost node or a broken link explains a timeout.
-        if (!isRefused && proxy.Causes.Where(cause => cause.Subject.Id == node).ToList() is [_, ..] ofNode)
+        if (!isRefused && proxy.NodeFaults.Where(cause => cause.Nodes.Contains(node)).ToList() is [_, ..] ofNode)
             return With(ofNode, null);
         if (isExplained || facts.Now - failure.Since < ProxyConditions.Grace || facts.Now - task.Since < ProxyConditions.Grace
-            || (!isRefused && (proxy.Causes.Count > 0 || proxy.Doubt is not null || facts.NodesById.GetValueOrDefault(node)?.State != "ready")))
+            || (!isRefused && (proxy.Causes.Count > 0 || proxy.IsSettling || facts.NodesById.GetValueOrDefault(node)?.State != "ready")))
             return With([], text);
         var advice = new ServiceAdvice(facts, service, failure.Since);
         var remedy = isRefused ? advice.ForClosedPort(published.Target, "the published port leads to")
             : Remedy.Of($"on {task.Node}, {LinkProblems.Firewall}").Then($"If it hangs instead, {advice.Replace}");
         return With(
-            [new(Cause.PortClosed, Severity.Critical, Subject.Of(service), text, remedy, failure.Since) { LogOf = task.Id }], null);
+            [new(Cause.PortClosed, Severity.Critical, Subject.Of(service), text, remedy, failure.Since) { LogOf = task.Id, Nodes = isRefused ? [] : [node] }],
+            null);
     }
 }

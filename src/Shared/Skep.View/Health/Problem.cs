@@ -38,6 +38,13 @@ public sealed record Problem(
     /// <summary>The applications that it harms.</summary>
     public IReadOnlyList<string> Applications { get; init; } = [];
 
+    /// <summary>The IDs of the nodes whose faults could explain it; empty if it is not tied to a few.</summary>
+    public IReadOnlyList<string> Nodes
+    {
+        get => field ?? (Subject is { Kind: SubjectKind.Node or SubjectKind.Link, Id.Length: > 0 } ? [Subject.Id] : []);
+        init;
+    }
+
     /// <summary>The kinds of conditions that it is a cause of.</summary>
     public IReadOnlyList<string> Conditions { get; init; } = [];
 

@@ -4,7 +4,7 @@ using Skep.Docker.Access;
 
 namespace Skep.View.Health;
 
-/// <summary>A <see cref="Problem"/> in the API. Managers of 0.3.0 send neither its cause nor the steps of its remedy.</summary>
+/// <summary>A <see cref="Problem"/> in the API. Managers of 0.3.0 do not send its cause, steps and nodes.</summary>
 /// <param name="Remedy">The steps as one text.</param>
 public sealed record ProblemJson(
     string Severity, string Kind, string Id, string Name, string Text, string? Remedy, string? LogOf, DateTimeOffset? Since,
@@ -14,7 +14,8 @@ public sealed record ProblemJson(
     IReadOnlyList<string>? Conditions,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsAboutData,
     string? Cause,
-    IReadOnlyList<RemedyStepJson>? Steps);
+    IReadOnlyList<RemedyStepJson>? Steps,
+    IReadOnlyList<string>? Nodes);
 
 public sealed record RemedyStepJson(string Text, IReadOnlyList<RemedyCommandJson> Commands);
 
@@ -47,6 +48,7 @@ public sealed class ProblemConverter : JsonConverter<Problem>
             Applications = json.Applications ?? [],
             Conditions = json.Conditions ?? [],
             IsAboutData = json.IsAboutData,
+            Nodes = json.Nodes ?? [],
         };
     }
 
@@ -55,7 +57,7 @@ public sealed class ProblemConverter : JsonConverter<Problem>
         var json = new ProblemJson(
             value.Severity.Name(), value.Subject.Kind.Name(), value.Subject.Id, value.Subject.Name, value.Text, value.Remedy.Text,
             value.LogOf, value.Since, value.Earlier, value.LastWords, value.Applications, value.Conditions, value.IsAboutData,
-            value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)]);
+            value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)], value.Nodes);
         JsonSerializer.Serialize(writer, json, ViewJson.Default.ProblemJson);
     }
 

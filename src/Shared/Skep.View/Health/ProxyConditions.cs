@@ -13,10 +13,12 @@ internal sealed class ProxyConditions
     /// <summary>The loss of a smaller share of the edges is a problem of their nodes, and not of every application.</summary>
     private const double NotableShare = 0.1;
 
+    /// <summary>The requests that failed when a node was lost count for so long.</summary>
+    private static readonly TimeSpan s_afterLoss = TimeSpan.FromSeconds(30);
+
     private static readonly int[] s_ports = [80, 443];
 
     private readonly HealthFacts _facts;
-    private readonly List<string> _lost = [];
     private readonly List<Problem> _silence = [];
 
     /// <param name="suffix">That of a namespace's objects; empty for the reader's own.</param>
@@ -39,24 +41,23 @@ internal sealed class ProxyConditions
         var links = IsFresh ? new LinkProblems(edge, facts).Of(probes!.Links) : [];
         Overlay = links.FindAll(LinkProblems.BreaksOverlay);
         var lost = LostNodes(edge);
-        var isNotable = lost.Count + edge.Wanted - edge.Running >= NotableShare * (edge.Wanted + lost.Count);
-        List<Problem> own = [.. facts.Causes[edge.Id], .. links.Except(Overlay)];
-        if (edge.Wanted == 0 && own.Count == 0 && lost.Count == 0)
-        {
-            own.Add(new(Cause.ProxyStopped, Severity.Critical, Subject.Of(edge),
-                "The reverse proxy runs on no node, so no route answers.",
-                $"{Run.AsAdmin("skep edge up --constraint ''").In(space)} runs it on all active nodes"));
-        }
-        if (facts.Now - edge.UpdatedAt >= Grace && Array.Find(s_ports, port => edge.Publishing(port) is null) is > 0 and var closed)
-            own.Add(new(Cause.ProxyPortClosed, Severity.Critical, Subject.Of(edge),
-                $"The reverse proxy no longer publishes port {closed}.", start, Since: edge.UpdatedAt));
-        _lost = isNotable ? [.. lost.Select(node => node.Name)] : [];
-        Causes = [.. own, .. Overlay, .. isNotable ? lost.Select(_facts.Cluster.CauseOf).OfType<Problem>().Distinct() : []];
+        var stopped = Stopped(edge, lost, space, start).ToList();
+        List<Problem> own = [.. facts.Causes[edge.Id], .. links.Except(Overlay), .. stopped];
+        NodeFaults = [.. links, .. lost.Select(_facts.Cluster.CauseOf).OfType<Problem>().Distinct()];
+        var affected = links.SelectMany(link => link.Nodes).Union(lost.Select(node => node.Id)).ToList();
+        var total = edge.Wanted + lost.Count;
+        Causes =
+        [
+            .. facts.Causes[edge.Id].Where(cause => cause.Severity == Severity.Critical),
+            .. stopped,
+            .. affected.Count >= total ? NodeFaults : [],
+        ];
+        IsSettling = lost.Exists(node => facts.Now - node.Since < s_afterLoss)
+            || (IsFresh && probes!.Links.Any(link => facts.Now - link.Since < Grace));
 
         var stale = IsFresh ? null : probes?.At is { } at ? $"The proxy's controller last reported {facts.Ago(at)}."
             : $"The proxy's controller has not reported yet. One of an older version never does: `{start.Line}` upgrades it.";
-        Doubt = stale ?? (isNotable && (lost.Count > 0 || !edge.IsWhole) ? $"The proxy runs on {edge.Running} of {edge.Wanted + lost.Count} nodes." : null)
-            ?? (probes!.Links is [_, ..] && probes.Links.Count >= NotableShare * edge.Wanted ? $"A connection to {facts.NodeName(probes.Links[0].To)} has just failed." : null);
+        Doubt = stale ?? DoubtOf(edge, affected, total, probes!.Links);
         var proxy = Condition.Of("proxy", edge.Name, "", own, stale, $"It runs on {edge.Running} of {edge.Wanted} nodes.", probes?.At);
         _silence = probes?.At is { } last && !IsFresh ? SilenceOf(space, last, start) : [];
         Conditions =
@@ -75,11 +76,17 @@ internal sealed class ProxyConditions
 
     public IReadOnlyList<Condition> Conditions { get; } = [];
 
-    /// <summary>What makes requests to every route fail.</summary>
+    /// <summary>What makes requests to every route fail, on every node.</summary>
     public IReadOnlyList<Problem> Causes { get; }
+
+    /// <summary>What makes requests fail on some nodes. It counts against a route only if that is seen to fail.</summary>
+    public IReadOnlyList<Problem> NodeFaults { get; } = [];
 
     /// <summary>Those of them that also keep tasks from each other.</summary>
     public IReadOnlyList<Problem> Overlay { get; } = [];
+
+    /// <summary>Whether a node has failed so recently that it may be why requests fail.</summary>
+    public bool IsSettling { get; }
 
     /// <summary>Why no route is known to answer; null if that depends on the route.</summary>
     public string? Doubt { get; }
@@ -89,14 +96,36 @@ internal sealed class ProxyConditions
     public static IEnumerable<Condition> Judge(HealthFacts facts) => facts.Proxies.SelectMany(proxy => proxy.Conditions);
 
     /// <summary>Adds to a route's condition what only the proxy knows.</summary>
-    public Condition Explain(Condition route) => route switch
+    public Condition Explain(Condition route) => route is { State: Condition.Unknown, Causes: [] } ? route with { Causes = _silence } : route;
+
+    private IEnumerable<Problem> Stopped(ServiceRow edge, List<NodeRow> lost, string space, RemedyCommand start)
     {
-        // The entry of a lost manager tells of the quorum, which is not what its routes lack.
-        { Causes: [{ Subject.Kind: SubjectKind.Managers }, ..] } when _lost.Count > 0 =>
-            route with { Evidence = $"The proxy on {ServiceProblems.Names(_lost)} is down with its node." },
-        { State: Condition.Unknown, Causes: [] } => route with { Causes = _silence },
-        _ => route,
-    };
+        if (edge.Wanted == 0 && !_facts.Causes.Contains(edge.Id) && lost.Count == 0)
+        {
+            yield return new(Cause.ProxyStopped, Severity.Critical, Subject.Of(edge),
+                "The reverse proxy runs on no node, so no route answers.",
+                $"{Run.AsAdmin("skep edge up --constraint ''").In(space)} runs it on all active nodes");
+        }
+        if (_facts.Now - edge.UpdatedAt >= Grace && Array.Find(s_ports, port => edge.Publishing(port) is null) is > 0 and var closed)
+        {
+            yield return new(Cause.ProxyPortClosed, Severity.Critical, Subject.Of(edge),
+                $"The reverse proxy no longer publishes port {closed}.", start, Since: edge.UpdatedAt);
+        }
+    }
+
+    /// <summary>Nobody here knows whether DNS sends clients to the nodes that fail.</summary>
+    /// <param name="affected">The IDs of the nodes that are lost, or have a network fault.</param>
+    /// <param name="total">How many nodes should have an edge.</param>
+    private string? DoubtOf(ServiceRow edge, List<string> affected, long total, IReadOnlyList<LinkFailure> links)
+    {
+        bool IsNotable(long nodes) => nodes > 0 && nodes >= NotableShare * total;
+        var missing = Math.Max(edge.Wanted - edge.Running, _facts.Causes[edge.Id].Count());
+        if (affected.Count > 0 && IsNotable(affected.Count + missing))
+            return $"Requests that arrive at {ServiceProblems.Names(affected.ConvertAll(_facts.NodeName))} may fail. The other nodes serve them.";
+        if (IsNotable(missing))
+            return _facts.Causes[edge.Id].FirstOrDefault()?.Summary ?? $"The proxy runs on {edge.Running} of {total} nodes.";
+        return IsNotable(links.Count) ? $"A connection to {_facts.NodeName(links[0].To)} has just failed." : null;
+    }
 
     /// <summary>Clients still try the address of a node that had an edge, unless it was drained on purpose.</summary>
     private List<NodeRow> LostNodes(ServiceRow edge) =>
@@ -124,7 +153,7 @@ internal sealed class ProxyConditions
                 $"The proxy's controller {(isStopped ? "is stopped" : "does not report")}, so routes are not checked, and neither they nor certificates are updated.",
                 isStopped ? start : Remedy.Of($"{Run.Restart(name)} restarts it")
                     .Then($"If that does not help, {Run.Doctor} checks the managers' clocks"),
-                last),
+                last) { Nodes = node is null ? [] : [node.Id] },
         ];
     }
 }

@@ -83,7 +83,8 @@ internal sealed class RouteConditions(
                 ? Remedy.Of($"{Run.AsAdmin("skep edge up").In(suffix)} restores its networks and settings")
                     .Then($"If that does not help, {Run.Doctor} checks the nodes")
                 : Remedy.Of($"{Run.Restart(EdgeNames.Edge + suffix)} replaces it")
-                    .Then($"If that does not help, restart Docker on {names}"));
+                    .Then($"If that does not help, restart Docker on {names}"))
+        { Nodes = nodes };
     }
 
     private static string Describe(RequestFailure requests)
@@ -179,17 +180,30 @@ internal sealed class RouteConditions(
         if (facts.Causes.Contains(service.Id))
             return (facts.Causes[service.Id], null);
         var isRefused = failure?.Cause == ProbeFailure.Refused;
-        // What ails the nodes or the network explains everything but a closed port.
-        if (!isRefused && proxy.Causes.Any(cause =>
-            cause.Subject.Kind is not (SubjectKind.Service or SubjectKind.Link) || LinkProblems.BreaksOverlay(cause)))
-            return ([], null);
+        if (!isRefused && BlameNetwork(service, failure, requests) is { } blamed)
+            return blamed;
         if (failure is not null && (isLasting || isRefused))
             return ([(isRefused ? null : _cutOff.Value) ?? Unreachable(service, failure, tasks)], null);
-        if (failure is { IsPartial: false } || proxy.Doubt is not null || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
+        if (failure is { IsPartial: false } || (facts.Now - requests!.Since < s_restart && IsRestarting(service)))
             return ([], $"Requests to {service.Name} fail: {Describe(requests!)}.");
         if (requests.Traits.Status == FailureTraits.FailedHandshake && CertificateProblemOf(service) is { } certificate)
             return ([certificate], null);
         return (CausesInApplication(service, requests) is [_, ..] causes ? causes : [Failing(service, requests, tasks)], null);
+    }
+
+    /// <summary>A fault of a node explains a failing route only if the application or its failed requests use that node.</summary>
+    /// <returns>Null if the proxy and the nodes do not explain it.</returns>
+    private (IEnumerable<Problem>, string?)? BlameNetwork(ServiceRow service, ProbeFailure? failure, RequestFailure? requests)
+    {
+        if (proxy.Causes.Any(cause => cause.Subject.Kind is not (SubjectKind.Service or SubjectKind.Link) || LinkProblems.BreaksOverlay(cause)))
+            return ([], null);
+        var nodes = facts.Applications[service.Application].SelectMany(facts.RunningTasks).Select(task => task.NodeId).ToHashSet();
+        var mayDependOnEdge = failure is not null || requests!.Counts.Failed < requests.Counts.Total;
+        if (proxy.Overlay.Where(cause => mayDependOnEdge || cause.Nodes.Any(nodes.Contains)).ToList() is [_, ..] causes)
+            return (causes, null);
+        if (!proxy.IsSettling && !facts.Cluster.Silent.Any(node => nodes.Contains(node.Id)))
+            return null;
+        return ([], requests is null ? $"The proxy cannot reach {service.Name}: {failure!.Text}." : $"Requests to {service.Name} fail: {Describe(requests)}.");
     }
 
     /// <summary>Whether another service of its application, which it may depend on, is being restarted on purpose.</summary>

@@ -86,8 +86,8 @@ internal static class ScheduleConditions
         if (StuckTask(schedule, facts) is { } stuck)
         {
             var state = stuck.State == "running" ? "does not stop" : $"is still {stuck.State}";
-            return [About(Cause.RunStuck, $"A run of {name} is stuck on {stuck.Node}: its task {state}, so no later run starts.",
-                ServiceProblems.ForStuckTask(stuck.Node), stuck.Since)];
+            var text = $"A run of {name} is stuck on {stuck.Node}: its task {state}, so no later run starts.";
+            return [About(Cause.RunStuck, text, ServiceProblems.ForStuckTask(stuck.Node), stuck.Since) with { Nodes = [stuck.NodeId] }];
         }
         var isStuck = !schedule.HasTimeout && (schedule.Skipped >= MaxSkipped || (schedule.Skipped > 0 && facts.Now - schedule.Started > s_long));
         if (own.Count > 0 && (schedule.Failed is null || own.TrueForAll(cause => cause.LogOf is null)))

@@ -9,9 +9,6 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
     /// <summary>A busy service shows a failure so soon after the change that caused it.</summary>
     private static readonly TimeSpan s_atOnce = TimeSpan.FromSeconds(25);
 
-    /// <summary>A quiet one takes longer.</summary>
-    private static readonly TimeSpan s_afterUpdate = TimeSpan.FromMinutes(10);
-
     private readonly (string Project, string Suffix) _application = HealthFacts.Split(service.Application);
 
     public Remedy Replace => $"{Run.Restart(service.Name)} replaces its tasks";
@@ -80,38 +77,21 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
         var updated = LastUpdated(mayDepend);
         if (since - updated.UpdatedAt >= s_atOnce && !remedy.IsEmpty && ChangedMeanwhile() is { } other)
             remedy = remedy.Then($"It began when {other.Name} was changed: {Run.AsViewer($"skep history {other.Name}")}");
-        if (remedy.Has(CommandKind.Rollback) || UndoOf(updated) is not var (update, command))
+        if (remedy.Has(CommandKind.Rollback) || RollbackAdvice.ForRequests(facts.CaseOf(updated), since) is not { } command)
             return remedy;
+        var update = updated.Id == service.Id ? "the last update" : $"the update of {updated.Name}";
         return remedy.IsEmpty || HasNeverWorked(updated)
             ? Remedy.Of($"if it began with {update}, {command}{Remedy.If(!remedy.IsEmpty, $"; otherwise {remedy}")}")
             : remedy.Then($"If it began with {update}, {command}");
     }
 
-    private static bool IsRolledBack(ServiceRow service) =>
-        service.Update is "rollback_started" or "rollback_paused" or "rollback_completed";
-
     private ServiceRow LastUpdated(bool mayDepend) => facts.Applications[service.Application]
         .Where(other =>
         other.Id == service.Id || (mayDepend && other is { IsJob: false, Update: "completed", Application.Length: > 0 }))
-        .Where(other => since - other.UpdatedAt <= s_afterUpdate)
+        .Where(other => since - other.UpdatedAt <= RollbackAdvice.RequestWindow)
         .OrderByDescending(other => other.UpdatedAt)
         // A restart, which the reader may just have tried, must not hide the update before it.
-        .FirstOrDefault(other => IsRolledBack(other) || facts.CaseOf(other).Needs().HasPrevious) ?? service;
-
-    /// <summary>
-    /// Only a recent step forward is undone. The state before a rollback, or before a release's own undo, is known to be
-    /// bad.
-    /// </summary>
-    private (string Update, RemedyCommand Command)? UndoOf(ServiceRow updated)
-    {
-        var release = facts.Releases.Of(service.Application)
-            .FirstOrDefault(release => release.Outcome != "deploying" && release.EndedAt >= updated.UpdatedAt - ProxyConditions.Grace);
-        var isForward = !IsRolledBack(updated) && release is null or { Outcome: ReleaseRecords.Succeeded, Action: "deploy" };
-        if (!isForward || since - updated.UpdatedAt > s_afterUpdate || !facts.CaseOf(updated).Needs().HasPrevious)
-            return null;
-        return (updated.Id == service.Id || release is not null ? "the last update" : $"the update of {updated.Name}",
-            release?.Number > 1 ? Run.RollBackProject(_application.Project).In(_application.Suffix) : Run.RollBack(updated.Name));
-    }
+        .FirstOrDefault(other => RollbackAdvice.IsRolledBack(other) || facts.CaseOf(other).Needs().HasPrevious) ?? service;
 
     private string FormerHosts() =>
         facts.Releases.Of(service.Application).Where(release => release.Outcome == ReleaseRecords.Succeeded).Take(2).ToList() is [var current, var former]

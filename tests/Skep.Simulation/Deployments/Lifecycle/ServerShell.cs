@@ -55,7 +55,7 @@ internal sealed class ServerShell(Datacenter datacenter, Server server, Lifecycl
     {
         switch (script)
         {
-            case HostScripts.InstallEngine when arguments is [var version]:
+            case HostScripts.InstallEngine when arguments is [var version, "", _]:
                 await InstallEngineAsync(version.Length > 0 ? $"{version}.0" : DefaultEngine);
                 break;
             case HostScripts.InstallSkepd:

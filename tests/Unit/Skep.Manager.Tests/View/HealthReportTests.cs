@@ -51,14 +51,14 @@ public sealed class HealthReportTests
         ["errors"] = (cluster => Report(cluster, new(1, []) { Requests = [s_errors] }), "shop", "10 of the last 10 requests failed", "`skep logs --tail 20 shop`"),
         ["errors since an update"] = (
             cluster => Report(Updated(cluster, "shop_web"), new(1, []) { Requests = [s_errors] }),
-            "shop", "5xx", "last update, `docker service rollback shop_web`"),
+            "shop", "5xx", "last update, `skep rollback shop --to 3`"),
         ["errors since an update of the database"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { UpdatedAt = s_since, Update = "completed" }), new(1, []) { Requests = [s_errors] }),
-            "shop", "5xx", "the update of shop_db, `docker service rollback shop_db`"),
+            "shop", "5xx", "the update of shop_db, `skep rollback shop --to 3`"),
         ["one replica that fails first after an update of the database"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { UpdatedAt = s_since, Update = "completed" }),
                 new(1, []) { Requests = [new("shop_web", new(10, 4, 0), s_since) { Traits = new(500, TaskOf(cluster, "shop_web").Id) }] }),
-            "shop", "All of those went to", "the update of shop_db, `docker service rollback shop_db`"),
+            "shop", "All of those went to", "the update of shop_db, `skep rollback shop --to 3`"),
         ["a server that hangs"] = (cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(10, 0, 10) }] }),
             "shop", "got no response", "`skep restart -p shop`"),
         ["lost pages"] = (cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(10, 0, 0, 9) }] }),
@@ -72,7 +72,7 @@ public sealed class HealthReportTests
                 Requests = [s_errors with { Counts = new(10, 0, 10) }],
                 Links = [Link(cluster, 0, 2, LinkFailure.Mtu), Link(cluster, 2, 1, LinkFailure.Mtu), Link(cluster, 1, 2, LinkFailure.Silent)],
             }),
-            "billing blog git shop", "Large packets are lost between containers on h3 and those on h1, h2", "`skep doctor`"),
+            "shop", "Large packets are lost between containers on h3 and those on h1, h2", "`skep doctor`"),
         ["a stopped database"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { Running = 0, Wanted = 0 }), new(1, []) { Requests = [s_errors] }),
             "shop", "shop_db is scaled to 0, and requests to shop_web fail", "`docker service scale shop_db=1`"),
@@ -82,15 +82,15 @@ public sealed class HealthReportTests
                 Requests = [s_errors],
                 Links = [Link(cluster, 0, 1, LinkFailure.Overlay), Link(cluster, 0, 2, LinkFailure.Overlay)],
             }),
-            "billing blog git shop", "Containers on h1 cannot reach those on h2, h3", "`skep doctor`"),
+            "blog shop", "Containers on h1 cannot reach those on h2, h3", "`skep doctor`"),
         ["a frozen proxy"] = (cluster => Report(cluster, new(1, []) { Links = [Link(cluster, 0, 2, LinkFailure.Silent), Link(cluster, 1, 2, "80")] }),
-            "billing blog git shop", "The proxy on h3 does not answer", "on h3, `docker rm --force "),
+            "", "The proxy on h3 does not answer", "on h3, `docker rm --force "),
         ["no IP forwarding"] = (
             cluster => Report(cluster, new(1, []) { Links = [Link(cluster, 1, 2, LinkFailure.Outbound), Link(cluster, 0, 1, "80"), Link(cluster, 2, 1, "80")] }),
-            "billing blog git shop", "h2 forwards no connections", "on h2, `sysctl net.ipv4.ip_forward`"),
+            "", "h2 forwards no connections", "on h2, `sysctl net.ipv4.ip_forward`"),
         ["blocked gossip"] = (
             cluster => Report(cluster, new(1, []) { Requests = [s_errors], Links = [Link(cluster, 1, 0, "7946"), Link(cluster, 2, 0, "7946")] }),
-            "billing blog git shop", "Port 7946 is blocked between h1 and h2, h3", "`skep doctor`"),
+            "shop", "Port 7946 is blocked between h1 and h2, h3", "`skep doctor`"),
         ["no proxy"] = (cluster => cluster.Change(EdgeNames.Edge, _ => null), "billing blog git shop", "reverse proxy is not running", "`skep edge up`"),
         ["a silent controller"] = (cluster => cluster.Probes = new(1, []) { At = s_since },
             "billing blog git shop", "does not report", "--force skep-edge_control"),
@@ -118,13 +118,13 @@ public sealed class HealthReportTests
                 Requests = [s_errors with { Counts = new(10, 0, 4) }],
                 Links = [Link(cluster, 0, 2, LinkFailure.Loss), Link(cluster, 2, 1, LinkFailure.Loss), Link(cluster, 1, 2, LinkFailure.Silent)],
             }),
-            "billing blog git shop", "Packets between h3 and h1, h2 are lost", "on h3, `ip -s link`"),
+            "shop", "Packets between h3 and h1, h2 are lost", "on h3, `ip -s link`"),
         ["errors since a change of another application"] = (
             cluster => Report(Updated(cluster, "billing_api"), new(1, []) { Requests = [s_errors] }),
             "shop", "5xx", "It began when billing_api was changed: `skep history billing_api`"),
         ["a lost route"] = (
             cluster => Report(Updated(cluster, "shop_web"), new(1, []) { Requests = [new("shop_web", new(9, 0, 0, 9), s_since) { Traits = new(404, "edge") }] }),
-            "shop", "status 404", "`docker service rollback shop_web`; otherwise unless this is meant, correct the hostname"),
+            "shop", "status 404", "`skep rollback shop --to 3`; otherwise unless this is meant, correct the hostname"),
         ["a storage that refuses all backups"] = (
             cluster => cluster.Volume("billing_api", "billing_data", 1, failure: "/billing_data/config: 401 Unauthorized after 12 ms")
                 .Volume("shop_web", "shop_files", 1, failure: "/shop_files/config: 401 Unauthorized after 9 ms"),
@@ -149,7 +149,7 @@ public sealed class HealthReportTests
             "billing blog git shop", "The reverse proxy on h2 reaches", "`docker service update --force skep-edge_edge`"),
         ["a worker that has lost its address"] = (
             cluster => Report(cluster, new(1, []) { Links = [Link(cluster, 0, 2, LinkFailure.Outbound), Link(cluster, 1, 2, LinkFailure.Outbound)] }),
-            "billing blog git shop", "h3 accepts no connections from h1, h2 at its address", "on h3, `ip address`"),
+            "", "h3 accepts no connections from h1, h2 at its address", "on h3, `ip address`"),
         ["a run that its engine does not start"] = (
             cluster => cluster.Job("blog_feed", "blog", odd: [("preparing", "", 2)]), "blog", "is stuck on h", "`systemctl restart containerd docker`"),
         ["a full network"] = (
@@ -211,6 +211,34 @@ public sealed class HealthReportTests
     }
 
     [Fact]
+    public void A_lost_node_marks_no_application_that_works_and_hides_none_that_fails()
+    {
+        static SampleCluster Lost() => Scenes.Applications().Lost("h3");
+        Assert.Empty(Assert.Single(Lost().Overview.Problems).Applications);
+        Assert.All(Lost().Overview.Applications!.Rows, application =>
+            Assert.Equal((Condition.Unknown, true), (application.Health, application.Reason.Contains("h3", StringComparison.Ordinal))));
+
+        var cluster = Lost();
+        Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(10, 0, 10) }] });
+        Assert.Equal([(Cause.RequestsFail, "shop"), (Cause.NodeDown, "")],
+            cluster.Overview.Problems.Select(problem => (problem.Cause, string.Join(' ', problem.Applications))));
+    }
+
+    [Fact]
+    public void A_blocked_overlay_does_not_hide_the_failure_of_an_application_on_other_nodes()
+    {
+        var cluster = Scenes.Applications();
+        var other = cluster.Nodes.Index().First(node => node.Item.Id != TaskOf(cluster, "blog_web").NodeId).Index;
+        Report(cluster, new(1, [])
+        {
+            Requests = [s_errors with { Service = "blog_web" }],
+            Links = [Link(cluster, (other + 1) % 3, other, LinkFailure.Overlay), Link(cluster, (other + 2) % 3, other, LinkFailure.Overlay)],
+        });
+        Assert.Equal([(Cause.OverlayBlocked, ""), (Cause.RequestsFail, "blog")],
+            cluster.Overview.Problems.Select(problem => (problem.Cause, string.Join(' ', problem.Applications))));
+    }
+
+    [Fact]
     public void Backups_that_fail_for_different_reasons_stay_apart_and_an_application_sees_only_its_own()
     {
         static SampleCluster Failing(string second) => Scenes.Applications()
@@ -268,7 +296,8 @@ public sealed class HealthReportTests
     public void Without_a_leader_nothing_is_known_but_that()
     {
         var overview = Scenes.Applications(leader: "unknown", failure: "exit 2").Overview;
-        Assert.StartsWith("The cluster has no leader", Assert.Single(overview.Problems).Text, StringComparison.Ordinal);
+        Assert.StartsWith("This manager reaches no leader", Assert.Single(overview.Problems).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("--force-new-cluster", overview.Problems[0].Remedy.Text, StringComparison.Ordinal);
         Assert.All(overview.Applications!.Rows, application => Assert.Equal(Condition.Unknown, application.Health));
         Assert.All(Scenes.Make("no-leader").NodesOf(new()).Rows, node => Assert.Equal("unknown", node.State));
         Assert.Equal((true, s_now.AddMinutes(-7)), (overview.IsOutdated, overview.LastKnown));

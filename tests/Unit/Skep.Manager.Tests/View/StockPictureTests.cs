@@ -34,7 +34,7 @@ public sealed class StockPictureTests
     {
         var overview = Picture(tasks: [Task("1", 1), Task("2", 2)], silence: "The swarm does not have a leader").Overview;
         Assert.Equal("critical", overview.Health);
-        Assert.StartsWith("The cluster has no leader", overview.Problems[0].Text, StringComparison.Ordinal);
+        Assert.StartsWith("This manager reaches no leader", overview.Problems[0].Text, StringComparison.Ordinal);
         Assert.Equal(2, overview.Tasks.Running);
     }
 

@@ -56,6 +56,16 @@ public sealed class AnyManagerTests : IDisposable
         Assert.DoesNotContain("/services/create", _managers[1].Requests);
     }
 
+    [Theory]
+    [InlineData(false, false, "m1")]
+    [InlineData(false, true, "m0")]
+    [InlineData(true, true, "m1")]
+    public async Task A_manager_without_a_leader_is_the_last_choice(bool isFirstSilent, bool isSecondWithoutLeader, string chosen)
+    {
+        (_managers[0].LacksLeader, _managers[0].IsSilent, _managers[1].LacksLeader) = (true, isFirstSilent, isSecondWithoutLeader);
+        Assert.Equal(chosen, await ReadAsync());
+    }
+
     private void Tick() => _time.Advance(TimeSpan.FromSeconds(1));
 
     private async Task<string> ReadAsync()
@@ -69,6 +79,8 @@ public sealed class AnyManagerTests : IDisposable
     {
         public bool IsSilent { get; set; }
 
+        public bool LacksLeader { get; set; }
+
         public TaskCompletionSource News { get; } = new();
 
         public ConcurrentQueue<string> Requests { get; } = new();
@@ -81,7 +93,10 @@ public sealed class AnyManagerTests : IDisposable
                 await Task.Delay(Timeout.Infinite, cancellationToken);
             if (address.AbsolutePath == "/poll")
                 await News.Task.WaitAsync(cancellationToken);
-            return new() { Content = new StringContent(address.Host) };
+            var answer = new HttpResponseMessage { Content = new StringContent(address.Host) };
+            if (LacksLeader)
+                answer.Headers.Add(Docker.PingHeaders.NoLeader, "true");
+            return answer;
         }
     }
 }

@@ -2,6 +2,7 @@ using Skep.Client;
 using Skep.Docker;
 using Skep.Hosts;
 using Skep.Hosts.Doctor;
+using Skep.Hosts.Faults;
 using Xunit;
 using Types = Skep.Docker.Types;
 
@@ -36,10 +37,18 @@ public sealed class DoctorTests
         ["a clock ahead"] = (seen => Clock(seen, "w2", 90), "w2", "90 s ahead", "set-ntp"),
         ["the operator's clock ahead"] = (seen => seen.Hosts.Aggregate(seen, (all, host) => Clock(all, host.Name, -90)), "this machine", "90 s ahead", "set-ntp"),
         ["a slow disk"] = (seen => Signs(seen, "m1", signs => signs with { Sync = TimeSpan.FromMilliseconds(120) }), "m1", "120 ms", "SSD"),
-        ["a full disk"] = (seen => Signs(seen, "w1", signs => signs with { Free = 200 << 10 }), "w1", "200 MiB", "prune"),
+        ["a nearly full disk"] = (
+            seen => Host(seen, "w1", host => host with { State = new() { EngineDisks = [new("/data", 50 << 20, 200 << 10)] } }),
+            "w1", "200 MiB are free on /data", "prune"),
         ["few neighbours"] = (seen => Signs(seen, "w1", signs => signs with { Thresholds = [16, 32, 64] }), "w1", "gc_thresh", "gc_thresh3=1024"),
         ["few neighbours before cleaning"] = (seen => Signs(seen, "w1", signs => signs with { Thresholds = [8, 512, 4096] }), "w1", "gc_thresh", "gc_thresh3=4096"),
-        ["no forwarding"] = (seen => Signs(seen, "w1", signs => signs with { LacksForwarding = true }), "w1", "IP forwarding is off", "ip_forward=1"),
+        ["no forwarding"] = (
+            seen => Host(seen, "w1", host => host with { State = new() { LacksForwarding = true } }),
+            "w1", "IP forwarding is off", "ip_forward=1"),
+        ["a dead tunnel"] = (
+            seen => Node(Host(seen, "w1", host => host with { State = new() { DeadTunnel = new(UnitState.Stopped) } }), "w1",
+                node => node with { IsReady = false }),
+            "w1", "WireGuard tunnel of w1 is down", "ssh w1 sudo systemctl restart wg-quick@skep0"),
         ["a VPN's route"] = (seen => Signs(seen, "w1", signs => signs with { BridgeOverlap = "172.18.0.0/17" }), "w1", "docker_gwbridge", "ip route del 172.18.0.0/17"),
         ["nftables"] = (seen => Signs(seen, "w1", signs => signs with { WantsNftables = true }), "w1", "nftables", "daemon.json"),
         ["an old certificate"] = (seen => Signs(seen, "w1", signs => signs with { Certificates = [new CertificateLife(Now.AddDays(-89), Now.AddDays(1))] }), "w1", "expires on 2026-12-18", "docker swarm ca --rotate"),
@@ -217,7 +226,6 @@ public sealed class DoctorTests
                 Sync = TimeSpan.FromMilliseconds(2),
                 Busy = 0.1,
                 Cores = 2,
-                Free = 50 << 20,
                 Certificates = [new CertificateLife(Now.AddDays(-60), Now.AddDays(30))],
             })).ToList();
         return new Examination

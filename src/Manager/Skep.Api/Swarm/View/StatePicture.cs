@@ -35,7 +35,8 @@ internal sealed class StatePicture : ClusterPicture
         _nodes = new(() => MakeNodes());
         _services = new(() => [.. state.Services.Values.Select(Row).OrderBy(service => service.Name, StringComparer.Ordinal)]);
         _networks = new(() => MakeNetworks());
-        _oddTasks = new(() => Gather(state.Tasks.All.Where(task => task.ServiceId.Length > 0 && IsOdd(task)).Select(task =>
+        _oddTasks = new(() => Gather(state.Tasks.All.Where(task => task.ServiceId.Length > 0 && IsOdd(task))
+            .Where(task => !HasEndedWithEngine(Words.TaskState.Of(task.State), task.NodeId, task.CreatedAt)).Select(task =>
             // A waiting task changes when another node lacks something, and waits on.
             (task.ServiceId, Words.TaskState.Of(task.State), task.Status.Err, task.State <= Wire.TaskState.Pending ? task.CreatedAt : task.UpdatedAt, ((long)task.Slot, task.Slot == 0 ? task.NodeId : ""), task)), Row));
     }
@@ -217,6 +218,7 @@ internal sealed class StatePicture : ClusterPicture
             node.Status?.Message ?? "")
         {
             Since = node.Meta?.UpdatedAt?.ToDateTimeOffset(),
+            StartedAt = _state.Sessions.GetValueOrDefault(node.Id)?.EngineStartedAt?.ToDateTimeOffset(),
         };
     }
 

@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using Skep.View.Health;
+
+namespace Skep.Hosts.Faults;
+
+/// <summary>Asks the hosts of cluster.yaml what the managers cannot know, within seconds.</summary>
+public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider clock)
+{
+    /// <summary>Of more hosts, only managers and the nodes of problems are asked.</summary>
+    private const int MaxHosts = 24;
+
+    /// <summary>Longer than ssh waits for a connection, so that it can say why.</summary>
+    private static readonly TimeSpan s_hostTimeout = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan s_managerTimeout = TimeSpan.FromSeconds(6);
+
+    public async Task<IReadOnlyList<HostReport>> ReportsAsync(
+        IEnumerable<Problem> problems, IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
+    {
+        var ids = problems.SelectMany(problem => problem.Nodes).ToHashSet();
+        var suspects = nodes.Where(node => ids.Contains(node.Id)).Select(node => node.Host).ToHashSet();
+        var hosts = spec.Hosts.Count <= MaxHosts ? spec.Hosts
+            : [.. spec.Managers.Union(spec.Hosts.Where(host => suspects.Contains(host.Target.ToString()))).Take(MaxHosts)];
+        var (states, silences) = (new ConcurrentDictionary<SshTarget, HostState>(), new ConcurrentDictionary<SshTarget, string>());
+        await HostLoop.AskAsync(clock, hosts, host => host.Target,
+            async (host, stop) => states[host.Target] = HostState.Parse(await ssh.RunAsync(host.Target, HostState.Script, cancellation: stop)),
+            (host, reason) => silences[host] = reason, cancellation, s_hostTimeout);
+        return
+        [
+            .. hosts.Select(host => HostReport.Of(spec, host, states.GetValueOrDefault(host.Target), nodes) with
+            {
+                Silence = silences.GetValueOrDefault(host.Target, ""),
+            }),
+        ];
+    }
+
+    /// <returns>A manager of this cluster that reaches a leader; null if none does.</returns>
+    public async Task<SshTarget?> FindLeaderAsync(CancellationToken cancellation)
+    {
+        var found = new ConcurrentQueue<SshTarget>();
+        await HostLoop.AskAsync(clock, spec.Managers, host => host.Target, async (host, stop) =>
+        {
+            using var api = ssh.Connect(host.Target, spec.ManagerSocket);
+            if ((await api.Swarm.GetAsync(stop)).ID == spec.ClusterId)
+                found.Enqueue(host.Target);
+        }, (_, _) => { }, cancellation, s_managerTimeout);
+        return found.FirstOrDefault();
+    }
+}

@@ -1,0 +1,201 @@
+using Skep.Hosts.Network;
+
+namespace Skep.Hosts.Faults;
+
+public enum UnitState
+{
+    /// <summary>It is not installed, is starting or stopping, or the host has no systemd.</summary>
+    Unknown,
+
+    Running,
+
+    /// <summary>It runs, and does not answer.</summary>
+    Hung,
+
+    Stopped,
+
+    /// <summary>It has crashed, or refuses to start.</summary>
+    Failed,
+}
+
+/// <summary>A systemd unit.</summary>
+/// <param name="Error">What it said when it failed; empty for nothing.</param>
+public sealed record HostUnit(UnitState State, string Error = "")
+{
+    public static readonly HostUnit Unknown = new(UnitState.Unknown);
+
+    /// <summary>See <see cref="SkepdStatus.DamagedState"/>.</summary>
+    public bool HasDamagedState { get; init; }
+
+    /// <summary>Its LocalNodeState, such as active or locked; empty if it is not known. <see cref="Error"/> explains "error".</summary>
+    public string Swarm { get; init; } = "";
+}
+
+/// <summary>The file system of a folder.</summary>
+/// <param name="Size">In KiB, like <paramref name="Free"/>.</param>
+public sealed record HostDisk(string Mount, long Size, long Free)
+{
+    /// <summary>In KiB. A write of a few megabytes fails before the last block is taken.</summary>
+    private const long Reserve = 64 << 10;
+
+    public bool LacksInodes { get; init; }
+
+    public bool IsReadOnly { get; init; }
+
+    public bool IsFull => LacksInodes || Free < Math.Min(Reserve, Size / 20);
+}
+
+/// <summary>Whether the programs, disks and network devices that a node needs work. What a host cannot say is no fault.</summary>
+public sealed record HostState
+{
+    /// <summary>Changes nothing, and waits for one hung program at most. It asks only running programs, because asking starts Docker.</summary>
+    public const string Script = $$$$"""
+        (
+        properties() { systemctl show -p LoadState,ActiveState,SubState,Result,NRestarts,ExecMainCode,StatusErrno "$1" 2>/dev/null | tr '\n' ' '; }
+        unit() {
+            state=$(properties "$2")
+            # Between two attempts, a unit still has the result of the last one.
+            case $state in *SubState=start*) sleep 1; state=$(properties "$2") ;; esac
+            echo "$1.unit=$state"
+            case $state in *ActiveState=active*) return 0 ;; *ExecMainCode=1*) ;; *) return 1 ;; esac
+            error=$(systemctl show -p StatusText --value "$2")
+            [ -n "$error" ] || error=$(timeout 3 journalctl -q --no-pager -o cat -b -n 1 "_SYSTEMD_UNIT=$2.service" 2>/dev/null | tail -n 1)
+            echo "$1.error=$error"
+            return 1
+        }
+        hung=
+        answers() {
+            name=$1; shift
+            [ -z "$hung" ] || return 1
+            timeout 5 "$@" >/dev/null 2>&1
+            [ $? != 124 ] || { hung=$name; echo "$name.hung=true"; return 1; }
+        }
+        swarm() { echo "$1.swarm=$(timeout 3 docker -H "unix://$2" info --format '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' 2>/dev/null | head -n 1)"; }
+        disk() {
+            [ -d "$2" ] || return 0
+            echo "$1.disk=$(df -Pk "$2" | awk 'NR == 2 { print $2, $4, $6 }') $(df -Pi "$2" | awk 'NR == 2 { print $2, $4 }') $([ -w "$2" ] && echo rw || echo ro)"
+        }
+        setting() { sed -n "s/.*\"$1\" *: *\"\([^\"]*\)\".*/\1/p" "$2" 2>/dev/null | grep . || echo "$3"; }
+        engine=/run/docker-engine.sock; [ -S $engine ] || engine={{{{HostFacts.EngineSocket}}}}
+        root=$(setting data-root /etc/docker/daemon.json /var/lib/docker)
+        data=$(setting data-dir /etc/skep/skepd.json /var/lib/skep)
+        flags=$(systemctl show -p ExecStart --value docker 2>/dev/null; cat /etc/docker/daemon.json 2>/dev/null)
+        echo "host.name=$(uname -n)"
+        echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
+        echo "skepd.folder=$data"
+        disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"
+        case $flags in *--containerd*) unit runtime containerd && answers runtime ctr version ;; esac
+        if unit engine docker && answers engine docker -H unix://$engine version; then
+            swarm engine $engine
+            if timeout 3 docker -H unix://$engine network inspect docker_gwbridge >/dev/null 2>&1; then
+                [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
+                ip -o -4 address show dev docker_gwbridge up 2>/dev/null | grep -q inet || echo "network.bridge=down"
+                echo "$flags" | grep -qE 'iptables"?[ :=]*false|firewall-backend"?[ :="]*nftables' || for chain in '-S FORWARD' '-t nat -S PREROUTING'; do
+                    ! rules=$(iptables -w 2 $chain 2>/dev/null) || echo "$rules" | grep -q DOCKER || echo "network.rules=missing"
+                done
+            fi
+        fi
+        unit skepd skepd && answers skepd docker -H unix://{{{{HostFacts.SkepSocket}}}} version && swarm skepd {{{{HostFacts.SkepSocket}}}}
+        if [ -s {{{{MeshScripts.Files}}}}.conf ] && ! { ip -o -4 address show dev {{{{Mesh.Device}}}} up | grep -q inet && timeout 3 wg show {{{{Mesh.Device}}}} public-key; } >/dev/null 2>&1; then
+            echo "tunnel.down=true"
+            unit tunnel wg-quick@{{{{Mesh.Device}}}}
+        fi
+        true
+        ) 2>/dev/null | sort -u
+        """;
+
+    private const int MaxErrorLength = 400;
+
+    public string Hostname { get; init; } = "";
+
+    /// <summary>From the engine's certificate; null without one.</summary>
+    public string? NodeId { get; init; }
+
+    /// <summary>containerd, if the engine uses the system's.</summary>
+    public HostUnit Runtime { get; init; } = HostUnit.Unknown;
+
+    public HostUnit Engine { get; init; } = HostUnit.Unknown;
+
+    public HostUnit Skepd { get; init; } = HostUnit.Unknown;
+
+    /// <summary>WireGuard's unit while the mesh's interface does not work; null otherwise.</summary>
+    public HostUnit? DeadTunnel { get; init; }
+
+    /// <summary>Those with images, containers and volumes.</summary>
+    public IReadOnlyList<HostDisk> EngineDisks { get; init; } = [];
+
+    public HostDisk? SkepdDisk { get; init; }
+
+    public string SkepdFolder { get; init; } = "/var/lib/skep";
+
+    /// <summary>Whether net.ipv4.ip_forward is 0. The engine sets it only when it starts, like its rules and its bridge.</summary>
+    public bool LacksForwarding { get; init; }
+
+    public bool LacksFirewallRules { get; init; }
+
+    public bool LacksBridge { get; init; }
+
+    /// <summary>Reads what <see cref="Script"/> printed, also among other lines.</summary>
+    public static HostState Parse(string output)
+    {
+        var values = Pairs(output.Split('\n'));
+        HostDisk? Disk(string name) => ParseDisk(values.GetValueOrDefault($"{name}.disk", ""));
+        return new()
+        {
+            Hostname = values.GetValueOrDefault("host.name", ""),
+            NodeId = values.TryGetValue("host.certificate", out var certificate) ? NodeCertificate.Parse(certificate)?.NodeId : null,
+            Runtime = ParseUnit(values, "runtime"),
+            Engine = ParseUnit(values, "engine"),
+            Skepd = ParseUnit(values, "skepd"),
+            DeadTunnel = values.ContainsKey("tunnel.down") ? ParseUnit(values, "tunnel") : null,
+            EngineDisks = [.. new[] { Disk("engine"), Disk("runtime") }.OfType<HostDisk>().DistinctBy(disk => disk.Mount)],
+            SkepdDisk = Disk("skepd"),
+            SkepdFolder = values.GetValueOrDefault("skepd.folder", "/var/lib/skep"),
+            LacksForwarding = values.ContainsKey("network.forwarding"),
+            LacksFirewallRules = values.ContainsKey("network.rules"),
+            LacksBridge = values.ContainsKey("network.bridge"),
+        };
+    }
+
+    /// <summary>The values are printed on a terminal, so they lose their control characters.</summary>
+    private static Dictionary<string, string> Pairs(IEnumerable<string> lines) => lines
+        .Select(line => string.Concat(line.Where(letter => !char.IsControl(letter))).Split('=', 2, StringSplitOptions.TrimEntries))
+        .Where(parts => parts is [_, [_, ..]])
+        .DistinctBy(parts => parts[0])
+        .ToDictionary(parts => parts[0], parts => parts[1]);
+
+    private static HostUnit ParseUnit(Dictionary<string, string> values, string name)
+    {
+        var unit = Pairs(values.GetValueOrDefault($"{name}.unit", "").Split(' '));
+        string Property(string key) => unit.GetValueOrDefault(key, "");
+        var state = (Property("ActiveState"), Property("SubState")) switch
+        {
+            _ when Property("LoadState") == "not-found" => UnitState.Unknown,
+            ("active", _) => values.ContainsKey($"{name}.hung") ? UnitState.Hung : UnitState.Running,
+            ("inactive", _) => UnitState.Stopped,
+            ("failed", _) or (_, "auto-restart") => UnitState.Failed,
+            _ => UnitState.Unknown,
+        };
+        var swarm = values.GetValueOrDefault($"{name}.swarm", "").Split(' ', 2);
+        var error = state == UnitState.Failed
+            ? values.GetValueOrDefault($"{name}.error", $"systemd reports the result {Property("Result")}")
+            : swarm.ElementAtOrDefault(1) ?? "";
+        return new(state, error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}…" : error)
+        {
+            HasDamagedState = state == UnitState.Failed && Number(Property("StatusErrno")) == SkepdStatus.DamagedState,
+            Swarm = swarm[0],
+        };
+    }
+
+    /// <summary>Btrfs reports no inodes at all.</summary>
+    private static HostDisk? ParseDisk(string text) =>
+        text.Split(' ') is [var size, var free, var mount, var inodes, var freeInodes, var access] && Number(size) > 0
+            ? new(mount, Number(size), Number(free))
+            {
+                LacksInodes = Number(inodes) > 0 && Number(freeInodes) == 0,
+                IsReadOnly = access == "ro",
+            }
+            : null;
+
+    private static long Number(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
+}

@@ -1,0 +1,92 @@
+using Skep.Client;
+using Skep.Hosts;
+using Skep.Hosts.Faults;
+using Skep.Routes;
+using Skep.Sample;
+using Skep.View;
+using Skep.View.Health;
+using Xunit;
+
+namespace Skep.UnitTests.Hosts;
+
+/// <summary>What the manager h3 says of itself, in the lines of <see cref="HostState.Script"/>, beside the cluster's verdict.</summary>
+public sealed class DiagnosisTests
+{
+    private const string Running = "LoadState=loaded ActiveState=active SubState=running";
+    private const string Stopped = "LoadState=loaded ActiveState=inactive SubState=dead";
+    private const string Looping = "LoadState=loaded ActiveState=activating SubState=auto-restart Result=exit-code";
+    private const string LostLog = $"skepd.unit={Looping} StatusErrno=117\nskepd.error=/var/lib/skep has no raft log";
+
+    [Theory]
+    [InlineData("tunnel.down=true", "tunnel-down", "WireGuard tunnel of h3 is down", "systemctl restart wg-quick@skep0")]
+    [InlineData($"skepd.unit={Stopped}", "skepd-down", "because it is stopped", "systemctl start skepd")]
+    [InlineData($"skepd.unit={Looping}\nskepd.error=skepd: bad \e[2Jkey", "skepd-down", "\n  skepd: bad [2Jkey", "systemctl start skepd")]
+    [InlineData($"skepd.unit={Running}\nskepd.hung=true", "skepd-down", "although it runs", "systemctl restart skepd")]
+    [InlineData($"skepd.unit={Running}\nskepd.swarm=locked", "skepd-down", "is locked", "docker swarm unlock")]
+    [InlineData(LostLog, "skepd-down", "\n  skepd: /var/lib/skep has no raft log", "`docker node demote h3`, `ssh")]
+    [InlineData($"skepd.unit={Looping}\nskepd.error=No space left\nskepd.disk=204800 0 /var/lib/skep 900 800 rw",
+        "disk-full", "/var/lib/skep of h3, which has the Raft log, is full.\n  skepd: No space left", "du -xh")]
+    [InlineData("skepd.disk=204800 90000 /data 900 0 rw", "disk-full", "no inodes left", "--inodes")]
+    [InlineData("skepd.disk=204800 90000 /data 0 0 ro", "disk-read-only", "is read-only", "remount,rw /data")]
+    public void A_fault_of_a_manager_quotes_its_error_and_absorbs_its_absence(string lines, string cause, string text, string command)
+    {
+        var problem = Assert.Single(Diagnose(Unreachable(), lines).Problems);
+        Assert.Equal((cause, "h3", Severity.Critical), (problem.Cause.Name, problem.Subject.Name, problem.Severity));
+        Assert.Contains(text, problem.Text, StringComparison.Ordinal);
+        Assert.Contains("\n  As a result: h3 is unreachable", problem.Text, StringComparison.Ordinal);
+        Assert.Contains(command, problem.Remedy.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("prune", problem.Remedy.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_fault_comes_first_and_leaves_the_problems_that_it_cannot_explain()
+    {
+        var cluster = Scenes.Applications().Service("shop_mail", "mail:1", 1, stack: "shop", odd: [("failed", "task: non-zero exit (1)", 3)]);
+        var (node, since) = (cluster.Nodes[2].Id, SampleCluster.Morning.AddMinutes(-1));
+        cluster.Probes = cluster.Probes with { Links = [new(node, cluster.Nodes[0].Id, LinkFailure.Outbound, since)] };
+
+        var problems = Diagnose(cluster, "network.rules=missing").Problems;
+        Assert.Equal([Cause.FirewallRulesMissing, Cause.NonZeroExit], problems.Select(problem => problem.Cause));
+        Assert.Contains("As a result: h3 forwards no connections", problems[0].Text, StringComparison.Ordinal);
+        Assert.Equal([Cause.FirewallRulesMissing, Cause.ManagerUnreachable],
+            Diagnose(Unreachable(), "network.rules=missing").Problems.Select(problem => problem.Cause));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData($"engine.unit={Running}\nengine.hung=true")]
+    [InlineData("engine.unit=LoadState=loaded ActiveState=activating SubState=start")]
+    [InlineData("skepd.unit=LoadState=not-found ActiveState=inactive SubState=dead")]
+    [InlineData("engine.disk=204800 20000 / 0 0 rw")]
+    public void A_host_that_is_busy_or_starting_or_says_nothing_has_no_fault(string lines) =>
+        Assert.Empty(Diagnose(Scenes.Applications(), lines).Problems);
+
+    [Fact]
+    public void Without_a_leader_no_advice_gives_up_the_state_of_a_manager()
+    {
+        foreach (var verdict in (Overview?[])[null, Scenes.Applications(leader: "unknown").Overview])
+        {
+            var remedy = Diagnosis.Of(verdict, [Report("n", HostState.Parse(LostLog))]).Problems[0].Remedy;
+            Assert.StartsWith("keep its files", remedy.Text, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Only_a_host_that_does_not_answer_may_be_lost()
+    {
+        var cluster = Unreachable();
+        var silent = Report(cluster.Nodes[2].Id, state: null) with { Silence = "no route to host" };
+        var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [silent]).Problems);
+        Assert.EndsWith("does not answer over SSH either: no route to host.", problem.Text, StringComparison.Ordinal);
+        Assert.Contains("permanently lost", problem.Remedy.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("lost", Assert.Single(Diagnose(cluster, "").Problems).Remedy.Text, StringComparison.Ordinal);
+    }
+
+    private static SampleCluster Unreachable() => new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");
+
+    private static Diagnosis Diagnose(SampleCluster cluster, string lines) =>
+        Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse($"host.name=h3\n{lines}"))]);
+
+    private static HostReport Report(string node, HostState? state) =>
+        new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true };
+}
