@@ -149,13 +149,15 @@ internal static class StatusCommand
         foreach (var errand in status.Errands.Where(errand => errand.Progress.Length > 0))
             AnsiConsole.MarkupLineInterpolated($"  {errand.Name}: {errand.Progress}");
         var table = new Table { Border = TableBorder.Simple };
-        table.AddColumns("service", "running", "wanted");
+        // The tasks of a silent node count as running until it reports, as after a reboot.
+        var isConfirmed = !status.Nodes.Any(node => SilentNodes.Includes(node));
+        table.AddColumns("service", isConfirmed ? "running" : "last reported", "wanted");
         var hasAddresses = status.Addresses.Rows.Count > 0;
         if (hasAddresses)
             table.AddColumn("address");
         foreach (var service in status.Services)
         {
-            var color = service.Running >= service.Desired ? "green" : "red";
+            var color = service.Running < service.Desired ? "red" : isConfirmed ? "green" : "yellow";
             string[] cells = [Markup.Escape(service.Name), $"[{color}]{service.Running}[/]", $"{service.Desired}"];
             var addresses = status.AddressesOf(service.Name).ToList();
             var rest = addresses.Count > MostAddresses ? $"\nand {addresses.Count - MostAddresses} more: skep edge routes" : "";

@@ -110,7 +110,7 @@ public static class StatusOperation
             status.Overview = diagnosis.ApplyTo(overview);
         return result is not StatusResult.Unavailable unavailable ? result : unavailable with
         {
-            Failure = new($"no manager in cluster.yaml has a leader: {unavailable.Failure.Message}"),
+            Failure = new($"no manager in cluster.yaml answers and has a leader. Yours: {unavailable.Failure.Message}"),
             Problems = diagnosis.Problems,
         };
     }

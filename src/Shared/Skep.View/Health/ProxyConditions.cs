@@ -142,7 +142,7 @@ internal sealed class ProxyConditions
         if (control is not null && _facts.Causes.Contains(control.Id))
             return [.. _facts.Causes[control.Id]];
         var node = control is null ? null : _facts.RunningTasks(control).Select(task => _facts.NodesById.GetValueOrDefault(task.NodeId)).FirstOrDefault();
-        if (node is { Manager: "unreachable" } && _facts.Cluster.CauseOf(node) is { } isolation)
+        if (node is { Manager: "unreachable" } or { State: not "ready" } && _facts.Cluster.CauseOf(node) is { } isolation)
             return [isolation];
         if (control is { Wanted: > 0 } && !_facts.RunningTasks(control).Exists(task => _facts.Now - task.Since > s_maxAge))
             return [];
