@@ -28,7 +28,7 @@ public sealed class HealthTests
     [Fact]
     [Long(Part.Wireguard)]
     public Task A_dead_tunnel_is_named_or_restarted() =>
-        LabScript.RunAsync("health", minutes: 20, "--wireguard", "stopped_tunnel", "killed_tunnel");
+        LabScript.RunAsync("health", minutes: 20, "--wireguard", "stopped_tunnel", "blocked_tunnel", "shadowed_tunnel", "killed_tunnel");
 
     /// <remarks>The limit allows for failures, each of which costs a new cluster.</remarks>
     private static Task RunShardAsync(int shard) =>

@@ -51,6 +51,7 @@ internal static class HealthOutput
             ["text"] = problem.Text,
             ["remedy"] = problem.Remedy.Text,
             ["since"] = problem.Since,
+            ["log"] = Json.Array(problem.LastWords ?? []),
             ["applications"] = new JsonArray([.. problem.Applications.Select(name => (JsonNode)name)]),
         })]);
         return json;

@@ -54,6 +54,9 @@ public enum TaskError
 
     /// <summary>Something else has removed the container, such as a prune or the engine's restart.</summary>
     NoSuchContainer,
+
+    /// <summary>The host lacks a program of the container runtime. The detail is its name.</summary>
+    MissingRuntime,
 }
 
 /// <summary>All that a task's error says, as types.</summary>
@@ -94,6 +97,7 @@ public static partial class TaskErrors
         (TaskError.PortInUse, PortInUse()),
         (TaskError.PullRefused, PullRefused()),
         (TaskError.MountNotShared, MountNotShared()),
+        (TaskError.MissingRuntime, MissingRuntime()),
         (TaskError.CommandNotExecutable, CommandNotExecutable()),
         (TaskError.MissingCommand, MissingCommand()),
         (TaskError.WrongArchitecture, WrongArchitecture()),
@@ -171,6 +175,9 @@ public static partial class TaskErrors
 
     [GeneratedRegex("missing network attachments")]
     private static partial Regex MissingAttachment();
+
+    [GeneratedRegex("unable to retrieve OCI runtime error .*: exec: \"(?<detail>[^\"]+)\"|binary not installed \"(?<detail>[^\"]+)\"")]
+    private static partial Regex MissingRuntime();
 
     [GeneratedRegex("^No such container")]
     private static partial Regex NoSuchContainer();

@@ -36,10 +36,10 @@ internal static class ClusterProblems
         else if (absent is [var first, ..])
         {
             var (moved, restore) = NewAddress(managers, nodes);
-            var demote = Run.AsAdmin($"docker node demote {CommandName(nodes, first.NodeId, first.Name)}");
+            var name = CommandName(nodes, first.NodeId, first.Name);
             var replace = nodes.Any(node => node.Id == first.NodeId && node.Labels.ContainsKey(DockerLabels.Host))
-                ? Remedy.Of($"put a new server's address in its place in cluster.yaml, and run {Run.AsAdmin("skep apply --accept-new-hosts")}")
-                : Remedy.Of($"{promote}, and then {demote}");
+                ? Remedy.Of($"{Run.AsAdmin($"skep node recover {name}")} restores its volumes, and prints the steps to replace it")
+                : Remedy.Of($"{promote}, and then {Run.AsAdmin($"docker node demote {name}")}");
             yield return new(Cause.ManagerUnreachable, margin > 0 ? Severity.Warning : Severity.Critical, Subject.Managers,
                 string.Create(CultureInfo.InvariantCulture,
                     $"{ServiceProblems.Names(lost)} {(lost.Count == 1 ? "is" : "are")} unreachable from the other "

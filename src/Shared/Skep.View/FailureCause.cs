@@ -41,6 +41,8 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
                 Cause.DiskFull, $"the disk of {node} is full",
                 $"on {node}, {Run.AsAdmin("docker image prune --force")} removes dangling images, "
                 + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
+            TaskError.MissingRuntime => new(Cause.RuntimeDown, $"{node} lacks {error.Detail}, which Docker needs to start containers",
+                $"on {node}, reinstall the package that has it: runc, containerd or containerd.io"),
             TaskError.NoSuchContainer => new(Cause.TaskFailed, $"its container was removed from {node}",
                 $"look for a job on {node} that removes containers, such as docker system prune"),
             _ => new(Cause.TaskFailed, task.Error.Length > 0 ? ErrorText.Short(task.Error) : "no error was reported",

@@ -29,6 +29,9 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     /// <summary>What fails every second says the same each time.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
+    /// <summary>A task that still runs may fail again later, for another reason.</summary>
+    private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(1);
+
     private readonly ConcurrentDictionary<(Subject, Cause, string), Heard> _heard = [];
     private Task _listening = Task.CompletedTask;
 
@@ -56,7 +59,7 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
 
     private bool IsNews(Problem problem) =>
         problem.LogOf is { } task
-            && (!_heard.TryGetValue(KeyOf(problem), out var heard) || (heard.Task != task && time.GetElapsedTime(heard.At) >= Pause));
+            && (!_heard.TryGetValue(KeyOf(problem), out var heard) || time.GetElapsedTime(heard.At) >= (heard.Task == task ? s_maxAge : Pause));
 
     private Task ListenAsync(IReadOnlyList<Problem> problems) => Parallel.ForEachAsync(problems, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (problem, _) =>
     {

@@ -21,7 +21,9 @@ public static class ServiceProblems
         // While others start or wait, nothing has ended for good.
         var ended = groups.All(group => TaskStates.IsFailure(group.State)) ? EndedTasks.Of(about, about.Tasks()) : null;
         IReadOnlyList<Problem> failures = ended is null ? FailedTasks.Of(about) : [ended];
-        var problems = new List<Problem>(service.IsStandingStill ? [StandingStill(about, failures), .. failures.Skip(1)] : failures);
+        // A paused update stays paused when its last task recovers, but has nothing left to do.
+        var isStuck = service.IsStandingStill && (failures.Count > 0 || service.Updated < service.Wanted);
+        var problems = new List<Problem>(isStuck ? [StandingStill(about, failures), .. failures.Skip(1)] : failures);
         problems.AddRange(service.Impossible.Select(constraint => about.Problem(
             Cause.UnknownConstraint, $"No node can satisfy the constraint {constraint} of {service.Name}: the key is unknown.",
             Run.Update(service.Name, $"--constraint-rm '{constraint}' --constraint-add '{PlacementKeys.Meant(constraint)}'"))));
@@ -97,8 +99,8 @@ public static class ServiceProblems
         // The task that paused it may have ended with its engine.
         if (failures is not [var failure, ..])
         {
-            var retry = Remedy.Of($"{resume} tries again");
-            return about.Problem(Cause.UpdatePaused, $"{what}: {ErrorText.WithoutIds(service.UpdateMessage)}.",
+            var retry = Remedy.Of($"{resume} tries again, and restarts its tasks");
+            return about.Problem(Cause.UpdatePaused, $"{what}, because a task failed or ended early.",
                 rollback is null ? retry : retry.Then($"To give up the update instead: {rollback}"));
         }
 

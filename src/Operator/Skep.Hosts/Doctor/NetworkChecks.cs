@@ -18,7 +18,10 @@ internal static class NetworkChecks
 
     public static IEnumerable<Finding> Ports(Examination seen)
     {
-        foreach (var port in seen.Connections.Where(connection => connection.Port != Connections.FullSize).GroupBy(connection => (connection.To.Target, connection.Port)))
+        // In a mesh, no port of a host that is cut off can be reached, whatever its firewall allows.
+        var cutOff = seen.Spec?.Mesh is null ? [] : seen.Faulty(Faults.Effects.Manager | Faults.Effects.Node).ToHashSet();
+        var tried = seen.Connections.Where(one => !cutOff.Contains(one.From.Target) && !cutOff.Contains(one.To.Target));
+        foreach (var port in tried.Where(connection => connection.Port != Connections.FullSize).GroupBy(connection => (connection.To.Target, connection.Port)))
         {
             var shut = port.Where(connection => connection.Time is null).Select(connection => connection.From.Name).ToList();
             if (shut.Count == 0)
@@ -30,7 +33,7 @@ internal static class NetworkChecks
                 Routing(seen, port.First(connection => connection.Time is null)) + Opening(seen, port.First().To, parts[1], parts[0]));
         }
         var complaining = seen.Hosts.Where(host => host.Signs.Complaints > 0).ToList();
-        if (complaining.Count > 0)
+        if (complaining.Count > 0 && cutOff.Count == 0)
         {
             // The host with the closed port hears none of the others, so its engine complains about the most hosts.
             var most = complaining.MaxBy(host => host.Signs.Complaints)!;
@@ -70,7 +73,10 @@ internal static class NetworkChecks
             ? $"open {Network.Mesh.Port}/udp between the hosts, also in the provider's firewall"
             : "open it to the cluster's nodes only, in all firewalls between them, including the provider's";
         if (host.Facts.Network.HostFirewall is { IsEditable: true } firewall)
-            return $"{between}. To add lasting rules to {firewall.Name}, set 'open-ports: true' in cluster.yaml, then run: skep apply";
+        {
+            return seen.Spec?.OpensPorts == true ? $"{between}. If Skep's rules in {firewall.Name} are gone, this restores them: skep apply"
+                : $"{between}. To add lasting rules to {firewall.Name}, set 'open-ports: true' in cluster.yaml, then run: skep apply";
+        }
         var others = seen.Hosts.Where(other => other != host)
             .Select(other => other.Signs.Advertised ?? other.Facts.Addresses.ElementAtOrDefault(0)).OfType<string>().ToList();
         var sources = others.Count is > 0 and <= 10 ? string.Join(',', others) : "RANGE_OF_THE_NODES";

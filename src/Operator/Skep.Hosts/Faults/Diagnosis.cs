@@ -72,7 +72,7 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         var names = string.Join(", ", own.Where(host => !faults.Exists(fault => fault.Report == host)).Select(host => host.Name));
         return problem with
         {
-            Text = names.Length == 0 ? text : $"{text}\n  SSH works, and shows no fault on {names}.",
+            Text = names.Length == 0 ? text : $"{text}\n  SSH works, and Docker runs on {names}.",
             Remedy = Remedy.Of($"unless it is just starting, check the firewalls and routes between the hosts").Then($"{Run.Doctor} tests them"),
         };
     }

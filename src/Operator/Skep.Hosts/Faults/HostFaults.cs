@@ -46,7 +46,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         return
         [
             .. disks,
-            OfTunnel(),
+            OfTunnel() ?? OfIsolation(),
             IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? OfNetwork(),
             IsExplained(_skepd, Effects.Manager) ? null : OfSkepd(),
         ];
@@ -78,6 +78,26 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         Cause.TunnelDown, Effects.Manager | Effects.Node,
         $"The WireGuard tunnel of {_name} is down, so it is cut off from the other hosts.{Quote("wg-quick", unit)}",
         Remedy.Of(On($"systemctl restart wg-quick@{Mesh.Device}")).Then($"If that fails, {Run.AsAdmin("skep apply")} sets it up again"));
+
+    /// <summary>Without a leader, the other managers may be the ones that are down.</summary>
+    private HostFault? OfIsolation()
+    {
+        if (state.UnreachedManager is not var (address, device) || !hasLeader)
+            return null;
+        var routes = On(device is null ? "ip route" : $"ip route show table all dev {device}");
+        var firewalls = Remedy.Of($"{Run.AsAdmin("skep apply")} restores Skep's rules in the hosts' firewalls");
+        var (why, remedy) = (device, report.IsInMesh) switch
+        {
+            (null, _) => ($"It has no route to {address}.", Remedy.Of($"{routes} shows its routes. Restore the missing one")),
+            (not Mesh.Device, true) => ($"Its route to {address} uses {device} instead of the WireGuard tunnel.",
+                Remedy.Of($"{routes} lists the routes of {device}. Delete those into the mesh's subnet, also from whatever sets them")),
+            (_, true) => ($"Its WireGuard tunnel is up, so a firewall probably blocks {Mesh.Port}/udp, or 2377/tcp in the tunnel.",
+                firewalls.Then($"If that does not help, allow {Mesh.Port}/udp to and from {_name}, also in the provider's firewall")),
+            _ => ($"It sends packets for {address} to {device}. If that is right, a firewall blocks 2377/tcp.",
+                Remedy.Of($"check its firewall and the provider's").Then($"{Run.Doctor} tests each port")),
+        };
+        return Suspect(Cause.HostCutOff, Effects.Manager | Effects.Node, $"{_name} runs, but reaches no other manager. {why}", remedy);
+    }
 
     private HostFault? OfRuntime() => state.Runtime.State is UnitState.Unknown or UnitState.Running ? null
         // A stopped engine starts it.
@@ -135,8 +155,9 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
 
     private HostFault OfUnit(Cause cause, Effects effects, string program, string name, HostUnit unit) => unit.State switch
     {
-        UnitState.Hung => Suspect(cause, effects, $"{program} is not responding on {_name}, although it runs.",
-            $"unless {On("uptime")} shows that the host is overloaded, {On($"systemctl restart {name}")}"),
+        UnitState.Hung => Suspect(cause, effects, $"{program} is not responding on {_name}, although it runs.{Quote(program, unit)}",
+            Remedy.Of($"{On($"journalctl -u {name} -n 30")} and {On("uptime")} show errors and overload")
+                .Then($"If there are none, {On($"systemctl restart {name}")}")),
         UnitState.Stopped => Fault(cause, effects, $"{program} is not responding on {_name}, because it is stopped.", Start(name, unit)),
         _ => Fault(cause, effects, $"{program} is not responding on {_name}, because it has failed.{Quote(program, unit)}",
             Remedy.Of($"correct that, and then {Start(name, unit)}").Then($"Its log: {On($"journalctl -u {name} -n 30")}")),
@@ -147,7 +168,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         ? Remedy.Of($"{On("systemctl reset-failed docker")} and {On("systemctl start docker")}")
         : On($"systemctl start {name}");
 
-    private static string Quote(string program, HostUnit unit) => unit.State != UnitState.Failed ? ""
+    private static string Quote(string program, HostUnit unit) => unit is not { State: UnitState.Failed or UnitState.Hung, Error: [_, ..] } ? ""
         : unit.Error.StartsWith($"{program}: ", StringComparison.Ordinal) ? $"\n  {unit.Error}"
         : $"\n  {program}: {unit.Error}";
 

@@ -13,10 +13,13 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
     /// <summary>Whether skepd should be a manager there.</summary>
     public bool NeedsSkepd { get; init; }
 
+    public bool IsInMesh { get; init; }
+
     /// <param name="nodes">Their labels name their hosts. They are unknown while no manager answers.</param>
     public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IEnumerable<NodeFacts> nodes) =>
         new(host, state?.NodeId ?? nodes.FirstOrDefault(node => node.Host == host.Target.ToString())?.Id, state)
         {
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
+            IsInMesh = spec?.Mesh is not null,
         };
 }

@@ -19,7 +19,7 @@ public enum UnitState
 }
 
 /// <summary>A systemd unit.</summary>
-/// <param name="Error">What it said when it failed; empty for nothing.</param>
+/// <param name="Error">What it said last before it failed or hung; empty for nothing.</param>
 public sealed record HostUnit(UnitState State, string Error = "")
 {
     public static readonly HostUnit Unknown = new(UnitState.Unknown);
@@ -45,6 +45,9 @@ public sealed record HostDisk(string Mount, long Size, long Free)
     public bool IsFull => LacksInodes || Free < Math.Min(Reserve, Size / 20);
 }
 
+/// <param name="Device">Null if the host has no route to the address.</param>
+public sealed record HostRoute(string Address, string? Device);
+
 /// <summary>Whether the programs, disks and network devices that a node needs work. What a host cannot say is no fault.</summary>
 public sealed record HostState
 {
@@ -52,6 +55,7 @@ public sealed record HostState
     public const string Script = $$$$"""
         (
         properties() { systemctl show -p LoadState,ActiveState,SubState,Result,NRestarts,ExecMainCode,StatusErrno "$1" 2>/dev/null | tr '\n' ' '; }
+        last_line() { timeout 3 journalctl -q --no-pager -o cat -b -n 1 "_SYSTEMD_UNIT=$1.service" 2>/dev/null | tail -n 1; }
         unit() {
             state=$(properties "$2")
             # Between two attempts, a unit still has the result of the last one.
@@ -59,18 +63,25 @@ public sealed record HostState
             echo "$1.unit=$state"
             case $state in *ActiveState=active*) return 0 ;; *ExecMainCode=1*) ;; *) return 1 ;; esac
             error=$(systemctl show -p StatusText --value "$2")
-            [ -n "$error" ] || error=$(timeout 3 journalctl -q --no-pager -o cat -b -n 1 "_SYSTEMD_UNIT=$2.service" 2>/dev/null | tail -n 1)
-            echo "$1.error=$error"
+            echo "$1.error=${error:-$(last_line "$2")}"
             return 1
         }
-        hung=
+        hung= manager=
         answers() {
-            name=$1; shift
+            name=$1 service=$2; shift 2
             [ -z "$hung" ] || return 1
             timeout 5 "$@" >/dev/null 2>&1
-            [ $? != 124 ] || { hung=$name; echo "$name.hung=true"; return 1; }
+            [ $? != 124 ] || { hung=$name; echo "$name.hung=true"; echo "$name.error=$(last_line "$service")"; return 1; }
         }
         swarm() { echo "$1.swarm=$(timeout 3 docker -H "unix://$2" info --format '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' 2>/dev/null | head -n 1)"; }
+        cut_off() {
+            own=" $(ip -o address show | awk '{ sub("/.*", "", $4); printf "%s ", $4 }')"
+            for manager in $(timeout 3 docker -H unix://$engine info --format '{{range .Swarm.RemoteManagers}}{{.Addr}} {{end}}'); do
+                address=$(echo "${manager%:*}" | tr -d '[]')
+                case $own in *" $address "*) continue ;; esac
+                { timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "${manager##*:}" && echo reached || echo "$address"; } &
+            done | { others=$(cat); echo "$others" | grep -q reached || echo "$others" | head -n 1; }
+        }
         disk() {
             [ -d "$2" ] || return 0
             echo "$1.disk=$(df -Pk "$2" | awk 'NR == 2 { print $2, $4, $6 }') $(df -Pi "$2" | awk 'NR == 2 { print $2, $4 }') $([ -w "$2" ] && echo rw || echo ro)"
@@ -84,9 +95,11 @@ public sealed record HostState
         echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
         echo "skepd.folder=$data"
         disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"
-        case $flags in *--containerd*) unit runtime containerd && answers runtime ctr version ;; esac
-        if unit engine docker && answers engine docker -H unix://$engine version; then
+        case $flags in *--containerd*) unit runtime containerd && answers runtime containerd ctr version ;; esac
+        if unit engine docker && answers engine docker docker -H unix://$engine version; then
             swarm engine $engine
+            ! command -v bash >/dev/null || manager=$(cut_off)
+            [ -z "$manager" ] || echo "network.route=$manager $(ip -o route get "$manager" | sed -n 's/.* dev \([^ ]*\).*/\1/p')"
             if timeout 3 docker -H unix://$engine network inspect docker_gwbridge >/dev/null 2>&1; then
                 [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
                 ip -o -4 address show dev docker_gwbridge up 2>/dev/null | grep -q inet || echo "network.bridge=down"
@@ -95,7 +108,7 @@ public sealed record HostState
                 done
             fi
         fi
-        unit skepd skepd && answers skepd docker -H unix://{{{{HostFacts.SkepSocket}}}} version && swarm skepd {{{{HostFacts.SkepSocket}}}}
+        unit skepd skepd && answers skepd skepd docker -H unix://{{{{HostFacts.SkepSocket}}}} version && swarm skepd {{{{HostFacts.SkepSocket}}}}
         if [ -s {{{{MeshScripts.Files}}}}.conf ] && ! { ip -o -4 address show dev {{{{Mesh.Device}}}} up | grep -q inet && timeout 3 wg show {{{{Mesh.Device}}}} public-key; } >/dev/null 2>&1; then
             echo "tunnel.down=true"
             unit tunnel wg-quick@{{{{Mesh.Device}}}}
@@ -135,6 +148,9 @@ public sealed record HostState
 
     public bool LacksBridge { get; init; }
 
+    /// <summary>Null unless it can connect to none of the other managers that its engine knows.</summary>
+    public HostRoute? UnreachedManager { get; init; }
+
     /// <summary>Reads what <see cref="Script"/> printed, also among other lines.</summary>
     public static HostState Parse(string output)
     {
@@ -154,6 +170,9 @@ public sealed record HostState
             LacksForwarding = values.ContainsKey("network.forwarding"),
             LacksFirewallRules = values.ContainsKey("network.rules"),
             LacksBridge = values.ContainsKey("network.bridge"),
+            UnreachedManager = values.GetValueOrDefault("network.route")?.Split(' ') is [var address, .. var device]
+                ? new(address, device.FirstOrDefault())
+                : null,
         };
     }
 
@@ -177,9 +196,8 @@ public sealed record HostState
             _ => UnitState.Unknown,
         };
         var swarm = values.GetValueOrDefault($"{name}.swarm", "").Split(' ', 2);
-        var error = state == UnitState.Failed
-            ? values.GetValueOrDefault($"{name}.error", $"systemd reports the result {Property("Result")}")
-            : swarm.ElementAtOrDefault(1) ?? "";
+        var error = values.GetValueOrDefault($"{name}.error")
+            ?? (state == UnitState.Failed ? $"systemd reports the result {Property("Result")}" : swarm.ElementAtOrDefault(1) ?? "");
         return new(state, error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}…" : error)
         {
             HasDamagedState = state == UnitState.Failed && Number(Property("StatusErrno")) == SkepdStatus.DamagedState,

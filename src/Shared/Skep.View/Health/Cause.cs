@@ -21,6 +21,7 @@ public sealed record Cause(string Name)
     // Hosts. Only a command with SSH finds these.
     public static readonly Cause DiskReadOnly = new("disk-read-only");
     public static readonly Cause TunnelDown = new("tunnel-down");
+    public static readonly Cause HostCutOff = new("host-cut-off");
     public static readonly Cause EngineDown = new("engine-down");
     public static readonly Cause RuntimeDown = new("runtime-down");
     public static readonly Cause SkepdDown = new("skepd-down");

@@ -10,7 +10,12 @@ public sealed class HealthReport
             .GroupBy(pair => pair.Cause, pair => pair.Condition, (IEqualityComparer<Problem>)ReferenceEqualityComparer.Instance)
             .Select(cause => cause.Key with
             {
-                Applications = [.. cause.Select(condition => condition.Application).Where(name => name.Length > 0).Distinct()],
+                // A cause that only leaves an application unchecked does not harm it.
+                Applications =
+                [
+                    .. cause.Where(condition => condition is { State: Condition.Bad, Application.Length: > 0 })
+                        .Select(condition => condition.Application).Distinct(),
+                ],
                 Conditions = [.. cause.Select(condition => condition.Kind).Distinct()],
             });
         Problems = [.. SharedCause.Merge(causes).OrderByDescending(problem => problem.Severity == Severity.Critical)];

@@ -93,7 +93,7 @@ public sealed class HealthReportTests
             "shop", "Port 7946 is blocked between h1 and h2, h3", "`skep doctor`"),
         ["no proxy"] = (cluster => cluster.Change(EdgeNames.Edge, _ => null), "billing blog git shop", "reverse proxy is not running", "`skep edge up`"),
         ["a silent controller"] = (cluster => cluster.Probes = new(1, []) { At = s_since },
-            "billing blog git shop", "does not report", "--force skep-edge_control"),
+            "", "does not report", "--force skep-edge_control"),
         ["a removed service"] = (cluster => cluster.Change("billing_api", _ => null), "billing", "billing_api was removed", "`skep rollback billing --to 1`"),
         ["a removed route"] = (cluster => cluster.Change("shop_web", web => web with { Labels = new Dictionary<string, string>() }),
             "shop", "shop.example.com has no route any more", "`skep rollback shop --to 3`"),

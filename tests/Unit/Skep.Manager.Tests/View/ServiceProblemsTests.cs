@@ -181,6 +181,9 @@ public sealed class ServiceProblemsTests
     [InlineData("starting container failed: OCI runtime create failed: something new in 4dcafdc4d04fe08a8c8d1f8b2e1ddb83: unknown", "something new in …", "`docker service rollback web`")]
     [InlineData("No such container: web.1.pfrb0ec6ugak39onu2r73kvki", "its container was removed from w1",
         "look for a job on w1 that removes containers, such as docker system prune")]
+    [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: unable to retrieve OCI runtime error "
+        + "(open /run/containerd/log.json: no such file or directory): exec: \"runc\": executable file not found in $PATH: unknown",
+        "w1 lacks runc, which Docker needs to start containers", "on w1, reinstall the package that has it: runc, containerd or containerd.io")]
     public void An_error_is_put_into_words(string error, string why, string remedy)
     {
         var about = Case(Group("failed", error, 4)) with
@@ -219,8 +222,9 @@ public sealed class ServiceProblemsTests
     public void A_paused_update_and_what_stopped_it_are_one_problem()
     {
         var paused = Web with { Update = "paused", UpdateMessage = $"update paused due to failure or early termination of task {SecretId}" };
-        Assert.Equal("The update of web is paused: update paused due to failure or early termination of task ….",
+        Assert.Equal("The update of web is paused, because a task failed or ended early.",
             Assert.Single(ServiceProblems.Of(Case() with { Service = paused })).Text);
+        Assert.Empty(ServiceProblems.Of(Case() with { Service = paused with { Running = 3, Updated = 3 } }));
         var about = Case(Group("failed", "task: non-zero exit (3)", 2)) with { Service = paused, Needs = () => Updated };
         var problem = Assert.Single(ServiceProblems.Of(about));
         Assert.Equal("The update of web is paused. Tasks of web fail repeatedly, most recently web.1 on w1 5 min ago: task: "

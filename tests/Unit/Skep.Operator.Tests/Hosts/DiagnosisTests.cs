@@ -21,7 +21,11 @@ public sealed class DiagnosisTests
     [InlineData("tunnel.down=true", "tunnel-down", "WireGuard tunnel of h3 is down", "systemctl restart wg-quick@skep0")]
     [InlineData($"skepd.unit={Stopped}", "skepd-down", "because it is stopped", "systemctl start skepd")]
     [InlineData($"skepd.unit={Looping}\nskepd.error=skepd: bad \e[2Jkey", "skepd-down", "\n  skepd: bad [2Jkey", "systemctl start skepd")]
-    [InlineData($"skepd.unit={Running}\nskepd.hung=true", "skepd-down", "although it runs", "systemctl restart skepd")]
+    [InlineData($"skepd.unit={Running}\nskepd.hung=true\nskepd.error=Too many open files", "skepd-down",
+        "although it runs.\n  skepd: Too many open files", "systemctl restart skepd")]
+    [InlineData("network.route=198.18.0.1 tun0", "host-cut-off", "uses tun0 instead of the WireGuard tunnel", "dev tun0")]
+    [InlineData("network.route=198.18.0.1 skep0", "host-cut-off", "probably blocks 51377/udp", "`skep apply`")]
+    [InlineData("network.route=198.18.0.1 ", "host-cut-off", "no route to 198.18.0.1", "ip route`")]
     [InlineData($"skepd.unit={Running}\nskepd.swarm=locked", "skepd-down", "is locked", "docker swarm unlock")]
     [InlineData(LostLog, "skepd-down", "\n  skepd: /var/lib/skep has no raft log", "`docker node demote h3`, `ssh")]
     [InlineData($"skepd.unit={Looping}\nskepd.error=No space left\nskepd.disk=204800 0 /var/lib/skep 900 800 rw",
@@ -57,6 +61,7 @@ public sealed class DiagnosisTests
     [InlineData($"engine.unit={Running}\nengine.hung=true")]
     [InlineData("engine.unit=LoadState=loaded ActiveState=activating SubState=start")]
     [InlineData("skepd.unit=LoadState=not-found ActiveState=inactive SubState=dead")]
+    [InlineData("network.route=198.18.0.1 skep0")]
     [InlineData("engine.disk=204800 20000 / 0 0 rw")]
     public void A_host_that_is_busy_or_starting_or_says_nothing_has_no_fault(string lines) =>
         Assert.Empty(Diagnose(Scenes.Applications(), lines).Problems);
@@ -88,5 +93,5 @@ public sealed class DiagnosisTests
         Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse($"host.name=h3\n{lines}"))]);
 
     private static HostReport Report(string node, HostState? state) =>
-        new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true };
+        new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true, IsInMesh = true };
 }

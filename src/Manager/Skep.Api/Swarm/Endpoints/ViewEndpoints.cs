@@ -21,7 +21,7 @@ internal sealed class ViewEndpoints : IDisposable
     /// <summary>To count the addresses of so many tasks takes as long as the rest of a picture, and networks fill slowly.</summary>
     private static readonly TimeSpan AddressesAge = TimeSpan.FromSeconds(5);
 
-    /// <summary>Who asks for one service waits this long for its log.</summary>
+    /// <summary>A command that asks once waits this long for logs.</summary>
     private static readonly TimeSpan Listening = TimeSpan.FromSeconds(3);
 
     /// <summary>The same for an application, whose page asks again soon.</summary>
@@ -48,8 +48,11 @@ internal sealed class ViewEndpoints : IDisposable
         routes.Map("GET", "/skep/view", async context =>
         {
             var overview = (await ChangedAsync(context)).Overview;
-            await context.WriteJsonAsync(overview with { Problems = Advice.For(context.Asker.Permit, overview.Problems) },
-                ViewJson.Default.Overview);
+            var problems = Advice.For(context.Asker.Permit, overview.Problems);
+            // Readers of all roles share a fresh picture, so it has no logs.
+            if (context.QueryFlag("fresh") && ReadsLogs(context))
+                problems = await _words.AddToAsync(problems, Listening, context.Aborted);
+            await context.WriteJsonAsync(overview with { Problems = problems }, ViewJson.Default.Overview);
         });
         routes.Map("GET", "/skep/view/applications", async context =>
             await context.WriteJsonAsync((await PictureAsync(context)).ApplicationsOf(QueryOf(context)), ViewJson.Default.RowPageApplicationRow));

@@ -226,7 +226,7 @@ internal sealed class StatePicture : ClusterPicture
     {
         var counts = _state.Tasks.CountsOf(service.Id);
         var update = Words.UpdateState.Of(service.UpdateStatus?.State ?? default);
-        var isChanging = update is "updating" or "rollback_started";
+        var isChanging = update is "updating" or "rollback_started" or "paused" or "rollback_paused";
         var spec = _state.TaskSpecOf(service.Id);
         var isScheduled = Schedule.HasRuns(service.Spec);
         // A task that waits to replace a failed one is wanted too.
