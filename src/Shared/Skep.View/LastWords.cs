@@ -29,9 +29,6 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     /// <summary>What fails every second says the same each time.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    /// <summary>A task that still runs may fail again later, for another reason.</summary>
-    private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(1);
-
     private readonly ConcurrentDictionary<(Subject, Cause, string), Heard> _heard = [];
     private Task _listening = Task.CompletedTask;
 
@@ -57,16 +54,17 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
 
     private static (Subject, Cause, string) KeyOf(Problem problem) => (problem.Subject, problem.Cause, problem.TaskError);
 
+    /// <summary>A task that still runs may fail its requests again, for another reason.</summary>
     private bool IsNews(Problem problem) =>
-        problem.LogOf is { } task
-            && (!_heard.TryGetValue(KeyOf(problem), out var heard) || time.GetElapsedTime(heard.At) >= (heard.Task == task ? s_maxAge : Pause));
+        problem.LogOf is { } task && (!_heard.TryGetValue(KeyOf(problem), out var heard)
+            || ((heard.Task, heard.Since) != (task, problem.Since) && time.GetElapsedTime(heard.At) >= Pause));
 
     private Task ListenAsync(IReadOnlyList<Problem> problems) => Parallel.ForEachAsync(problems, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (problem, _) =>
     {
         using var limit = new CancellationTokenSource(Limit, time);
         var lines = await read(problem.LogOf!, limit.Token);
         var before = _heard.GetValueOrDefault(KeyOf(problem))?.Lines ?? [];
-        _heard[KeyOf(problem)] = new Heard(problem.LogOf!, time.GetTimestamp(), lines.Count > 0
+        _heard[KeyOf(problem)] = new Heard(problem.LogOf!, problem.Since, time.GetTimestamp(), lines.Count > 0
             ? [.. lines.TakeLast(Lines).Select(Plain)]
             : before);
     });
@@ -83,5 +81,5 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     [GeneratedRegex(@"\e(\[[0-?]*[ -/]*[@-~]|\][^\a\e]*(\a|\e\\)?|[@-_])")]
     private static partial Regex Orders();
 
-    private sealed record Heard(string Task, long At, IReadOnlyList<string> Lines);
+    private sealed record Heard(string Task, DateTimeOffset? Since, long At, IReadOnlyList<string> Lines);
 }

@@ -48,7 +48,7 @@ internal sealed class ProxyConditions
         var total = edge.Wanted + lost.Count;
         Causes =
         [
-            .. facts.Causes[edge.Id].Where(cause => cause.Severity == Severity.Critical),
+            .. facts.Causes[edge.Id].Where(cause => cause.Severity == Severity.Critical || edge.Running == 0),
             .. stopped,
             .. affected.Count >= total ? NodeFaults : [],
         ];
@@ -121,7 +121,7 @@ internal sealed class ProxyConditions
         bool IsNotable(long nodes) => nodes > 0 && nodes >= NotableShare * total;
         var missing = Math.Max(edge.Wanted - edge.Running, _facts.Causes[edge.Id].Count());
         if (affected.Count > 0 && IsNotable(affected.Count + missing))
-            return $"Requests that arrive at {ServiceProblems.Names(affected.ConvertAll(_facts.NodeName))} may fail. The other nodes serve them.";
+            return $"Requests that arrive at {ServiceProblems.Names(affected.ConvertAll(_facts.NodeName))} may fail.";
         if (IsNotable(missing))
             return _facts.Causes[edge.Id].FirstOrDefault()?.Summary ?? $"The proxy runs on {edge.Running} of {total} nodes.";
         return IsNotable(links.Count) ? $"A connection to {_facts.NodeName(links[0].To)} has just failed." : null;

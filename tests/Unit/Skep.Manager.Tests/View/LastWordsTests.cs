@@ -33,6 +33,19 @@ public sealed class LastWordsTests
     }
 
     [Fact]
+    public async Task A_running_task_is_read_again_for_its_next_problem()
+    {
+        var words = new LastWords(ReadAsync, _time);
+        foreach (var line in (string[])["permission denied", "read-only transaction"])
+        {
+            _logs["t1"] = [line];
+            _time.Advance(TimeSpan.FromHours(1));
+            var problems = await words.AddToAsync([Failure("t1") with { Since = _time.GetUtcNow() }], Patience, CancellationToken.None);
+            Assert.Equal([line], problems[0].LastWords);
+        }
+    }
+
+    [Fact]
     public async Task Nobody_waits_for_an_engine_that_does_not_answer()
     {
         var never = new TaskCompletionSource<IReadOnlyList<string>>();
