@@ -37,8 +37,10 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
         // A lost node or a broken link explains a timeout.
         if (!isRefused && proxy.NodeFaults.Where(cause => cause.Nodes.Contains(node)).ToList() is [_, ..] ofNode)
             return With(ofNode, null);
+        // The edge that probed it may be the one with the broken link.
+        var isProbeInDoubt = proxy.Causes.Count > 0 || proxy.IsSettling || proxy.NodeFaults.Any(cause => cause.Subject.Kind == SubjectKind.Link);
         if (isExplained || facts.Now - failure.Since < ProxyConditions.Grace || facts.Now - task.Since < ProxyConditions.Grace
-            || (!isRefused && (proxy.Causes.Count > 0 || proxy.IsSettling || facts.NodesById.GetValueOrDefault(node)?.State != "ready")))
+            || (!isRefused && (isProbeInDoubt || facts.NodesById.GetValueOrDefault(node)?.State != "ready")))
             return With([], text);
         var advice = new ServiceAdvice(facts, service, failure.Since);
         var remedy = isRefused ? advice.ForClosedPort(published.Target, "the published port leads to")

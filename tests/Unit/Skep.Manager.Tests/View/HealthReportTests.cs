@@ -225,6 +225,19 @@ public sealed class HealthReportTests
     }
 
     [Fact]
+    public void A_node_without_forwarding_does_not_make_the_port_of_another_look_closed()
+    {
+        var cluster = Scenes.Applications().Change("shop_db", db => db with { Ports = [PublishedPort.Parse("host:15432->5432/tcp")] });
+        var node = cluster.Nodes.Index().Single(one => one.Item.Id == TaskOf(cluster, "shop_db").NodeId);
+        Report(cluster, new(1, [])
+        {
+            Links = [Link(cluster, (node.Index + 1) % 3, node.Index, LinkFailure.Outbound)],
+            Ports = [new("shop_db", 15432, ProbeFailure.Timeout, s_since) { Nodes = [node.Item.Id] }],
+        });
+        Assert.Equal(Cause.ForwardingOff, Assert.Single(cluster.Overview.Problems).Cause);
+    }
+
+    [Fact]
     public void A_blocked_overlay_does_not_hide_the_failure_of_an_application_on_other_nodes()
     {
         var cluster = Scenes.Applications();
