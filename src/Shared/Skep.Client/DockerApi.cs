@@ -95,7 +95,8 @@ public sealed class DockerApi : IDisposable
         return new DockerApi(new AnyManager([.. managers.Select(manager => ConnectionsTo(endpoint with { Address = manager }, ssh))], (former, found) =>
         {
             Console.Error.WriteLine(
-                $"skep: {managers[former]} is not responding as a manager, or reaches no leader. Switched skep and docker to {managers[found]}");
+                $"skep: {managers[former]} is not responding as a manager, or reaches no leader. "
+                + $"Switched skep and docker to {managers[found]}");
             endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
         }, TimeProvider.System), endpoint.Address, ssh: own, headers: headers);
     }

@@ -51,6 +51,7 @@ public abstract partial class ClusterPicture
             IsDrill = Labels?.ContainsKey(VolumeLabels.Recovery) == true,
             IsSkep = IsSkep,
             Managers = Managers,
+            NodesById = NodesById,
             Configs = Configs,
             Releases = Releases,
             Schedules = Schedules,

@@ -44,7 +44,8 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             LostMachines = LostMachines,
             Unreachable = unreachable,
             Silent = silent.Keys.ToHashSet(),
-            Connections = await ConnectAsync([.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true, State.DeadTunnel: null })],
+            Connections = await ConnectAsync(
+                [.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true, State.DeadTunnel: null })],
                 cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
             Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
             Refusals = cluster is { IsSkep: true } ? await RefusalsAsync(unseen, cancellation) : [],

@@ -46,9 +46,10 @@ internal static class ExposureChecks
             return [];
         try
         {
+            var withDeadTunnel = seen.Hosts.Where(host => host.State.DeadTunnel is not null).Select(host => host.Target);
             var outdated = NetworkPlan.Changes(spec, ObservationOf(seen, cluster), scope: new HashSet<SshTarget>())
                 .Where(change => change is HostChange.SetPeers || (change is HostChange.SetFirewall && HasRules(change.Host.Target)))
-                .ExceptBy(seen.Hosts.Where(host => host.State.DeadTunnel is not null).Select(host => host.Target), change => change.Host.Target);
+                .ExceptBy(withDeadTunnel, change => change.Host.Target);
             return outdated.Select(change => seen.Hosts.First(host => host.Target == change.Host.Target).Name).ToList() is [_, ..] hosts
                 ? [new(Severity.Problem, Checks.Some(hosts),
                     "WireGuard is disabled, or its peers or the firewall's rules do not match cluster.yaml", "skep apply")]

@@ -2,7 +2,10 @@ using System.Text;
 
 namespace Skep.Hosts.Doctor;
 
-/// <summary>The measurements that tell whether a host works well. One script takes them, with <see cref="HostFacts"/> and <see cref="Faults.HostState"/>.</summary>
+/// <summary>
+/// The measurements that tell whether a host works well. One script takes them, with <see cref="HostFacts"/> and
+/// <see cref="Faults.HostState"/>.
+/// </summary>
 public sealed record HostSigns
 {
     /// <summary>How many writes the script times at once.</summary>

@@ -20,8 +20,9 @@ internal static class NetworkChecks
     {
         // In a mesh, no port of a host that is cut off can be reached, whatever its firewall allows.
         var cutOff = seen.Spec?.Mesh is null ? [] : seen.Faulty(Faults.Effects.Manager | Faults.Effects.Node).ToHashSet();
-        var tried = seen.Connections.Where(one => !cutOff.Contains(one.From.Target) && !cutOff.Contains(one.To.Target));
-        foreach (var port in tried.Where(connection => connection.Port != Connections.FullSize).GroupBy(connection => (connection.To.Target, connection.Port)))
+        var tried = seen.Connections.Where(one => one.Port != Connections.FullSize)
+            .Where(one => !cutOff.Contains(one.From.Target) && !cutOff.Contains(one.To.Target));
+        foreach (var port in tried.GroupBy(connection => (connection.To.Target, connection.Port)))
         {
             var shut = port.Where(connection => connection.Time is null).Select(connection => connection.From.Name).ToList();
             if (shut.Count == 0)

@@ -6,6 +6,23 @@ namespace Skep.Hosts.Faults;
 /// <summary>The faults of hosts, each with the problems that follow from it, and the problems that remain. Pure.</summary>
 public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Problem> Others)
 {
+    /// <summary>What must fail on a problem's nodes to explain it. A crash or an error page is the application's own.</summary>
+    private static readonly Dictionary<Cause, Effects> s_explainedBy = new()
+    {
+        [Cause.ManagerUnreachable] = Effects.Manager,
+        [Cause.NoLeader] = Effects.Manager,
+        [Cause.NodeDown] = Effects.Heartbeats,
+        [Cause.EvictionsPaused] = Effects.Heartbeats,
+        [Cause.DataNodeLost] = Effects.Heartbeats,
+        [Cause.ControllerSilent] = Effects.Manager | Effects.Node,
+        [Cause.ProxyCutOff] = Effects.Traffic,
+        [Cause.PortClosed] = Effects.Traffic,
+        [Cause.DiskFull] = Effects.Tasks,
+        [Cause.TaskFailed] = Effects.Tasks,
+        [Cause.SlowStart] = Effects.Tasks,
+        [Cause.RunStuck] = Effects.Tasks,
+    };
+
     /// <summary>Causes before symptoms.</summary>
     public IReadOnlyList<Problem> Problems => [.. Faults.Select(fault => fault.Problem), .. Others];
 
@@ -27,16 +44,8 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         ProblemsTotal = verdict.ProblemsTotal - verdict.Problems.Count + Problems.Count,
     };
 
-    /// <summary>What must fail on a problem's nodes to explain it. A crash or an error page is the application's own.</summary>
-    private static Effects ExplainedBy(Problem problem) => problem.Cause switch
-    {
-        var cause when cause == Cause.ManagerUnreachable || cause == Cause.NoLeader => Effects.Manager,
-        var cause when cause == Cause.NodeDown || cause == Cause.EvictionsPaused || cause == Cause.DataNodeLost => Effects.Heartbeats,
-        var cause when cause == Cause.ControllerSilent => Effects.Manager | Effects.Node,
-        var cause when cause == Cause.ProxyCutOff || cause == Cause.PortClosed || problem.Subject.Kind == SubjectKind.Link => Effects.Traffic,
-        var cause when cause == Cause.DiskFull || cause == Cause.TaskFailed || cause == Cause.SlowStart || cause == Cause.RunStuck => Effects.Tasks,
-        _ => Effects.None,
-    };
+    private static Effects ExplainedBy(Problem problem) =>
+        problem.Subject.Kind == SubjectKind.Link ? Effects.Traffic : s_explainedBy.GetValueOrDefault(problem.Cause);
 
     /// <returns>Null unless each node of the problem has a fault that explains it.</returns>
     private static HostFault? CauseOf(Problem problem, List<HostFault> faults)
@@ -73,7 +82,8 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         return problem with
         {
             Text = names.Length == 0 ? text : $"{text}\n  SSH works, and Docker runs on {names}.",
-            Remedy = Remedy.Of($"unless it is just starting, check the firewalls and routes between the hosts").Then($"{Run.Doctor} tests them"),
+            Remedy = Remedy.Of($"unless it is just starting, check the firewalls and routes between the hosts")
+                .Then($"{Run.Doctor} tests them"),
         };
     }
 }

@@ -168,7 +168,8 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         ? Remedy.Of($"{On("systemctl reset-failed docker")} and {On("systemctl start docker")}")
         : On($"systemctl start {name}");
 
-    private static string Quote(string program, HostUnit unit) => unit is not { State: UnitState.Failed or UnitState.Hung, Error: [_, ..] } ? ""
+    private static string Quote(string program, HostUnit unit) =>
+        unit is not { State: UnitState.Failed or UnitState.Hung, Error: [_, ..] } ? ""
         : unit.Error.StartsWith($"{program}: ", StringComparison.Ordinal) ? $"\n  {unit.Error}"
         : $"\n  {program}: {unit.Error}";
 

@@ -23,7 +23,8 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
             : [.. spec.Managers.Union(spec.Hosts.Where(host => suspects.Contains(host.Target.ToString()))).Take(MaxHosts)];
         var (states, silences) = (new ConcurrentDictionary<SshTarget, HostState>(), new ConcurrentDictionary<SshTarget, string>());
         await HostLoop.AskAsync(clock, hosts, host => host.Target,
-            async (host, stop) => states[host.Target] = HostState.Parse(await ssh.RunAsync(host.Target, HostState.Script, cancellation: stop)),
+            async (host, stop) =>
+                states[host.Target] = HostState.Parse(await ssh.RunAsync(host.Target, HostState.Script, cancellation: stop)),
             (host, reason) => silences[host] = reason, cancellation, s_hostTimeout);
         return
         [

@@ -51,10 +51,12 @@ public sealed record HostRoute(string Address, string? Device);
 /// <summary>Whether the programs, disks and network devices that a node needs work. What a host cannot say is no fault.</summary>
 public sealed record HostState
 {
-    /// <summary>Changes nothing, and waits for one hung program at most. It asks only running programs, because asking starts Docker.</summary>
+    /// <summary>
+    /// Changes nothing, and waits for one hung program at most. It asks only running programs, because asking starts Docker.
+    /// </summary>
     public const string Script = $$$$"""
         (
-        properties() { systemctl show -p LoadState,ActiveState,SubState,Result,NRestarts,ExecMainCode,StatusErrno "$1" 2>/dev/null | tr '\n' ' '; }
+        properties() { systemctl show -p LoadState,ActiveState,SubState,Result,ExecMainCode,StatusErrno "$1" | tr '\n' ' '; }
         last_line() { timeout 3 journalctl -q --no-pager -o cat -b -n 1 "_SYSTEMD_UNIT=$1.service" 2>/dev/null | tail -n 1; }
         unit() {
             state=$(properties "$2")
@@ -73,10 +75,11 @@ public sealed record HostState
             timeout 5 "$@" >/dev/null 2>&1
             [ $? != 124 ] || { hung=$name; echo "$name.hung=true"; echo "$name.error=$(last_line "$service")"; return 1; }
         }
-        swarm() { echo "$1.swarm=$(timeout 3 docker -H "unix://$2" info --format '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' 2>/dev/null | head -n 1)"; }
+        info() { timeout 3 docker -H "unix://$1" info --format "$2"; }
+        swarm() { echo "$1.swarm=$(info "$2" '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' | head -n 1)"; }
         cut_off() {
             own=" $(ip -o address show | awk '{ sub("/.*", "", $4); printf "%s ", $4 }')"
-            for manager in $(timeout 3 docker -H unix://$engine info --format '{{range .Swarm.RemoteManagers}}{{.Addr}} {{end}}'); do
+            for manager in $(info $engine '{{range .Swarm.RemoteManagers}}{{.Addr}} {{end}}'); do
                 address=$(echo "${manager%:*}" | tr -d '[]')
                 case $own in *" $address "*) continue ;; esac
                 { timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$address" "${manager##*:}" && echo reached || echo "$address"; } &
@@ -84,7 +87,9 @@ public sealed record HostState
         }
         disk() {
             [ -d "$2" ] || return 0
-            echo "$1.disk=$(df -Pk "$2" | awk 'NR == 2 { print $2, $4, $6 }') $(df -Pi "$2" | awk 'NR == 2 { print $2, $4 }') $([ -w "$2" ] && echo rw || echo ro)"
+            blocks=$(df -Pk "$2" | awk 'NR == 2 { print $2, $4, $6 }')
+            inodes=$(df -Pi "$2" | awk 'NR == 2 { print $2, $4 }')
+            echo "$1.disk=$blocks $inodes $([ -w "$2" ] && echo rw || echo ro)"
         }
         setting() { sed -n "s/.*\"$1\" *: *\"\([^\"]*\)\".*/\1/p" "$2" 2>/dev/null | grep . || echo "$3"; }
         engine=/run/docker-engine.sock; [ -S $engine ] || engine={{{{HostFacts.EngineSocket}}}}
@@ -103,13 +108,16 @@ public sealed record HostState
             if timeout 3 docker -H unix://$engine network inspect docker_gwbridge >/dev/null 2>&1; then
                 [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
                 ip -o -4 address show dev docker_gwbridge up 2>/dev/null | grep -q inet || echo "network.bridge=down"
-                echo "$flags" | grep -qE 'iptables"?[ :=]*false|firewall-backend"?[ :="]*nftables' || for chain in '-S FORWARD' '-t nat -S PREROUTING'; do
+                echo "$flags" | grep -qE 'iptables"?[ :=]*false|firewall-backend"?[ :="]*nftables' ||
+                for chain in '-S FORWARD' '-t nat -S PREROUTING'; do
                     ! rules=$(iptables -w 2 $chain 2>/dev/null) || echo "$rules" | grep -q DOCKER || echo "network.rules=missing"
                 done
             fi
         fi
-        unit skepd skepd && answers skepd skepd docker -H unix://{{{{HostFacts.SkepSocket}}}} version && swarm skepd {{{{HostFacts.SkepSocket}}}}
-        if [ -s {{{{MeshScripts.Files}}}}.conf ] && ! { ip -o -4 address show dev {{{{Mesh.Device}}}} up | grep -q inet && timeout 3 wg show {{{{Mesh.Device}}}} public-key; } >/dev/null 2>&1; then
+        socket={{{{HostFacts.SkepSocket}}}}
+        unit skepd skepd && answers skepd skepd docker -H unix://$socket version && swarm skepd $socket
+        tunnel_works() { ip -o -4 address show dev "$1" up | grep -q inet && timeout 3 wg show "$1" public-key; }
+        if [ -s {{{{MeshScripts.Files}}}}.conf ] && ! tunnel_works {{{{Mesh.Device}}}} >/dev/null; then
             echo "tunnel.down=true"
             unit tunnel wg-quick@{{{{Mesh.Device}}}}
         fi

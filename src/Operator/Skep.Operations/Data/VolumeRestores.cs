@@ -56,7 +56,7 @@ public static class VolumeRestores
     }
 
     /// <summary>A lost manager still counts for the quorum, and a lost host stays in cluster.yaml.</summary>
-    internal static IEnumerable<string> ReplacementSteps(Docker.Types.Node node)
+    private static IEnumerable<string> ReplacementSteps(Docker.Types.Node node)
     {
         var (name, labels) = (node.Description.Hostname, node.Spec.Labels ?? []);
         if (labels.ContainsKey(Hosts.NodeFacts.MachineLabel))
@@ -71,8 +71,8 @@ public static class VolumeRestores
                 $"  3. Move the DNS records of {name} to the new server.",
             ];
         }
-        return node.Spec.Role != "manager" ? []
-            : [$"To replace the manager {name}, promote another node, and run: docker node demote {node.ID} && docker node rm --force {node.ID}"];
+        var removal = $"docker node demote {node.ID} && docker node rm --force {node.ID}";
+        return node.Spec.Role == "manager" ? [$"To replace the manager {name}, promote another node, and run: {removal}"] : [];
     }
 
     internal static void Record(VolumeSession session, RestorePlan plan, RestoreResult result)

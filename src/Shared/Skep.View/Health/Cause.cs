@@ -18,7 +18,7 @@ public sealed record Cause(string Name)
     public static readonly Cause DiskFull = new("disk-full");
     public static readonly Cause NetworkFull = new("network-full");
 
-    // Hosts. Only a command with SSH finds these.
+    // Hosts.
     public static readonly Cause DiskReadOnly = new("disk-read-only");
     public static readonly Cause TunnelDown = new("tunnel-down");
     public static readonly Cause HostCutOff = new("host-cut-off");

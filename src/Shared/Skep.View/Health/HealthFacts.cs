@@ -14,7 +14,7 @@ internal sealed class HealthFacts(IReadOnlyList<NodeRow> nodes, IReadOnlyList<Se
 
     public IReadOnlyList<ServiceRow> Services => services;
 
-    public Dictionary<string, NodeRow> NodesById => field ??= nodes.ToDictionary(node => node.Id);
+    public required Dictionary<string, NodeRow> NodesById { get; init; }
 
     public Dictionary<string, ServiceRow> ServicesById { get; } = services.ToDictionary(service => service.Id);
 

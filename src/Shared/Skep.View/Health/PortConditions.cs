@@ -38,15 +38,15 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
         if (!isRefused && proxy.NodeFaults.Where(cause => cause.Nodes.Contains(node)).ToList() is [_, ..] ofNode)
             return With(ofNode, null);
         // The edge that probed it may be the one with the broken link.
-        var isProbeInDoubt = proxy.Causes.Count > 0 || proxy.IsSettling || proxy.NodeFaults.Any(cause => cause.Subject.Kind == SubjectKind.Link);
+        var isProbeInDoubt = proxy.Causes.Count > 0 || proxy.IsSettling
+            || proxy.NodeFaults.Any(cause => cause.Subject.Kind == SubjectKind.Link);
         if (isExplained || facts.Now - failure.Since < ProxyConditions.Grace || facts.Now - task.Since < ProxyConditions.Grace
             || (!isRefused && (isProbeInDoubt || facts.NodesById.GetValueOrDefault(node)?.State != "ready")))
             return With([], text);
         var advice = new ServiceAdvice(facts, service, failure.Since);
         var remedy = isRefused ? advice.ForClosedPort(published.Target, "the published port leads to")
             : Remedy.Of($"on {task.Node}, {LinkProblems.Firewall}").Then($"If it hangs instead, {advice.Replace}");
-        return With(
-            [new(Cause.PortClosed, Severity.Critical, Subject.Of(service), text, remedy, failure.Since) { LogOf = task.Id, Nodes = isRefused ? [] : [node] }],
-            null);
+        var problem = new Problem(Cause.PortClosed, Severity.Critical, Subject.Of(service), text, remedy, failure.Since);
+        return With([problem with { LogOf = task.Id, Nodes = isRefused ? [] : [node] }], null);
     }
 }

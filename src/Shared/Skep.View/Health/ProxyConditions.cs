@@ -96,7 +96,8 @@ internal sealed class ProxyConditions
     public static IEnumerable<Condition> Judge(HealthFacts facts) => facts.Proxies.SelectMany(proxy => proxy.Conditions);
 
     /// <summary>Adds to a route's condition what only the proxy knows.</summary>
-    public Condition Explain(Condition route) => route is { State: Condition.Unknown, Causes: [] } ? route with { Causes = _silence } : route;
+    public Condition Explain(Condition route) =>
+        route is { State: Condition.Unknown, Causes: [] } ? route with { Causes = _silence } : route;
 
     private IEnumerable<Problem> Stopped(ServiceRow edge, List<NodeRow> lost, string space, RemedyCommand start)
     {

@@ -1,6 +1,6 @@
 namespace Skep.View.Health;
 
-/// <summary>Decides whether a remedy may name a rollback, and which command that is. All such advice comes from here.</summary>
+/// <summary>Decides whether a remedy may undo the last update of a service, and with which command.</summary>
 internal static class RollbackAdvice
 {
     /// <summary>A quiet service may get its first failing requests so long after the update that broke it.</summary>

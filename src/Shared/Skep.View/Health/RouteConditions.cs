@@ -195,7 +195,8 @@ internal sealed class RouteConditions(
     /// <returns>Null if the proxy and the nodes do not explain it.</returns>
     private (IEnumerable<Problem>, string?)? BlameNetwork(ServiceRow service, ProbeFailure? failure, RequestFailure? requests)
     {
-        if (proxy.Causes.Any(cause => cause.Subject.Kind is not (SubjectKind.Service or SubjectKind.Link) || LinkProblems.BreaksOverlay(cause)))
+        if (proxy.Causes.Any(cause =>
+            cause.Subject.Kind is not (SubjectKind.Service or SubjectKind.Link) || LinkProblems.BreaksOverlay(cause)))
             return ([], null);
         var nodes = facts.Applications[service.Application].SelectMany(facts.RunningTasks).Select(task => task.NodeId).ToHashSet();
         var mayDependOnEdge = failure is not null || requests!.Counts.Failed < requests.Counts.Total;
@@ -203,7 +204,9 @@ internal sealed class RouteConditions(
             return (causes, null);
         if (!proxy.IsSettling && !facts.Cluster.Silent.Any(node => nodes.Contains(node.Id)))
             return null;
-        return ([], requests is null ? $"The proxy cannot reach {service.Name}: {failure!.Text}." : $"Requests to {service.Name} fail: {Describe(requests)}.");
+        return ([], requests is null
+            ? $"The proxy cannot reach {service.Name}: {failure!.Text}."
+            : $"Requests to {service.Name} fail: {Describe(requests)}.");
     }
 
     /// <summary>Whether another service of its application, which it may depend on, is being restarted on purpose.</summary>

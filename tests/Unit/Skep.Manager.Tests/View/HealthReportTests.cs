@@ -245,7 +245,7 @@ public sealed class HealthReportTests
         Report(cluster, new(1, [])
         {
             Requests = [s_errors with { Service = "blog_web" }],
-            Links = [Link(cluster, (other + 1) % 3, other, LinkFailure.Overlay), Link(cluster, (other + 2) % 3, other, LinkFailure.Overlay)],
+            Links = [.. Enumerable.Range(other + 1, 2).Select(peer => Link(cluster, peer % 3, other, LinkFailure.Overlay))],
         });
         Assert.Equal([(Cause.OverlayBlocked, ""), (Cause.RequestsFail, "blog")],
             cluster.Overview.Problems.Select(problem => (problem.Cause, string.Join(' ', problem.Applications))));

@@ -31,7 +31,8 @@ public sealed class RollbackAdviceTests
     [InlineData(5, "completed", "deploy/succeeded/1", null)]
     [InlineData(5, "updating", "deploy/succeeded/900 deploy/deploying/10", null)]
     [InlineData(50, "completed", "deploy/succeeded/900 deploy/succeeded/45 deploy/succeeded/1", null)]
-    public void A_rollback_is_advised_only_for_the_update_that_began_the_failure(int updated, string update, string releases, string? command)
+    public void A_rollback_is_advised_only_for_the_update_that_began_the_failure(
+        int updated, string update, string releases, string? command)
     {
         ServiceRow service = new("s", "shop_web", "web:2", "replicated", "shop", 0, 1, [], update, "", 0, s_failure.AddSeconds(-updated));
         TaskRow task = new("t", "shop_web.1", "s", "shop_web", "n", "w1", "web:2", "failed", "shutdown", s_failure.AddSeconds(20),

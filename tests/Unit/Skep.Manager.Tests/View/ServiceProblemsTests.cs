@@ -183,7 +183,8 @@ public sealed class ServiceProblemsTests
         "look for a job on w1 that removes containers, such as docker system prune")]
     [InlineData("starting container failed: failed to create shim task: OCI runtime create failed: unable to retrieve OCI runtime error "
         + "(open /run/containerd/log.json: no such file or directory): exec: \"runc\": executable file not found in $PATH: unknown",
-        "w1 lacks runc, which Docker needs to start containers", "on w1, reinstall the package that has it: runc, containerd or containerd.io")]
+        "w1 lacks runc, which Docker needs to start containers",
+        "on w1, reinstall the package that has it: runc, containerd or containerd.io")]
     public void An_error_is_put_into_words(string error, string why, string remedy)
     {
         var about = Case(Group("failed", error, 4)) with

@@ -45,7 +45,8 @@ public sealed class DiagnosisTests
     [Fact]
     public void A_fault_comes_first_and_leaves_the_problems_that_it_cannot_explain()
     {
-        var cluster = Scenes.Applications().Service("shop_mail", "mail:1", 1, stack: "shop", odd: [("failed", "task: non-zero exit (1)", 3)]);
+        var cluster = Scenes.Applications()
+            .Service("shop_mail", "mail:1", 1, stack: "shop", odd: [("failed", "task: non-zero exit (1)", 3)]);
         var (node, since) = (cluster.Nodes[2].Id, SampleCluster.Morning.AddMinutes(-1));
         cluster.Probes = cluster.Probes with { Links = [new(node, cluster.Nodes[0].Id, LinkFailure.Outbound, since)] };
 
@@ -87,7 +88,8 @@ public sealed class DiagnosisTests
         Assert.DoesNotContain("lost", Assert.Single(Diagnose(cluster, "").Problems).Remedy.Text, StringComparison.Ordinal);
     }
 
-    private static SampleCluster Unreachable() => new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");
+    private static SampleCluster Unreachable() =>
+        new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");
 
     private static Diagnosis Diagnose(SampleCluster cluster, string lines) =>
         Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse($"host.name=h3\n{lines}"))]);

@@ -41,7 +41,8 @@ public sealed class DoctorFactsTests
             end=1003.25
             """, began, began.AddSeconds(3.5));
         Assert.Equal(new ClockLead(TimeSpan.FromSeconds(-0.25), TimeSpan.FromSeconds(0.5)), signs.Clock);
-        Assert.Equal(("10.0.0.1", "eth0", 1450, 4, 3, 77L), (signs.Advertised, signs.Device, signs.Mtu, signs.Cores, signs.Complaints, signs.Packets));
+        Assert.Equal(("10.0.0.1", "eth0", 1450, 4, 3, 77L),
+            (signs.Advertised, signs.Device, signs.Mtu, signs.Cores, signs.Complaints, signs.Packets));
         Assert.Equal([128, 512, 1024], signs.Thresholds);
         Assert.Equal((TimeSpan.FromMilliseconds(1), 0.5), (signs.Sync, signs.Busy));
         Assert.Equal(2046, Assert.Single(signs.Certificates).End.Year);
