@@ -18,6 +18,9 @@ public sealed partial class SampleCluster : ClusterPicture
 
     public static DateTimeOffset Morning { get; } = new(2026, 5, 12, 9, 41, 0, TimeSpan.Zero);
 
+    /// <summary>What the last update of any service has changed.</summary>
+    public IReadOnlyList<SettingChange> LastChanges { get; set; } = [];
+
     public override string Version => "1";
 
     public override string Cluster => "wcz1v7rpkt3l";
@@ -100,7 +103,12 @@ public sealed partial class SampleCluster : ClusterPicture
 
     protected override DateTimeOffset? FailsSince(string service) => Morning.AddMinutes(-31);
 
-    protected override ServiceNeeds NeedsOf(string serviceId) => new() { HasPrevious = true, PreviousImage = VersionBefore(_services.Find(service => service.Id == serviceId)!.Image) };
+    protected override ServiceNeeds NeedsOf(string serviceId) => new()
+    {
+        HasPrevious = true,
+        PreviousImage = VersionBefore(_services.Find(service => service.Id == serviceId)!.Image),
+        LastChanges = () => LastChanges,
+    };
 
     protected override IReadOnlyList<string> UsersOf(string networkId)
     {

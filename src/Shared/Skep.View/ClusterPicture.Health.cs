@@ -74,12 +74,12 @@ public abstract partial class ClusterPicture
     /// <summary>Why the tasks of each service do not run, by its ID. A full network or a broken registry is one cause for all.</summary>
     private (ILookup<string, Problem> Causes, List<Problem> FullNetworks) FindCauses()
     {
-        var (explained, searched) = (0, 0);
+        var (explained, searched, compared) = (0, 0, 0);
         var own = Cases.SelectMany(about => ServiceProblems.Of(about with
         {
             Obstacles = () => explained++ < MaxExplained ? about.Obstacles() : [],
             Tasks = () => searched++ < MaxProblems ? about.Tasks() : [],
-        })).ToList();
+        }).Select(problem => compared++ < MaxProblems ? LastUpdate.AddTo(problem, about) : problem)).ToList();
         var merged = RegistryProblems.Merge(own).ToList();
         var kept = merged.ToHashSet(ReferenceEqualityComparer.Instance);
         var networks = FullNetworks.Of(Networks, Cases.SelectMany(about => about.Groups, (about, group) => (about.Service, group)), UsersOf).ToList();

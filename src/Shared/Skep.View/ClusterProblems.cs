@@ -53,7 +53,7 @@ internal static class ClusterProblems
         {
             yield return new(Cause.TwoManagers, Severity.Warning, Subject.Managers,
                 "There are two managers. If either fails, the cluster loses its quorum.",
-                $"promote a third node: {promote}");
+                $"{(worker is null ? "add a third node, and promote it" : "promote a third node")}: {promote}");
         }
     }
 

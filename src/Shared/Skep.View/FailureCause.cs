@@ -19,10 +19,10 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
             TaskError.NonZeroExit when error.Number is { } code => OfExit(service, needs, code, error.IsUnhealthy),
             TaskError.PortInUse when error.Number is { } port => OfPort(about, port, node),
             TaskError.NoSuchImage or TaskError.PullRefused =>
-                RegistryProblems.CauseOf(task) ?? OfImage(service, needs, task, rollback),
+                RegistryProblems.CauseOf(task, needs) ?? OfImage(service, needs, task, rollback),
             TaskError.MissingBindSource => new(
                 Cause.MissingBindSource, $"the bind mount source {error.Detail} does not exist on {node}",
-                $"create it on each node that may run {service.Name}: {Run.AsAdmin($"mkdir -p {error.Detail}")}"),
+                $"create it on each node that may run {service.Name}: {Run.AsAdmin($"mkdir -p {ShellWord.Quote(error.Detail)}")}"),
             TaskError.MountNotShared => new(
                 Cause.MountNotShared, ErrorText.Short(task.Error),
                 $"on {node} and each other node where it fails: {Run.AsAdmin("mount --make-rshared /")}"),

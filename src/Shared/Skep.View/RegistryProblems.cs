@@ -3,7 +3,7 @@ using Skep.View.Health;
 
 namespace Skep.View;
 
-/// <summary>Explains tasks that cannot pull from the built-in registry. No login and no rollback helps those.</summary>
+/// <summary>Explains tasks that cannot pull from the built-in registry. No docker login and no rollback helps those.</summary>
 public static class RegistryProblems
 {
     private const string OldAgentImage = "127.0.0.1:9325/skep-monitor:";
@@ -22,14 +22,20 @@ public static class RegistryProblems
     internal static bool IsPull(Problem problem) => problem.Cause == Cause.RegistryUnavailable;
 
     /// <returns>Null if the task's image is from another registry.</returns>
-    internal static FailureCause? CauseOf(TaskRow task)
+    internal static FailureCause? CauseOf(TaskRow task, ServiceNeeds needs)
     {
         var (image, node) = (task.Image.Split('@')[0], task.Node.Length > 0 ? task.Node : "its node");
         if (image.StartsWith($"{BuiltInRegistry.SystemImage}:", StringComparison.Ordinal))
             return new(Cause.RegistryUnavailable,
                 $"{node} lacks Skep's system image, and cannot pull it from the built-in registry", SystemImageRemedy);
         if (image.StartsWith($"{BuiltInRegistry.Address}/", StringComparison.Ordinal))
-            return new(Cause.RegistryUnavailable, $"{node} cannot pull {image} from the built-in registry", OtherImageRemedy);
+        {
+            var why = $"{node} cannot pull {image} from the built-in registry";
+            return needs.LacksRegistryLogin
+                ? new(Cause.PullFailed, $"{why}, because the service has no login for it",
+                    $"deploy it with {Run.AsDeveloper("skep deploy")}, which adds the login. Another project's image needs an admin")
+                : new(Cause.RegistryUnavailable, why, OtherImageRemedy);
+        }
         if (image.StartsWith(OldAgentImage, StringComparison.Ordinal))
             return new(Cause.OldAgentImage, $"{node} lacks the agent's image of Skep 0.2, which no registry has",
                 $"{Run.AsAdmin("skep monitor up")} replaces it");

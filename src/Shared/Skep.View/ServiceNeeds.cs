@@ -26,6 +26,12 @@ public sealed record ServiceNeeds
     /// <summary>Whether its settings from before the last update are known, and not known to be the same or to have failed.</summary>
     public bool HasPrevious { get; init; }
 
+    /// <summary>What its last update changed. Costs a comparison of two specs.</summary>
+    public Func<IReadOnlyList<SettingChange>> LastChanges { get; init; } = () => [];
+
+    /// <summary>Whether it is known to have no credentials for a registry. Stock managers do not say.</summary>
+    public bool LacksRegistryLogin { get; init; }
+
     /// <summary>See <see cref="Docker.ContainerHash"/>. Empty with stock managers, which follow no repository.</summary>
     public string ContainerHash { get; init; } = "";
 

@@ -28,6 +28,8 @@ public sealed record ServiceVersion(DateTimeOffset UpdatedAt, IReadOnlyList<Sett
 /// </summary>
 internal sealed class ServiceSettings
 {
+    public const string ChangedMark = " (changed)";
+
     private readonly List<(string Name, List<Item> Items)> _kinds;
 
     private ServiceSettings(IEnumerable<(string Name, IEnumerable<Item> Items)> kinds) =>
@@ -68,7 +70,7 @@ internal sealed class ServiceSettings
     public IReadOnlyList<SettingChange> ChangesSince(ServiceSettings before)
     {
         var names = _kinds.Select(kind => kind.Name).Union(before._kinds.Select(kind => kind.Name));
-        return [.. names.Select(name => new SettingChange(name, Differing(before.ItemsOf(name), ItemsOf(name), ""), Differing(ItemsOf(name), before.ItemsOf(name), " (changed)"))).Where(change => change.Before.Count + change.Now.Count > 0)];
+        return [.. names.Select(name => new SettingChange(name, Differing(before.ItemsOf(name), ItemsOf(name), ""), Differing(ItemsOf(name), before.ItemsOf(name), ChangedMark))).Where(change => change.Before.Count + change.Now.Count > 0)];
     }
 
     private List<Item> ItemsOf(string name) => _kinds.Find(kind => kind.Name == name).Items ?? [];
@@ -153,6 +155,7 @@ internal sealed class ServiceSettings
         .. Each(container.Hosts, host => new Item($"extra host {host}")),
         .. Each(container.DNSConfig?.Nameservers, server => new Item($"DNS server {server}")),
         .. Sorted(container.Sysctls).Select(setting => new Item($"{setting.Key} = {setting.Value}")),
+        .. Each(container.Ulimits, limit => new Item($"ulimit {limit.Name} = {Plain(limit.Soft)}")),
         new(container.StopSignal.Length > 0 ? $"stop signal {container.StopSignal}" : ""),
         new(After("stop grace period ", container.StopGracePeriod)),
     ];

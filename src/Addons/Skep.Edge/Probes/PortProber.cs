@@ -24,7 +24,10 @@ internal sealed class PortProber(TaskDirectory tasks, EdgeDirectory directory, F
            where !service.Spec.Name.StartsWith("skep-", StringComparison.Ordinal)
            let ports = (service.Endpoint.Ports ?? []).Where(port => port is { Protocol: "tcp", PublishedPort: > 0 })
            where ports.Any()
-           select new PortTarget(service.Spec.Name, [.. ports.Select(port => (int)port.PublishedPort).Distinct().Take(MaxPortsPerService)]),
+           select new PortTarget(service.Spec.Name, [.. ports.Select(port => (int)port.PublishedPort).Distinct().Take(MaxPortsPerService)])
+           {
+               HostPorts = [.. ports.Where(port => port.PublishMode == "host").Select(port => (int)port.PublishedPort)],
+           },
     ];
 
     /// <param name="edges">Those that answer.</param>
@@ -41,9 +44,9 @@ internal sealed class PortProber(TaskDirectory tasks, EdgeDirectory directory, F
         var nodes = running.Where(task => task.HasStarted).Select(task => task.Node).Distinct().Order(StringComparer.Ordinal).ToList();
         if (_results.NodeFor(target.Service, nodes) is not { } node || !directory.NodeAddresses.TryGetValue(node, out var address) || address == "0.0.0.0")
             return ("", []);
-        // For containers on the same node, docker-proxy accepts each connection to a host port.
         var edge = edges.FirstOrDefault(other => other.Node != node) ?? edges[0];
-        var causes = await Task.WhenAll(target.Ports.Select(port => ask(edge, FormattableString.Invariant($"{address}/{port}"))));
-        return (node, [.. target.Ports.Zip(causes).Where(answer => answer.Second is not null).Select(answer => (answer.First, answer.Second!))]);
+        var ports = target.ProbedPorts(isSameNode: edge.Node == node);
+        var causes = await Task.WhenAll(ports.Select(port => ask(edge, FormattableString.Invariant($"{address}/{port}"))));
+        return (node, [.. ports.Zip(causes).Where(answer => answer.Second is not null).Select(answer => (answer.First, answer.Second!))]);
     }
 }

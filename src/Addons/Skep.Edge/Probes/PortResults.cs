@@ -3,7 +3,14 @@ using Skep.Routes;
 namespace Skep.Edge.Probes;
 
 /// <summary>A service with published TCP ports.</summary>
-internal sealed record PortTarget(string Service, IReadOnlyList<int> Ports);
+internal sealed record PortTarget(string Service, IReadOnlyList<int> Ports)
+{
+    /// <summary>Those that are published in host mode.</summary>
+    public IReadOnlyList<int> HostPorts { get; init; } = [];
+
+    /// <summary>For a container on the same node, docker-proxy or the host's firewall answers in place of a host port.</summary>
+    public IReadOnlyList<int> ProbedPorts(bool isSameNode) => isSameNode ? [.. Ports.Except(HostPorts)] : Ports;
+}
 
 /// <summary>Chooses the published ports that are probed next, and remembers those that fail.</summary>
 internal sealed class PortResults

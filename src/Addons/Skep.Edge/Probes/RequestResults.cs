@@ -21,9 +21,13 @@ internal sealed class RequestResults
 
     /// <summary>The newest first.</summary>
     private readonly Dictionary<string, List<Sample>> _samples = [];
+    private readonly Dictionary<string, RequestFailure> _doubts = [];
     private Dictionary<string, RequestFailure> _failures = [];
 
     public IEnumerable<RequestFailure> Failures => _failures.Values;
+
+    /// <summary>The services that failed before their last change, until their requests decide. They have no counts.</summary>
+    public IEnumerable<RequestFailure> Doubts => _doubts.Values;
 
     public IEnumerable<KeyValuePair<string, RequestCounts>> Traffic =>
         _samples.Select(service => KeyValuePair.Create(service.Key, RequestCounts.Sum(service.Value.Select(sample => sample.All))));
@@ -35,6 +39,8 @@ internal sealed class RequestResults
         {
             var all = RequestCounts.Sum(service.Select(report => report.Counts));
             var judged = RequestCounts.Sum(service.Select(report => report.HasFailedLately ? report.Counts : new(report.Counts.Total, 0, 0)));
+            if (judged is { Total: > 0, Failed: 0 })
+                _doubts.Remove(service.Key);
             _samples.TryAdd(service.Key, []);
             _samples[service.Key].Insert(0, new(now, all, judged, Common(service.Select(report => report.Traits))));
         }
@@ -55,12 +61,15 @@ internal sealed class RequestResults
             let since = _failures.GetValueOrDefault(service.Key)?.Since ?? now
             select new RequestFailure(service.Key, counts, since) { Traits = traits })
             .ToDictionary(failure => failure.Service);
+        foreach (var doubt in _doubts.Values.Where(doubt => _failures.ContainsKey(doubt.Service) || now - doubt.Since >= s_window))
+            _doubts.Remove(doubt.Service);
     }
 
-    /// <summary>The failures of a service say nothing of its next version.</summary>
-    public void Forgive(string service)
+    /// <summary>The failures of a service do not count against its next version, which may or may not repair them.</summary>
+    public void Forgive(string service, DateTimeOffset now)
     {
-        _failures.Remove(service);
+        if (_failures.Remove(service))
+            _doubts[service] = new(service, default, now);
         if (_samples.TryGetValue(service, out var samples))
             _samples[service] = samples.ConvertAll(sample => sample with { Judged = default, Traits = null });
     }

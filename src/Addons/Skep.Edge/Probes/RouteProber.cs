@@ -89,7 +89,7 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
     {
         OldestProbe = _routes.OldestProbe,
         Links = [.. _links.Failures],
-        Requests = [.. _failingRequests],
+        Requests = [.. _failingRequests, .. _requests.Doubts.Take(MaxStoredFailures)],
         Routes = [.. Answers.Failures.Take(MaxStoredFailures)],
         Ports = [.. Ports.Failures.Take(MaxStoredFailures)],
     };
@@ -119,7 +119,7 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
             {
                 if (!_routes.Has(target))
                 {
-                    _requests.Forgive(target.Service);
+                    _requests.Forgive(target.Service, now);
                     _failingRequests.RemoveAll(failure => failure.Service == target.Service);
                 }
                 _routes.Note(target, answers, time.GetUtcNow());

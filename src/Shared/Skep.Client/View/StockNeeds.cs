@@ -6,7 +6,7 @@ namespace Skep.Client.View;
 /// <summary>Reads from the Docker API's lists what a service asks for.</summary>
 internal static class StockNeeds
 {
-    public static ServiceNeeds Of(Types.Service service)
+    public static ServiceNeeds Of(Types.Service service, IReadOnlyList<NetworkRow> networks)
     {
         var task = service.Spec.TaskTemplate;
         var container = task.ContainerSpec;
@@ -19,6 +19,7 @@ internal static class StockNeeds
             Constraints = task.Placement?.Constraints ?? [],
             PreviousImage = service.PreviousSpec?.TaskTemplate.ContainerSpec?.Image.Split('@')[0] ?? "",
             HasPrevious = service.PreviousSpec is not null,
+            LastChanges = () => ServiceVersion.Of(service, id => networks.FirstOrDefault(one => one.Id == id)?.Name ?? id).Changes,
             // Whether they still exist shows only when an engine misses one.
             Files =
             [

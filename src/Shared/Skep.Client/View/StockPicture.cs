@@ -70,7 +70,10 @@ internal sealed class StockPicture : ClusterPicture
     /// <summary>Stock managers do not tell.</summary>
     protected override IReadOnlyList<NodeObstacles> ObstaclesOf(string serviceId) => [];
 
-    protected override ServiceNeeds NeedsOf(string serviceId) => _lists.Services.FirstOrDefault(service => service.ID == serviceId) is { } service ? StockNeeds.Of(service) : ServiceNeeds.None;
+    protected override ServiceNeeds NeedsOf(string serviceId) =>
+        _lists.Services.FirstOrDefault(service => service.ID == serviceId) is { } service
+            ? StockNeeds.Of(service, Networks)
+            : ServiceNeeds.None;
 
     protected override IReadOnlyList<string> UsersOf(string networkId) =>
         [.. _lists.Services.Where(service => IsOn(service, networkId)).Select(service => service.Spec.Name).Order(StringComparer.Ordinal)];

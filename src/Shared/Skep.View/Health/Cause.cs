@@ -26,6 +26,11 @@ public sealed record Cause(string Name)
     public static readonly Cause RuntimeDown = new("runtime-down");
     public static readonly Cause SkepdDown = new("skepd-down");
     public static readonly Cause FirewallRulesMissing = new("firewall-rules-missing");
+    public static readonly Cause FirewallBlocks = new("firewall-blocks");
+    public static readonly Cause WrongRoute = new("wrong-route");
+    public static readonly Cause TrafficShaped = new("traffic-shaped");
+    public static readonly Cause ContainerFrozen = new("container-frozen");
+    public static readonly Cause ContainerCutOff = new("container-cut-off");
 
     // Tasks that wait.
     public static readonly Cause NoSuitableNode = new("no-suitable-node");

@@ -3,6 +3,9 @@ namespace Skep.View.Health;
 /// <summary>The health of a cluster or an application. Every command, page, metric and alert takes it from here.</summary>
 public sealed class HealthReport
 {
+    /// <summary>Mistakes in specs, which make other services fail too.</summary>
+    private static readonly Cause[] s_mistakes = [Cause.RouteShadowed, Cause.NameCollision, Cause.ReleaseDrift];
+
     public HealthReport(IReadOnlyList<Condition> conditions)
     {
         Conditions = conditions;
@@ -18,7 +21,11 @@ public sealed class HealthReport
                 ],
                 Conditions = [.. cause.Select(condition => condition.Kind).Distinct()],
             });
-        Problems = [.. SharedCause.Merge(causes).OrderByDescending(problem => problem.Severity == Severity.Critical)];
+        Problems =
+        [
+            .. SharedCause.Merge(causes).OrderByDescending(problem => problem.Severity == Severity.Critical)
+                .ThenByDescending(problem => s_mistakes.Contains(problem.Cause)),
+        ];
     }
 
     public IReadOnlyList<Condition> Conditions { get; }

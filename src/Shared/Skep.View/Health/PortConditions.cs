@@ -46,7 +46,8 @@ internal sealed class PortConditions(HealthFacts facts, ProxyConditions proxy, R
         var advice = new ServiceAdvice(facts, service, failure.Since);
         var remedy = isRefused ? advice.ForClosedPort(published.Target, "the published port leads to")
             : Remedy.Of($"on {task.Node}, {LinkProblems.Firewall}").Then($"If it hangs instead, {advice.Replace}");
-        var problem = new Problem(Cause.PortClosed, Severity.Critical, Subject.Of(service), text, remedy, failure.Since);
+        var problem = new Problem(Cause.PortClosed, Severity.Critical, Subject.Of(service),
+            isRefused ? text + advice.Update() : text, remedy, failure.Since);
         return With([problem with { LogOf = task.Id, Nodes = isRefused ? [] : [node] }], null);
     }
 }

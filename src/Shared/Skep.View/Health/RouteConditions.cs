@@ -90,6 +90,8 @@ internal sealed class RouteConditions(
     private static string Describe(RequestFailure requests)
     {
         var (counts, status) = (requests.Counts, requests.Traits.Status);
+        if (counts.Total == 0)
+            return "they failed before its last change, and have not succeeded since";
         if (status == FailureTraits.FailedHandshake)
             return $"the last {counts.Total} TLS handshakes failed, so clients probably reject its certificate";
         var what = counts.Missing > counts.Errors + counts.Unanswered
@@ -161,9 +163,10 @@ internal sealed class RouteConditions(
         var why = ServiceProblems.Of(facts.CaseOf(service) with { IsVerbose = true })
             .FirstOrDefault(problem => problem.Severity != Severity.Good);
         var text = $"{service.Name} has no running task, and {Describe(requests)}.";
+        var advice = new ServiceAdvice(facts, service, requests.Since);
         return ([why is null ? About(service, Cause.RequestsFail, Severity.Critical, text,
             Run.AsViewer($"docker service ps {service.Name}"), requests.Since)
-            : why with { Text = $"{text} {why.Text}", Remedy = new ServiceAdvice(facts, service, requests.Since).OrRollBack(why.Remedy) }], null);
+            : why with { Text = $"{text} {why.Text}{advice.Update()}", Remedy = advice.OrRollBack(why.Remedy) }], null);
     }
 
     private (IEnumerable<Problem>, string?) WithTasks(ServiceRow service, AddressRow row, RequestFailure? requests)
@@ -251,7 +254,7 @@ internal sealed class RouteConditions(
             : advice.Replace.Then($"If that does not help, {Run.Doctor} checks the network between the nodes");
         return About(service, Cause.TasksUnreachable, failure.IsPartial
             ? Severity.Warning
-            : Severity.Critical, text, remedy, failure.Since) with
+            : Severity.Critical, text + advice.Update(), remedy, failure.Since) with
         { LogOf = failure.IsPartial ? null : tasks.FirstOrDefault()?.Id };
     }
 
@@ -262,9 +265,10 @@ internal sealed class RouteConditions(
         var only = tasks.Count > 1 && counts.Failed < counts.Total ? tasks.Find(task => task.Id == source) : null;
         var which = only is not null ? $" All of those went to {only.Name} on {only.Node}."
             : source == FailureTraits.Edge && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "";
+        var advice = new ServiceAdvice(facts, service, requests.Since);
         return About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
-            $"Requests to {service.Name} fail: {Describe(requests)}.{which}",
-            new ServiceAdvice(facts, service, requests.Since).ForRequests(requests, only), requests.Since) with
+            $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.Update(mayDepend: source != FailureTraits.Edge)}",
+            advice.ForRequests(requests, only), requests.Since) with
         { LogOf = source == FailureTraits.Edge ? null : (tasks.Find(task => task.Id == source) ?? tasks.FirstOrDefault())?.Id };
     }
 }

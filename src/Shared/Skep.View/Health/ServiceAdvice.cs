@@ -48,7 +48,7 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             return OrRollBack(Remedy.Of($"if it hangs, {Restart} restarts it")
                 .Then($"If it is overloaded, add replicas")
                 .Then($"Check the logs: {Logs}")
-                .Then($"If they show that it answers, {Run.Doctor} checks the network"));
+                .Then($"If they show that it answers, {Run.Doctor} checks the network"), mayDepend: true);
         }
         var routes = Run.AsViewer("skep edge routes").In(_application.Suffix);
         Remedy remedy = (source, status) switch
@@ -84,6 +84,12 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             ? Remedy.Of($"if it began with {update}, {command}{Remedy.If(!remedy.IsEmpty, $"; otherwise {remedy}")}")
             : remedy.Then($"If it began with {update}, {command}");
     }
+
+    /// <returns>A line of detail with the update that preceded the failure; empty if none did.</returns>
+    public string Update(bool mayDepend = false) =>
+        facts.CaseOf(LastUpdated(mayDepend)) is var updated && RollbackAdvice.ForRequests(updated, since) is not null
+            ? LastUpdate.Describe(updated)
+            : "";
 
     private ServiceRow LastUpdated(bool mayDepend) => facts.Applications[service.Application]
         .Where(other =>

@@ -36,9 +36,43 @@ public sealed class ProbeResultsTests
                 : [], s_start.AddSeconds(4 * index));
         }
         Assert.Equal(isFailing, results.Failures.Any());
-        results.Forgive("web");
+        results.Forgive("web", s_start);
         Assert.Empty(results.Failures);
         Assert.NotEqual(0, results.Traffic.Single().Value.Errors);
+    }
+
+    [Fact]
+    public void A_host_port_is_probed_only_from_another_node()
+    {
+        var service = new Docker.Types.Service();
+        service.Endpoint.Ports =
+        [
+            new() { Protocol = "tcp", PublishedPort = 5432, PublishMode = "host" },
+            new() { Protocol = "tcp", PublishedPort = 8080, PublishMode = "ingress" },
+        ];
+        var target = Assert.Single(PortProber.TargetsOf([service]));
+        Assert.Equal([5432, 8080], target.ProbedPorts(isSameNode: false));
+        Assert.Equal([8080], target.ProbedPorts(isSameNode: true));
+    }
+
+    /// <param name="rounds">The failures among five requests in each round after the change; "-" for no request.</param>
+    [Theory]
+    [InlineData("-", true, false)]
+    [InlineData("5", true, false)]
+    [InlineData("55", false, true)]
+    [InlineData("0", false, false)]
+    [InlineData("----", false, false)]
+    public void A_failing_service_stays_in_doubt_after_a_change(string rounds, bool isInDoubt, bool isFailing)
+    {
+        var results = new RequestResults();
+        foreach (var (index, round) in $"55{rounds}".Index())
+        {
+            var now = s_start.AddSeconds(4 * index);
+            results.Note(round == '-' ? [] : [new("web", new(5, round - '0', 0), HasFailedLately: true)], now);
+            if (index == 1)
+                results.Forgive("web", now);
+        }
+        Assert.Equal((isInDoubt, isFailing), (results.Doubts.Any(), results.Failures.Any()));
     }
 
     /// <param name="requests">Those of each round, after /old, /?id=1 and / were served. The last cannot be displaced.</param>

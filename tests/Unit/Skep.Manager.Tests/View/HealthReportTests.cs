@@ -210,6 +210,27 @@ public sealed class HealthReportTests
         Assert.DoesNotContain("rollback", Assert.Single(cluster.Overview.Problems).Remedy.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_failure_that_began_with_an_update_says_what_that_changed(bool isRecent)
+    {
+        var cluster = isRecent ? Updated(Scenes.Applications(), "shop_db") : Scenes.Applications();
+        cluster.LastChanges = [new("Networks", ["shop_default"], []), new("Environment", ["PGPORT"], ["PGPORT (changed)"])];
+        Report(cluster, new(1, []) { Requests = [s_errors] });
+        const string Detail = "  It began after shop_db was updated outside of a deployment. "
+            + "Networks: removed shop_default. Environment: PGPORT (changed).";
+        Assert.Equal(isRecent ? [Detail] : [], Assert.Single(cluster.Overview.Problems).Text.Split('\n')[1..]);
+    }
+
+    [Fact]
+    public void A_taken_route_comes_before_the_failure_of_the_service_that_took_it()
+    {
+        var cluster = Scenes.Applications().Service("copy", "shop:1", 1, odd: [("failed", "task: non-zero exit (1)", 3)]);
+        Assert.Equal([Cause.RouteShadowed, Cause.NonZeroExit],
+            cluster.Route("copy", "shop.example.com").Overview.Problems.Select(problem => problem.Cause));
+    }
+
     [Fact]
     public void A_lost_node_marks_no_application_that_works_and_hides_none_that_fails()
     {
@@ -280,6 +301,7 @@ public sealed class HealthReportTests
             cluster => Report(cluster.Change("shop_db", db => db with { Update = "updating" }), new(1, []) { Requests = [s_errors with { Since = s_now }] }),
             cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = new(2, 0, 2) }] }),
             cluster => cluster.Service("shop_mail", "mail:1", 3, stack: "shop", odd: [("starting", "", 2)]),
+            cluster => Report(cluster, new(1, []) { Requests = [s_errors with { Counts = default }] }),
             cluster => Report(cluster, new(0, [])),
             cluster => cluster.Probes = new(1, []),
         ];

@@ -25,6 +25,14 @@ public sealed class RegistryProblemsTests
     }
 
     [Fact]
+    public void A_service_without_a_login_does_not_blame_the_registry()
+    {
+        var problem = Rejected("shop_db", BuiltImage, lacksLogin: true);
+        Assert.EndsWith("because the service has no login for it.", problem.Text);
+        Assert.Equal("skep deploy", Assert.Single(problem.Remedy.Commands).Line);
+    }
+
+    [Fact]
     public void A_registry_without_its_own_image_is_the_one_cause()
     {
         var foreign = Rejected("blog", "r.example.com/blog:1");
@@ -52,7 +60,7 @@ public sealed class RegistryProblemsTests
         Assert.Contains(remedy, problem.Remedy.Text);
     }
 
-    private static Problem Rejected(string name, string image)
+    private static Problem Rejected(string name, string image, bool lacksLogin = false)
     {
         var service = new ServiceRow(name, name, image, "replicated", "", 0, 1, [], "", "", 1, s_now.AddHours(-5));
         var error = $"No such image: {image}";
@@ -60,7 +68,7 @@ public sealed class RegistryProblemsTests
         var about = new ServiceCase(service, [new("rejected", error, 4, task, task.Since, Places: 1, Repeats: 4)], s_now)
         {
             IsVerbose = true,
-            Needs = () => new() { HasPrevious = true, PreviousImage = "127.0.0.1:9326/shop/db:older" },
+            Needs = () => new() { HasPrevious = true, PreviousImage = "127.0.0.1:9326/shop/db:older", LacksRegistryLogin = lacksLogin },
         };
         return Assert.Single(ServiceProblems.Of(about));
     }

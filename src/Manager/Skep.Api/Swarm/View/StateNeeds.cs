@@ -1,3 +1,4 @@
+using Skep.Api.Swarm.Conversion;
 using Skep.View;
 
 namespace Skep.Api.Swarm.View;
@@ -19,6 +20,10 @@ internal static class StateNeeds
             Constraints = [.. task?.Placement?.Constraints ?? []],
             PreviousImage = service.PreviousSpec?.Task?.Container?.Image.Split('@')[0] ?? "",
             HasPrevious = service.PreviousSpec is { } previous && !IsRestartOf(previous, service.Spec) && !HasFailed(state, service, previous.Task),
+            LastChanges = () => ServiceVersion.Of(
+                new() { Spec = service.Spec.ToApi(), PreviousSpec = service.PreviousSpec?.ToApi() },
+                id => state.Networks.TryGetValue(id, out var network) ? network.Spec.Annotations.Name : id).Changes,
+            LacksRegistryLogin = string.IsNullOrEmpty(container?.PullOptions?.RegistryAuth),
             Files =
             [
                 .. (container?.Secrets ?? []).Select(secret => FileOf("secret", secret.SecretId, secret.SecretName, secret.File, state.Secrets.ContainsKey(secret.SecretId), state.Secrets.Values.Any(other => other.Spec.Annotations.Name == secret.SecretName))),
