@@ -28,7 +28,8 @@ public sealed class HealthTests
     [Fact]
     [Long(Part.Wireguard)]
     public Task A_dead_tunnel_is_named_or_restarted() =>
-        LabScript.RunAsync("health", minutes: 20, "--wireguard", "stopped_tunnel", "blocked_tunnel", "shadowed_tunnel", "killed_tunnel");
+        LabScript.RunAsync("health", minutes: 25, "--wireguard",
+            "stopped_tunnel", "blocked_tunnel", "edited_tunnel", "shadowed_tunnel", "killed_tunnel", "tunnel_peers");
 
     /// <remarks>The limit allows for failures, each of which costs a new cluster.</remarks>
     private static Task RunShardAsync(int shard) =>

@@ -29,6 +29,11 @@ internal static class ProjectStatus
             Console.WriteLine($"Requests in the last 5 minutes: {requests.Total}, of which {requests.Failed} failed");
         Console.WriteLine();
         HealthOutput.Write(found.Problems, DateTimeOffset.UtcNow);
+        if (found.Row.Health != Condition.Good)
+        {
+            var isAdmin = (await api.PermitAsync(cancellation)).Role == Docker.Access.Role.Admin;
+            Console.WriteLine($"To look for a cause on the hosts, {(isAdmin ? "" : "ask an admin to ")}run: skep status");
+        }
         Console.WriteLine(HealthOutput.Headline(found.Row.Health, found.Problems.Count));
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Docker;
 
 namespace Skep.Client;
 
@@ -32,7 +33,11 @@ public sealed record SshTarget(string? User, string Host, int? Port)
     public string KnownHost => Port is null or 22 ? Host : string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}");
 
     /// <summary>For advice: the command line that runs a simple command on the host as root.</summary>
-    public string RootCommand(string command) => $"ssh {(Port is null ? "" : "ssh://")}{this} {(User == "root" ? "" : "sudo ")}{command}";
+    /// <param name="command">As the host's shell must get it.</param>
+    public string RootCommand(string command) => $"ssh {(Port is null ? "" : "ssh://")}{this} {(User == "root" ? "" : "sudo ")}"
+        + (command.Split(' ').All(ShellWord.IsPlain) ? command
+            : command.AsSpan().ContainsAny("\"$`\\!") ? ShellWord.Quote(command)
+            : $"\"{command}\"");
 
     public override string ToString()
     {

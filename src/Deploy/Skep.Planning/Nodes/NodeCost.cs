@@ -80,7 +80,7 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
         if (losses.Count > MaxLines)
             details.Add($"and {losses.Count - MaxLines} more");
         details.AddRange(losses.Select(loss => RemedyFor(loss.Cost, loss.Data)).Distinct().Take(MaxLines));
-        var flags = losses.Select(loss => loss.Data.Name).Distinct().Select(name => $"{PlanOptions.AbandonOption} {Quoted(name)}");
+        var flags = losses.Select(loss => loss.Data.Name).Distinct().Select(name => $"{PlanOptions.AbandonOption} {ShellWord.Quote(name)}");
         details.Add($"To continue without this data, add: {string.Join(' ', flags)}");
         return (losses.Exists(loss => loss.Cost.Action == NodeAction.Destroy)
             ? $"this would destroy data on {where}"
@@ -107,8 +107,4 @@ public sealed record NodeCost(Node Node, NodeAction Action, IReadOnlyList<LocalD
     };
 
     private static string Pin(string service, string hostname) => $"docker service update --constraint-add node.hostname=={hostname} {service}";
-
-    private static string Quoted(string name) => name.All(letter => char.IsAsciiLetterOrDigit(letter) || "/_.-".Contains(letter))
-        ? name
-        : $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

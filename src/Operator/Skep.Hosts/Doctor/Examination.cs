@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Skep.Hosts.Faults;
 
 namespace Skep.Hosts.Doctor;
@@ -21,6 +22,9 @@ public sealed record SeenHost(HostSpec Spec, HostFacts Facts, HostSigns Signs)
 /// <summary>Everything that was seen of a cluster at one moment. The checks use nothing else.</summary>
 public sealed record Examination
 {
+    /// <summary>Not a field, which a changed copy of the record would inherit.</summary>
+    private static readonly ConditionalWeakTable<Examination, Diagnosis> s_diagnoses = [];
+
     public required DateTimeOffset Now { get; init; }
 
     /// <summary>What cluster.yaml says; null without the file.</summary>
@@ -64,8 +68,8 @@ public sealed record Examination
     public IReadOnlyList<string> Unseen { get; init; } = [];
 
     /// <summary>The faults of the hosts that answered, and the problems of <see cref="Overview"/> that they do not explain.</summary>
-    public Diagnosis Diagnose() =>
-        Diagnosis.Of(Overview, [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? []))]);
+    public Diagnosis Diagnose() => s_diagnoses.GetValue(this, _ => Diagnosis.Of(
+        Overview, [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? []))], Cluster?.Services ?? []));
 
     /// <summary>The hosts that have a fault with this effect, which other checks need not report again.</summary>
     public IReadOnlySet<SshTarget> Faulty(Effects effect) =>

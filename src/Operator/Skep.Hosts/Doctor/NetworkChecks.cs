@@ -19,7 +19,7 @@ internal static class NetworkChecks
     public static IEnumerable<Finding> Ports(Examination seen)
     {
         // In a mesh, no port of a host that is cut off can be reached, whatever its firewall allows.
-        var cutOff = seen.Spec?.Mesh is null ? [] : seen.Faulty(Faults.Effects.Manager | Faults.Effects.Node).ToHashSet();
+        var cutOff = seen.Spec?.Mesh is null ? [] : seen.Faulty(Faults.Effects.Connections).ToHashSet();
         var tried = seen.Connections.Where(one => one.Port != Connections.FullSize)
             .Where(one => !cutOff.Contains(one.From.Target) && !cutOff.Contains(one.To.Target));
         foreach (var port in tried.GroupBy(connection => (connection.To.Target, connection.Port)))

@@ -71,7 +71,7 @@ internal static class NetworkMove
         where attachment.Target == network.Id
         let aliases = (attachment.Aliases ?? []).Select(alias => $",alias={alias}")
         let options = (attachment.DriverOpts ?? []).Select(option => $",driver-opt={option.Key}={option.Value}")
-        select ($"--network-rm {network.Id}", $"--network-add {Quoted($"name={network.Name}{string.Concat(aliases.Concat(options))}")}"),
+        select ($"--network-rm {network.Id}", $"--network-add {ShellWord.Quote($"name={network.Name}{string.Concat(aliases.Concat(options))}")}"),
     ];
 
     private static IEnumerable<string> CreateFlags(Types.NetworkResource network, IPNetwork old, string subnet)
@@ -91,9 +91,5 @@ internal static class NetworkMove
         ];
     }
 
-    private static string Pair(KeyValuePair<string, string> pair) => Quoted($"{pair.Key}={pair.Value}");
-
-    private static string Quoted(string word) => word.All(letter => char.IsAsciiLetterOrDigit(letter) || "=,._-/:".Contains(letter))
-        ? word
-        : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    private static string Pair(KeyValuePair<string, string> pair) => ShellWord.Quote($"{pair.Key}={pair.Value}");
 }

@@ -6,6 +6,8 @@ namespace Skep.Hosts.Faults;
 /// <summary>The faults of hosts, each with the problems that follow from it, and the problems that remain. Pure.</summary>
 public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Problem> Others)
 {
+    private const int MaxClues = 3;
+
     /// <summary>What must fail on a problem's nodes to explain it. A crash or an error page is the application's own.</summary>
     private static readonly Dictionary<Cause, Effects> s_explainedBy = new()
     {
@@ -15,8 +17,17 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         [Cause.EvictionsPaused] = Effects.Heartbeats,
         [Cause.DataNodeLost] = Effects.Heartbeats,
         [Cause.ControllerSilent] = Effects.Manager | Effects.Node,
-        [Cause.ProxyCutOff] = Effects.Traffic,
-        [Cause.PortClosed] = Effects.Traffic,
+        [Cause.ProxyCutOff] = Effects.Overlay,
+        [Cause.OverlayBlocked] = Effects.Overlay,
+        [Cause.MtuTooSmall] = Effects.Overlay,
+        [Cause.PacketLoss] = Effects.Overlay,
+        [Cause.ProxyFrozen] = Effects.Overlay,
+        [Cause.GossipBlocked] = Effects.Traffic,
+        [Cause.AddressLost] = Effects.Traffic,
+        [Cause.ForwardingOff] = Effects.Traffic,
+        [Cause.PortBlocked] = Effects.Ports,
+        [Cause.PortClosed] = Effects.Ports,
+        [Cause.RegistryUnavailable] = Effects.Pulls,
         [Cause.DiskFull] = Effects.Tasks,
         [Cause.TaskFailed] = Effects.Tasks,
         [Cause.SlowStart] = Effects.Tasks,
@@ -27,14 +38,23 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
     public IReadOnlyList<Problem> Problems => [.. Faults.Select(fault => fault.Problem), .. Others];
 
     /// <param name="verdict">Null if no manager answers.</param>
-    public static Diagnosis Of(Overview? verdict, IReadOnlyList<HostReport> hosts)
+    public static Diagnosis Of(Overview? verdict, IReadOnlyList<HostReport> hosts, IReadOnlyList<Types.Service> services)
     {
-        var faults = hosts.SelectMany(host => HostFaults.Of(host, hasLeader: verdict is { IsOutdated: false })).ToList();
-        var symptoms = (verdict?.Problems ?? []).ToLookup(problem => CauseOf(problem, faults));
-        var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault) || verdict is null or { IsOutdated: true });
+        var (problems, hasLeader) = (verdict?.Problems ?? [], verdict is { IsOutdated: false });
+        var suspects = problems.SelectMany(problem => problem.Nodes).ToHashSet();
+        var peers = hosts.OrderByDescending(host => host.Host.Role == HostRole.Manager || suspects.Contains(host.NodeId ?? ""))
+            .Take(HostInspection.MaxHosts).ToList();
+        var containers = hosts.SelectMany(host => ContainerFaults.Of(host, services)).ToList();
+        var faults = hosts.SelectMany(host => HostFaults.Of(host, peers.FindAll(peer => peer.Host != host.Host), services, hasLeader))
+            .Concat(containers.Select(container => container.Fault()).OfType<HostFault>())
+            .OrderBy(fault => fault.NeedsSymptom).ToList();
+        var symptoms = problems.ToLookup(problem => CauseOf(problem, faults));
+        // Without a leader, there are no symptoms of single nodes.
+        var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
+            || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).ToList();
         return new(
             [.. shown.Select(fault => Absorb(fault, [.. symptoms[fault]])).OrderByDescending(fault => fault.Problem.Severity)],
-            [.. symptoms[null].Select(problem => AddEvidence(problem, hosts, faults))]);
+            [.. symptoms[null].Select(problem => AddEvidence(AddClues(problem, containers), hosts, shown))]);
     }
 
     public Overview ApplyTo(Overview verdict) => verdict with
@@ -44,17 +64,19 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         ProblemsTotal = verdict.ProblemsTotal - verdict.Problems.Count + Problems.Count,
     };
 
-    private static Effects ExplainedBy(Problem problem) =>
-        problem.Subject.Kind == SubjectKind.Link ? Effects.Traffic : s_explainedBy.GetValueOrDefault(problem.Cause);
+    private static Effects ExplainedBy(Problem problem) => s_explainedBy.GetValueOrDefault(problem.Cause);
 
-    /// <returns>Null unless each node of the problem has a fault that explains it.</returns>
+    /// <summary>A problem of several nodes is explained only if each of them has a fault.</summary>
     private static HostFault? CauseOf(Problem problem, List<HostFault> faults)
     {
-        var causes = problem.Nodes
-            .Select(node => faults.Find(fault => fault.Report.NodeId == node && (fault.Effects & ExplainedBy(problem)) != Effects.None))
-            .ToList();
-        return causes.Contains(null) ? null : causes.FirstOrDefault();
+        var causes = problem.Nodes.Select(node => faults.Find(fault => fault.Affects(node, ExplainedBy(problem)))).ToList();
+        return (causes.Contains(null) ? null : causes.FirstOrDefault()) ?? faults.Find(fault => fault.Explains(problem));
     }
+
+    private static Problem AddClues(Problem problem, List<ContainerFaults> containers) => problem with
+    {
+        Text = string.Join("\n  ", containers.SelectMany(one => one.CluesFor(problem)).Distinct().Take(MaxClues).Prepend(problem.Text)),
+    };
 
     /// <summary>A symptom stays visible, without its advice.</summary>
     private static HostFault Absorb(HostFault fault, List<Problem> symptoms) => fault with
@@ -63,6 +85,7 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         {
             Severity = symptoms.Select(symptom => symptom.Severity).Append(fault.Problem.Severity).Max(),
             Text = fault.Problem.Text + string.Concat(symptoms.Select(symptom => $"\n  As a result: {symptom.Summary}")),
+            LastWords = symptoms.Select(symptom => symptom.LastWords).FirstOrDefault(lines => lines is [_, ..]),
             Since = symptoms.Min(symptom => symptom.Since),
             Applications = [.. symptoms.SelectMany(symptom => symptom.Applications).Distinct()],
         },
@@ -78,12 +101,16 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
             .Select(host => $"\n  {host.Name} does not answer over SSH either: {host.Silence.TrimEnd('.')}."));
         if (own.Count < problem.Nodes.Count || own.Exists(host => host.State is null))
             return problem with { Text = text };
-        var names = string.Join(", ", own.Where(host => !faults.Exists(fault => fault.Report == host)).Select(host => host.Name));
+        var unexplained = own.Where(host => !faults.Exists(fault => fault.Report == host));
         return problem with
         {
-            Text = names.Length == 0 ? text : $"{text}\n  SSH works, and Docker runs on {names}.",
+            Text = text + string.Concat(unexplained.Select(host => SignsOfLife(host.Name, host.State!))),
             Remedy = Remedy.Of($"unless it is just starting, check the firewalls and routes between the hosts")
                 .Then($"{Run.Doctor} tests them"),
         };
     }
+
+    private static string SignsOfLife(string name, HostState state) =>
+        $"\n  SSH works{(state.Engine.State == UnitState.Running ? ", and Docker runs" : "")} on {name}."
+        + state.Engine.Details("Docker Engine", state.Engine.RecentError) + state.Skepd.Details("skepd", state.Skepd.RecentError);
 }

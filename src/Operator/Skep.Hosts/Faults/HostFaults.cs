@@ -3,41 +3,33 @@ using Skep.View.Health;
 
 namespace Skep.Hosts.Faults;
 
-/// <summary>What a fault of a host makes fail there.</summary>
-[Flags]
-public enum Effects
-{
-    None = 0,
-    Manager = 1,
-    Heartbeats = 2,
-
-    /// <summary>The traffic of containers, and published ports.</summary>
-    Traffic = 4,
-
-    /// <summary>The start of containers.</summary>
-    Tasks = 8,
-
-    Node = Heartbeats | Traffic | Tasks,
-}
-
-/// <summary>A fault of one host, and what it explains.</summary>
-public sealed record HostFault(HostReport Report, Problem Problem, Effects Effects)
-{
-    /// <summary>Whether it counts only if it explains a problem. A busy host looks hung, and a new one has not joined yet.</summary>
-    public bool NeedsSymptom { get; init; }
-}
-
 /// <summary>Names the faults of one host. A fault that follows from another one is left out. Pure.</summary>
 /// <param name="hasLeader">Whether the cluster is known to work without this host's manager.</param>
 internal sealed class HostFaults(HostReport report, HostState state, bool hasLeader)
 {
     private readonly string _name = report.Name;
+    private readonly string _stateFile = ShellWord.Quote($"{state.SkepdFolder}/swarm.json");
     private readonly HostUnit _skepd = report.NeedsSkepd ? state.Skepd : HostUnit.Unknown;
 
-    public static IReadOnlyList<HostFault> Of(HostReport report, bool hasLeader) =>
-        report.State is { } state ? [.. new HostFaults(report, state, hasLeader).All().OfType<HostFault>()] : [];
+    /// <summary>The strongest evidence first.</summary>
+    public static IEnumerable<HostFault> Of(
+        HostReport report, IReadOnlyList<HostReport> peers, IReadOnlyList<Types.Service> services, bool hasLeader)
+    {
+        if (report.State is not { } state)
+            return [];
+        var own = new HostFaults(report, state, hasLeader);
+        HostFault?[] faults =
+        [
+            .. own.OfPrograms(),
+            .. new FirewallFaults(report, state.Paths, peers, services).All(),
+            .. new PathFaults(report, state.Paths, peers).All(),
+            own.OfEditedTunnel(peers),
+            own.OfIsolation() ?? own.OfSession(),
+        ];
+        return faults.OfType<HostFault>();
+    }
 
-    private IEnumerable<HostFault?> All()
+    private IEnumerable<HostFault?> OfPrograms()
     {
         var disks = state.EngineDisks.Append(report.NeedsSkepd ? state.SkepdDisk : null).OfType<HostDisk>()
             .Where(disk => disk.IsFull || disk.IsReadOnly).DistinctBy(disk => disk.Mount).Select(OfDisk).ToList();
@@ -46,7 +38,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         return
         [
             .. disks,
-            OfTunnel() ?? OfIsolation(),
+            OfTunnel(),
             IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? OfNetwork(),
             IsExplained(_skepd, Effects.Manager) ? null : OfSkepd(),
         ];
@@ -65,9 +57,9 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         {
             return Fault(Cause.DiskReadOnly, effects, $"{which} is read-only.{errors}",
                 Remedy.Of($"{On("journalctl -k -p warning -n 20")} shows errors of the disk")
-                    .Then($"If it has none, {On($"mount -o remount,rw {disk.Mount}")}").Then(restart));
+                    .Then($"If it has none, {On($"mount -o remount,rw {ShellWord.Quote(disk.Mount)}")}").Then(restart));
         }
-        var usage = On($"du -x{(disk.LacksInodes ? " --inodes -t 1000" : "h -t 1M")} -d 3 {disk.Mount}");
+        var usage = On($"du -x{(disk.LacksInodes ? " --inodes -t 1000" : "h -t 1M")} -d 3 {ShellWord.Quote(disk.Mount)}");
         return Fault(Cause.DiskFull, effects, $"{which} is full{(disk.LacksInodes ? ": it has no inodes left" : "")}.{errors}",
             Remedy.Of($"{usage} shows what fills it")
                 .Then($"Free space or enlarge the disk, but delete no {(hasEngine ? "volume" : "file of the Raft log")}")
@@ -79,12 +71,17 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         $"The WireGuard tunnel of {_name} is down, so it is cut off from the other hosts.{Quote("wg-quick", unit)}",
         Remedy.Of(On($"systemctl restart wg-quick@{Mesh.Device}")).Then($"If that fails, {Run.AsAdmin("skep apply")} sets it up again"));
 
+    private HostFault? OfEditedTunnel(IReadOnlyList<HostReport> peers) => !state.HasEditedTunnel ? null : Suspect(
+        Cause.TunnelDown, Effects.Connections, $"The WireGuard configuration of {_name} was edited: {MeshScripts.Files}.conf.",
+        $"{Run.AsAdmin("skep apply")} writes it again") with
+    { Peers = peers };
+
     /// <summary>Without a leader, the other managers may be the ones that are down.</summary>
     private HostFault? OfIsolation()
     {
         if (state.UnreachedManager is not var (address, device) || !hasLeader)
             return null;
-        var routes = On(device is null ? "ip route" : $"ip route show table all dev {device}");
+        var routes = On(device is null ? "ip route" : $"ip route show table all dev {ShellWord.Quote(device)}");
         var firewalls = Remedy.Of($"{Run.AsAdmin("skep apply")} restores Skep's rules in the hosts' firewalls");
         var (why, remedy) = (device, report.IsInMesh) switch
         {
@@ -107,13 +104,16 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
     private HostFault? OfEngine() => state.Engine switch
     {
         { State: UnitState.Running, Swarm: "inactive" } => Suspect(Cause.EngineDown, Effects.Node,
-            $"The engine of {_name} has left the cluster.", $"{Run.AsAdmin("skep apply")} joins it again, as a new node"),
-        { State: UnitState.Running, Swarm: "error" or "pending", Error: [_, ..] error } => Suspect(Cause.EngineDown, Effects.Node,
-            $"The engine of {_name} cannot connect to the cluster.\n  Docker Engine: {error}",
-            Remedy.Of($"{On("journalctl -u docker -n 30")} shows more").Then($"{Run.Doctor} checks its certificate and its ports")),
+            $"The engine of {_name} has left the cluster.", $"{Run.AsAdmin("skep apply")} joins it again, as a new node") with
+        { Explains = problem => problem.Cause == Cause.TwoManagers && report.Host.Role == HostRole.Manager },
         { State: UnitState.Unknown or UnitState.Running } => null,
         _ => OfUnit(Cause.EngineDown, Effects.Node, "Docker Engine", "docker", state.Engine),
     };
+
+    private HostFault? OfSession() => state.Engine is not { State: UnitState.Running, Swarm: "error" or "pending", Error: [_, ..] error }
+        ? null
+        : Suspect(Cause.EngineDown, Effects.Node, $"The engine of {_name} cannot connect to the cluster.\n  Docker Engine: {error}",
+            Remedy.Of($"{On("journalctl -u docker -n 30")} shows more").Then($"{Run.Doctor} checks its certificate and its ports"));
 
     private HostFault? OfNetwork()
     {
@@ -135,7 +135,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
     {
         { HasDamagedState: true } => Fault(Cause.SkepdDown, Effects.Manager,
             $"skepd refuses to start on {_name}, because its state is missing or damaged.{Quote("skepd", _skepd)}",
-            Rejoin($"{On($"mv {state.SkepdFolder}/swarm.json {state.SkepdFolder}/swarm.json.damaged")}, ")),
+            Rejoin($"{On($"mv {_stateFile} {_stateFile}.damaged")}, ")),
         { State: UnitState.Running, Swarm: "inactive" } => Suspect(Cause.SkepdDown, Effects.Manager,
             $"skepd runs on {_name}, but has lost its state.", Rejoin(Remedy.None)),
         { State: UnitState.Running, Swarm: "locked" } => Suspect(Cause.SkepdDown, Effects.Manager,
@@ -148,17 +148,24 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
 
     /// <summary>Only a quorum elsewhere makes this manager's state dispensable. The node keeps its ID, tasks and volumes.</summary>
     private Remedy Rejoin(Remedy forget) => hasLeader
-        ? Remedy.Of($"the other managers have the state, so let {_name} copy it: {Run.AsAdmin($"docker node demote {_name}")}, "
-            + $"{forget}and then {Run.AsAdmin("skep apply")}")
+        ? Remedy.Of($"the other managers have the state, so let {_name} copy it: "
+            + $"{Run.AsAdmin($"docker node demote {ShellWord.Quote(_name)}")}, {forget}and then {Run.AsAdmin("skep apply")}")
         : Remedy.Of($"keep its files, and start the other managers first")
             .Then($"If there are none, restore a backup: {Run.AsAdmin("skep cluster restore --help")}");
 
-    private HostFault OfUnit(Cause cause, Effects effects, string program, string name, HostUnit unit) => unit.State switch
+    private HostFault OfUnit(Cause cause, Effects effects, string program, string name, HostUnit unit) => unit switch
     {
-        UnitState.Hung => Suspect(cause, effects, $"{program} is not responding on {_name}, although it runs.{Quote(program, unit)}",
+        { IsSuspended: true } => Fault(cause, effects,
+            $"{program} is not responding on {_name}, because a signal such as SIGSTOP has suspended it.",
+            $"{On($"systemctl kill --signal CONT {name}")} resumes it"),
+        { State: UnitState.Hung } => Suspect(cause, effects,
+            $"{program} is not responding on {_name}, although it runs.{Quote(program, unit)}",
             Remedy.Of($"{On($"journalctl -u {name} -n 30")} and {On("uptime")} show errors and overload")
                 .Then($"If there are none, {On($"systemctl restart {name}")}")),
-        UnitState.Stopped => Fault(cause, effects, $"{program} is not responding on {_name}, because it is stopped.", Start(name, unit)),
+        { IsMasked: true } => Fault(cause, effects, $"{program} is not responding on {_name}, because its unit is masked.",
+            $"{On($"systemctl unmask {name}")}, and then {Start(name, unit)}"),
+        { State: UnitState.Stopped } =>
+            Fault(cause, effects, $"{program} is not responding on {_name}, because it is stopped.", Start(name, unit)),
         _ => Fault(cause, effects, $"{program} is not responding on {_name}, because it has failed.{Quote(program, unit)}",
             Remedy.Of($"correct that, and then {Start(name, unit)}").Then($"Its log: {On($"journalctl -u {name} -n 30")}")),
     };
@@ -169,18 +176,13 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         : On($"systemctl start {name}");
 
     private static string Quote(string program, HostUnit unit) =>
-        unit is not { State: UnitState.Failed or UnitState.Hung, Error: [_, ..] } ? ""
-        : unit.Error.StartsWith($"{program}: ", StringComparison.Ordinal) ? $"\n  {unit.Error}"
-        : $"\n  {program}: {unit.Error}";
+        unit.State is UnitState.Failed or UnitState.Hung ? unit.Details(program, unit.Error) : "";
 
-    private RemedyCommand On(string command) => Run.AsAdmin(report.Host.Target.RootCommand(command));
+    private RemedyCommand On(string command) => report.Command(command);
 
     private HostFault Suspect(Cause cause, Effects effects, string text, Remedy remedy) =>
-        Fault(cause, effects, text, remedy) with { NeedsSymptom = true };
+        HostFault.Suspected(report, cause, effects, text, remedy);
 
-    private HostFault Fault(Cause cause, Effects effects, string text, Remedy remedy)
-    {
-        var severity = effects == Effects.Manager ? Severity.Warning : Severity.Critical;
-        return new(report, new(cause, severity, new(SubjectKind.Node, report.NodeId ?? "", _name), text, remedy), effects);
-    }
+    private HostFault Fault(Cause cause, Effects effects, string text, Remedy remedy) =>
+        HostFault.Certain(report, cause, effects, text, remedy);
 }

@@ -1,3 +1,6 @@
+using System.Net;
+using Skep.View.Health;
+
 namespace Skep.Hosts.Faults;
 
 /// <summary>What a host of cluster.yaml has said about itself.</summary>
@@ -15,11 +18,27 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
 
     public bool IsInMesh { get; init; }
 
+    /// <summary>The address with which its node has joined; null if that is not known.</summary>
+    public IPAddress? NodeAddress { get; init; }
+
+    /// <summary>Those at which other hosts may reach it, inside and outside of the mesh.</summary>
+    public IReadOnlyList<IPAddress> Addresses =>
+        [.. new[] { NodeAddress, AddressIn(Host.Address ?? Host.Target.Host) }.OfType<IPAddress>().Distinct()];
+
     /// <param name="nodes">Their labels name their hosts. They are unknown while no manager answers.</param>
-    public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IEnumerable<NodeFacts> nodes) =>
-        new(host, state?.NodeId ?? nodes.FirstOrDefault(node => node.Host == host.Target.ToString())?.Id, state)
+    public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes)
+    {
+        var id = state?.NodeId ?? nodes.FirstOrDefault(node => node.Host == host.Target.ToString())?.Id;
+        return new(host, id, state)
         {
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
             IsInMesh = spec?.Mesh is not null,
+            NodeAddress = AddressIn(nodes.FirstOrDefault(node => node.Id == id)?.Address),
         };
+    }
+
+    /// <param name="command">For the host's shell. Quote whatever the host has reported.</param>
+    public RemedyCommand Command(string command) => Run.AsAdmin(Host.Target.RootCommand(command));
+
+    private static IPAddress? AddressIn(string? text) => IPAddress.TryParse(text, out var address) ? address : null;
 }

@@ -1,4 +1,5 @@
 using Skep.Hosts.Network;
+using static Skep.Hosts.Faults.HostOutput;
 
 namespace Skep.Hosts.Faults;
 
@@ -27,8 +28,26 @@ public sealed record HostUnit(UnitState State, string Error = "")
     /// <summary>See <see cref="SkepdStatus.DamagedState"/>.</summary>
     public bool HasDamagedState { get; init; }
 
+    /// <summary>Whether systemctl mask keeps it from starting.</summary>
+    public bool IsMasked { get; init; }
+
+    /// <summary>Whether a signal has stopped its main process.</summary>
+    public bool IsSuspended { get; init; }
+
+    /// <summary>The limits on its resources that an admin has set, such as MemoryMax=20M; empty for none.</summary>
+    public string Limits { get; init; } = "";
+
+    /// <summary>The last error in its log, if it runs and that is recent; empty otherwise.</summary>
+    public string RecentError { get; init; } = "";
+
     /// <summary>Its LocalNodeState, such as active or locked; empty if it is not known. <see cref="Error"/> explains "error".</summary>
     public string Swarm { get; init; } = "";
+
+    /// <summary>Lines for a problem, with its limits and one of its errors.</summary>
+    internal string Details(string program, string error) =>
+        (Limits.Length > 0 ? $"\n  Its systemd unit limits {program} to {Limits}." : "")
+        + (error.Length == 0 ? ""
+            : error.StartsWith($"{program}: ", StringComparison.Ordinal) ? $"\n  {error}" : $"\n  {program}: {error}");
 }
 
 /// <summary>The file system of a folder.</summary>
@@ -56,14 +75,23 @@ public sealed record HostState
     /// </summary>
     public const string Script = $$$$"""
         (
+        {{{{ListFunction}}}}
+        {{{{HostContainer.Script}}}}
         properties() { systemctl show -p LoadState,ActiveState,SubState,Result,ExecMainCode,StatusErrno "$1" | tr '\n' ' '; }
-        last_line() { timeout 3 journalctl -q --no-pager -o cat -b -n 1 "_SYSTEMD_UNIT=$1.service" 2>/dev/null | tail -n 1; }
+        log() { timeout 3 journalctl -q --no-pager -o cat -b -n 100 "_SYSTEMD_UNIT=$1.service" $2; }
+        last_line() { log "$1" | tail -n 1; }
         unit() {
             state=$(properties "$2")
             # Between two attempts, a unit still has the result of the last one.
             case $state in *SubState=start*) sleep 1; state=$(properties "$2") ;; esac
             echo "$1.unit=$state"
-            case $state in *ActiveState=active*) return 0 ;; *ExecMainCode=1*) ;; *) return 1 ;; esac
+            echo "$1.limits="$(grep -hE '^(Memory(Max|High|Limit)|CPUQuota|TasksMax|LimitNOFILE)=[0-9]' \
+                /etc/systemd/system*/"$2".service.d/*.conf /run/systemd/system*/"$2".service.d/*.conf)
+            case $state in
+                *ActiveState=active*) echo "$1.recent=$(log "$2" --since=-1min | grep -E 'level=error| ERR ' | tail -n 1)"; return 0 ;;
+                *ExecMainCode=1*) ;;
+                *) return 1 ;;
+            esac
             error=$(systemctl show -p StatusText --value "$2")
             echo "$1.error=${error:-$(last_line "$2")}"
             return 1
@@ -73,7 +101,12 @@ public sealed record HostState
             name=$1 service=$2; shift 2
             [ -z "$hung" ] || return 1
             timeout 5 "$@" >/dev/null 2>&1
-            [ $? != 124 ] || { hung=$name; echo "$name.hung=true"; echo "$name.error=$(last_line "$service")"; return 1; }
+            [ $? = 124 ] || return 0
+            hung=$name
+            echo "$name.hung=true"
+            echo "$name.error=$(last_line "$service")"
+            echo "$name.process=$(cut -d' ' -f3 "/proc/$(systemctl show -p MainPID --value "$service")/stat")"
+            return 1
         }
         info() { timeout 3 docker -H "unix://$1" info --format "$2"; }
         swarm() { echo "$1.swarm=$(info "$2" '{{.Swarm.LocalNodeState}} {{.Swarm.Error}}' | head -n 1)"; }
@@ -103,10 +136,10 @@ public sealed record HostState
         case $flags in *--containerd*) unit runtime containerd && answers runtime containerd ctr version ;; esac
         if unit engine docker && answers engine docker docker -H unix://$engine version; then
             swarm engine $engine
+            containers | list containers
             ! command -v bash >/dev/null || manager=$(cut_off)
             [ -z "$manager" ] || echo "network.route=$manager $(ip -o route get "$manager" | sed -n 's/.* dev \([^ ]*\).*/\1/p')"
             if timeout 3 docker -H unix://$engine network inspect docker_gwbridge >/dev/null 2>&1; then
-                [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
                 ip -o -4 address show dev docker_gwbridge up 2>/dev/null | grep -q inet || echo "network.bridge=down"
                 echo "$flags" | grep -qE 'iptables"?[ :=]*false|firewall-backend"?[ :="]*nftables' ||
                 for chain in '-S FORWARD' '-t nat -S PREROUTING'; do
@@ -114,6 +147,8 @@ public sealed record HostState
                 done
             fi
         fi
+        ! pidof dockerd >/dev/null || [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
+        {{{{HostPaths.Script}}}}
         socket={{{{HostFacts.SkepSocket}}}}
         unit skepd skepd && answers skepd skepd docker -H unix://$socket version && swarm skepd $socket
         tunnel_works() { ip -o -4 address show dev "$1" up | grep -q inet && timeout 3 wg show "$1" public-key; }
@@ -121,7 +156,7 @@ public sealed record HostState
             echo "tunnel.down=true"
             unit tunnel wg-quick@{{{{Mesh.Device}}}}
         fi
-        true
+        [ ! -s {{{{MeshScripts.Files}}}}.mark ] || {{{{MeshScripts.IsAsWritten}}}} || echo "tunnel.edited=true"
         ) 2>/dev/null | sort -u
         """;
 
@@ -141,6 +176,13 @@ public sealed record HostState
 
     /// <summary>WireGuard's unit while the mesh's interface does not work; null otherwise.</summary>
     public HostUnit? DeadTunnel { get; init; }
+
+    /// <summary>Whether the mesh's configuration is not what skep apply has written.</summary>
+    public bool HasEditedTunnel { get; init; }
+
+    public HostPaths Paths { get; init; } = new();
+
+    public IReadOnlyList<HostContainer> Containers { get; init; } = [];
 
     /// <summary>Those with images, containers and volumes.</summary>
     public IReadOnlyList<HostDisk> EngineDisks { get; init; } = [];
@@ -162,53 +204,53 @@ public sealed record HostState
     /// <summary>Reads what <see cref="Script"/> printed, also among other lines.</summary>
     public static HostState Parse(string output)
     {
-        var values = Pairs(output.Split('\n'));
-        HostDisk? Disk(string name) => ParseDisk(values.GetValueOrDefault($"{name}.disk", ""));
+        var values = new HostOutput(output.Split('\n'));
+        HostDisk? Disk(string name) => ParseDisk(values[$"{name}.disk"] ?? "");
         return new()
         {
-            Hostname = values.GetValueOrDefault("host.name", ""),
-            NodeId = values.TryGetValue("host.certificate", out var certificate) ? NodeCertificate.Parse(certificate)?.NodeId : null,
+            Hostname = values["host.name"] ?? "",
+            NodeId = values["host.certificate"] is { } certificate ? NodeCertificate.Parse(certificate)?.NodeId : null,
             Runtime = ParseUnit(values, "runtime"),
             Engine = ParseUnit(values, "engine"),
             Skepd = ParseUnit(values, "skepd"),
-            DeadTunnel = values.ContainsKey("tunnel.down") ? ParseUnit(values, "tunnel") : null,
+            DeadTunnel = values.Has("tunnel.down") ? ParseUnit(values, "tunnel") : null,
+            HasEditedTunnel = values.Has("tunnel.edited"),
+            Paths = HostPaths.Parse(values),
+            Containers = [.. values.List("containers").Select(HostContainer.Parse)],
             EngineDisks = [.. new[] { Disk("engine"), Disk("runtime") }.OfType<HostDisk>().DistinctBy(disk => disk.Mount)],
             SkepdDisk = Disk("skepd"),
-            SkepdFolder = values.GetValueOrDefault("skepd.folder", "/var/lib/skep"),
-            LacksForwarding = values.ContainsKey("network.forwarding"),
-            LacksFirewallRules = values.ContainsKey("network.rules"),
-            LacksBridge = values.ContainsKey("network.bridge"),
-            UnreachedManager = values.GetValueOrDefault("network.route")?.Split(' ') is [var address, .. var device]
+            SkepdFolder = values["skepd.folder"] ?? "/var/lib/skep",
+            LacksForwarding = values.Has("network.forwarding"),
+            LacksFirewallRules = values.Has("network.rules"),
+            LacksBridge = values.Has("network.bridge"),
+            UnreachedManager = values["network.route"]?.Split(' ') is [var address, .. var device]
                 ? new(address, device.FirstOrDefault())
                 : null,
         };
     }
 
-    /// <summary>The values are printed on a terminal, so they lose their control characters.</summary>
-    private static Dictionary<string, string> Pairs(IEnumerable<string> lines) => lines
-        .Select(line => string.Concat(line.Where(letter => !char.IsControl(letter))).Split('=', 2, StringSplitOptions.TrimEntries))
-        .Where(parts => parts is [_, [_, ..]])
-        .DistinctBy(parts => parts[0])
-        .ToDictionary(parts => parts[0], parts => parts[1]);
-
-    private static HostUnit ParseUnit(Dictionary<string, string> values, string name)
+    private static HostUnit ParseUnit(HostOutput values, string name)
     {
-        var unit = Pairs(values.GetValueOrDefault($"{name}.unit", "").Split(' '));
-        string Property(string key) => unit.GetValueOrDefault(key, "");
+        var unit = new HostOutput(values[$"{name}.unit"]?.Split(' ') ?? []);
+        string Property(string key) => unit[key] ?? "";
         var state = (Property("ActiveState"), Property("SubState")) switch
         {
             _ when Property("LoadState") == "not-found" => UnitState.Unknown,
-            ("active", _) => values.ContainsKey($"{name}.hung") ? UnitState.Hung : UnitState.Running,
+            ("active", _) => values.Has($"{name}.hung") ? UnitState.Hung : UnitState.Running,
             ("inactive", _) => UnitState.Stopped,
             ("failed", _) or (_, "auto-restart") => UnitState.Failed,
             _ => UnitState.Unknown,
         };
-        var swarm = values.GetValueOrDefault($"{name}.swarm", "").Split(' ', 2);
-        var error = values.GetValueOrDefault($"{name}.error")
+        var swarm = (values[$"{name}.swarm"] ?? "").Split(' ', 2);
+        var error = values[$"{name}.error"]
             ?? (state == UnitState.Failed ? $"systemd reports the result {Property("Result")}" : swarm.ElementAtOrDefault(1) ?? "");
-        return new(state, error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}…" : error)
+        return new(state, Shorten(error))
         {
             HasDamagedState = state == UnitState.Failed && Number(Property("StatusErrno")) == SkepdStatus.DamagedState,
+            IsMasked = Property("LoadState") == "masked",
+            IsSuspended = values[$"{name}.process"] == "T",
+            Limits = Shorten(values[$"{name}.limits"] ?? ""),
+            RecentError = Shorten(values[$"{name}.recent"] ?? ""),
             Swarm = swarm[0],
         };
     }
@@ -223,5 +265,5 @@ public sealed record HostState
             }
             : null;
 
-    private static long Number(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    private static string Shorten(string text) => text.Length > MaxErrorLength ? $"{text[..MaxErrorLength]}…" : text;
 }

@@ -47,9 +47,11 @@ public sealed partial record HostFirewall(FirewallKind Kind, IReadOnlyList<strin
     public bool MayAdmitCluster => HasAdminRuleFor(HostFirewallPlan.GossipPort) || Live.Any(BroadRule().IsMatch);
 
     /// <summary>Whether the admin has decided on a port, for whichever sources.</summary>
-    public bool HasAdminRuleFor(int port) => Live.Where(rule => !IsOwn(rule)).SelectMany(rule => PortRange().Matches(rule))
-        .Select(range => range.Groups["port"].Captures.Select(end => int.Parse(end.Value, CultureInfo.InvariantCulture)))
-        .Any(ends => ends.First() <= port && port <= ends.Last());
+    public bool HasAdminRuleFor(int port) => Live.Any(rule => !IsOwn(rule) && HasPort(rule, port));
+
+    /// <summary>False if neither Skep's rules nor the admin's can admit a port.</summary>
+    public bool MayAdmit(int port) =>
+        Live.Any(rule => HasPort(rule.Replace(FirewalldMark, " ", StringComparison.Ordinal), port) || BroadRule().IsMatch(rule));
 
     /// <summary>The texts of a rule that are not both in effect and saved.</summary>
     public IEnumerable<string> Missing(PortRule rule) => TextsOf(rule)
@@ -82,6 +84,10 @@ public sealed partial record HostFirewall(FirewallKind Kind, IReadOnlyList<strin
             Zones = List("zones"),
         };
     }
+
+    private static bool HasPort(string rule, int port) => PortRange().Matches(rule)
+        .Select(range => range.Groups["port"].Captures.Select(end => int.Parse(end.Value, CultureInfo.InvariantCulture)))
+        .Any(ends => ends.First() <= port && port <= ends.Last());
 
     private static bool IsOwn(string rule) => Array.Exists([UfwMark, IptablesMark, FirewalldMark], rule.Contains);
 

@@ -15,7 +15,7 @@ public sealed record HostNetwork
             echo "mesh-key=$(wg pubkey <$wireguard.key 2>/dev/null)"
             echo "mesh-self=$(sed -n 's/^# self //p' $wireguard.conf 2>/dev/null)"
             ! wg show {{Mesh.Device}} public-key >/dev/null 2>&1 || ! systemctl is-enabled --quiet wg-quick@{{Mesh.Device}} ||
-                echo "mesh-mark=$(cat $wireguard.mark 2>/dev/null)"
+                ! {{MeshScripts.IsAsWritten}} || echo "mesh-mark=$(cat $wireguard.mark 2>/dev/null)"
             ! command -v skepd >/dev/null || echo "mesh-peers=$(sed -n 's/^# peer //p' $wireguard.conf 2>/dev/null | tr '\n' ';')"
             ! command -v skepd >/dev/null || echo "mesh-endpoints=$(wg show {{Mesh.Device}} endpoints 2>/dev/null | tr '\t\n' ' ;')"
             systemctl is-enabled --quiet {{MeshScripts.Watchdog}} 2>/dev/null || echo mesh-watchdog=none

@@ -8,6 +8,12 @@ internal static class MeshScripts
 
     public const string Watchdog = "skep-mesh-watchdog.service";
 
+    /// <summary>A shell test of whether the configuration has the key, port and peers that <see cref="SetPeers"/> wrote.</summary>
+    public const string IsAsWritten = $$"""
+        { grep -qsFf {{Files}}.key {{Files}}.conf && grep -qx 'ListenPort = 51377' {{Files}}.conf &&
+            sed '1,/^PrivateKey/d' {{Files}}.conf | sha256sum | grep -qsFf {{Files}}.mark; }
+        """;
+
     /// <summary>Installs the programs and the watchdog, and creates the private key, which never leaves the host.</summary>
     public const string Install = HostScripts.InstallPackage + $$"""
 
@@ -33,29 +39,47 @@ internal static class MeshScripts
 
     /// <summary>
     /// wg-quick's unit stays active when its interface is gone, so systemd cannot restart it. A unit that the admin has stopped
-    /// stays stopped.
+    /// stays stopped. Lost peers and a changed key or port are restored without a restart.
     /// </summary>
     public const string InstallWatchdog = $$"""
         set -e
         umask 022
+        cat >{{Files}}.watchdog <<'END'
+        device={{Mesh.Device}} files={{Files}}
+        while sleep 5; do
+            if address=$(ip -o -4 address show dev $device up 2>/dev/null | awk '{ print $4; exit }' | grep .); then
+                # WireGuard skips the peer with its own key.
+                own=$(wg pubkey <$files.key)
+                live=$(timeout 5 wg show $device dump) || continue
+                echo "$live" | awk -v own="$own" -v self="${address%/*}/32" '
+                    NR == 1 { has[$3]; has[self]; if ($2 == own) has[own]; next }
+                    NR == FNR { has[$1]; has[$4]; next }
+                    $1 ~ /^(ListenPort|PublicKey|AllowedIPs)$/ && !($3 in has) { exit 1 }' - $files.conf ||
+                ! {{IsAsWritten}} || {
+                    echo "$device differs from $files.conf: loading that again"
+                    flock $files.lock sh -c 'text=$(wg-quick strip $0) && echo "$text" | wg syncconf $0 /dev/stdin' $device
+                    sleep 25
+                }
+                ip -4 route show dev $device | grep -q . && continue
+            fi
+            systemctl is-active wg-quick@$device | grep -qxE 'active|failed' || continue
+            echo "$device is down: restarting wg-quick@$device"
+            flock $files.lock systemctl restart wg-quick@$device || sleep 25
+        done
+        END
         cat >/etc/systemd/system/{{Watchdog}} <<'END'
         [Unit]
-        Description=Restarts Skep's WireGuard mesh when its interface is gone
+        Description=Repairs the interface of Skep's WireGuard mesh
         After=wg-quick@{{Mesh.Device}}.service
 
         [Service]
-        ExecStart=/bin/sh -c 'while sleep 5; do \
-            ip -o -4 address show dev {{Mesh.Device}} up 2>/dev/null | grep -q inet && continue; \
-            systemctl is-active wg-quick@{{Mesh.Device}} | grep -qxE "active|failed" || continue; \
-            echo "{{Mesh.Device}} is down: restarting wg-quick@{{Mesh.Device}}"; \
-            flock {{Files}}.lock systemctl restart wg-quick@{{Mesh.Device}} || sleep 25; \
-            done'
+        ExecStart=/bin/sh {{Files}}.watchdog
         Restart=always
 
         [Install]
         WantedBy=multi-user.target
         END
-        sync /etc/systemd/system/{{Watchdog}}
+        sync {{Files}}.watchdog /etc/systemd/system/{{Watchdog}}
         systemctl enable --now --quiet {{Watchdog}}
         """;
 

@@ -22,6 +22,8 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
             .OrderBy(service => service.Name, StringComparer.Ordinal),
     ];
 
+    internal IReadOnlyList<Types.Service> ServiceObjects => [.. services];
+
     public Overview? Overview { get; internal set; }
 
     /// <summary>Global services that lack tasks. The Docker API does not count a task that waits to replace a failed one.</summary>

@@ -97,21 +97,25 @@ public static class StatusOperation
         OperationContext context, ClusterHosts hosts, StatusResult result, CancellationToken cancellation)
     {
         var inspection = new HostInspection(hosts.Spec, hosts.Ssh, context.Clock);
-        if (result is StatusResult.Unavailable && await inspection.FindLeaderAsync(cancellation) is { } manager)
+        if (result is StatusResult.Unavailable own)
         {
-            await context.Errors.WriteLineAsync($"note: your manager reaches no leader, but {manager} does. This is its report");
-            using var other = hosts.Ssh.Connect(manager, hosts.Spec.ManagerSocket);
-            result = await ReadAsync(other, cancellation);
+            if (await inspection.FindLeaderAsync(cancellation) is { } manager)
+            {
+                await context.Errors.WriteLineAsync($"note: your manager cannot report the cluster's state. Asking {manager}");
+                using var other = hosts.Ssh.Connect(manager, hosts.Spec.ManagerSocket);
+                result = await ReadAsync(other, cancellation);
+            }
+            else
+            {
+                result = own with { Failure = new($"no manager in cluster.yaml answers and has a leader. Yours: {own.Failure.Message}") };
+            }
         }
         var verdict = VerdictOf(result);
-        var nodes = (result as StatusResult.Current)?.Status.Nodes.Select(NodeFacts.From).ToList() ?? [];
-        var diagnosis = Diagnosis.Of(verdict, await inspection.ReportsAsync(verdict?.Problems ?? [], nodes, cancellation));
-        if (result is StatusResult.Current { Status: { Overview: { } overview } status })
+        var status = (result as StatusResult.Current)?.Status;
+        var reports = await inspection.ReportsAsync(verdict?.Problems ?? [], [.. status?.Nodes.Select(NodeFacts.From) ?? []], cancellation);
+        var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? []);
+        if (status?.Overview is { } overview)
             status.Overview = diagnosis.ApplyTo(overview);
-        return result is not StatusResult.Unavailable unavailable ? result : unavailable with
-        {
-            Failure = new($"no manager in cluster.yaml answers and has a leader. Yours: {unavailable.Failure.Message}"),
-            Problems = diagnosis.Problems,
-        };
+        return result is StatusResult.Unavailable unavailable ? unavailable with { Problems = diagnosis.Problems } : result;
     }
 }

@@ -23,6 +23,9 @@ public sealed class DiagnosisTests
     [InlineData($"skepd.unit={Looping}\nskepd.error=skepd: bad \e[2Jkey", "skepd-down", "\n  skepd: bad [2Jkey", "systemctl start skepd")]
     [InlineData($"skepd.unit={Running}\nskepd.hung=true\nskepd.error=Too many open files", "skepd-down",
         "although it runs.\n  skepd: Too many open files", "systemctl restart skepd")]
+    [InlineData($"skepd.unit={Running}\nskepd.hung=true\nskepd.process=T", "skepd-down", "suspended it", "--signal CONT skepd")]
+    [InlineData($"skepd.unit=LoadState=masked {Stopped}", "skepd-down", "its unit is masked", "systemctl unmask skepd")]
+    [InlineData($"skepd.unit={Looping}\nskepd.limits=MemoryMax=20M", "skepd-down", "limits skepd to MemoryMax=20M", "start skepd")]
     [InlineData("network.route=198.18.0.1 tun0", "host-cut-off", "uses tun0 instead of the WireGuard tunnel", "dev tun0")]
     [InlineData("network.route=198.18.0.1 skep0", "host-cut-off", "probably blocks 51377/udp", "`skep apply`")]
     [InlineData("network.route=198.18.0.1 ", "host-cut-off", "no route to 198.18.0.1", "ip route`")]
@@ -72,7 +75,7 @@ public sealed class DiagnosisTests
     {
         foreach (var verdict in (Overview?[])[null, Scenes.Applications(leader: "unknown").Overview])
         {
-            var remedy = Diagnosis.Of(verdict, [Report("n", HostState.Parse(LostLog))]).Problems[0].Remedy;
+            var remedy = Diagnosis.Of(verdict, [Report("n", HostState.Parse(LostLog))], []).Problems[0].Remedy;
             Assert.StartsWith("keep its files", remedy.Text, StringComparison.Ordinal);
         }
     }
@@ -82,17 +85,30 @@ public sealed class DiagnosisTests
     {
         var cluster = Unreachable();
         var silent = Report(cluster.Nodes[2].Id, state: null) with { Silence = "no route to host" };
-        var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [silent]).Problems);
+        var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [silent], []).Problems);
         Assert.EndsWith("does not answer over SSH either: no route to host.", problem.Text, StringComparison.Ordinal);
         Assert.Contains("permanently lost", problem.Remedy.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("lost", Assert.Single(Diagnose(cluster, "").Problems).Remedy.Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_manager_that_has_left_explains_why_there_are_two()
+    {
+        var cluster = new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", state: "down");
+        Assert.Equal(Cause.EngineDown, Assert.Single(Diagnose(cluster, $"engine.unit={Running}\nengine.swarm=inactive").Problems).Cause);
+    }
+
+    [Theory]
+    [InlineData("", "SSH works on h3.")]
+    [InlineData($"engine.unit={Running}\nengine.recent=bad certificate", "and Docker runs on h3.\n  Docker Engine: bad certificate")]
+    public void A_host_without_a_known_fault_says_what_it_knows(string lines, string text) =>
+        Assert.EndsWith(text, Assert.Single(Diagnose(Unreachable(), lines).Problems).Text, StringComparison.Ordinal);
+
     private static SampleCluster Unreachable() =>
         new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");
 
     private static Diagnosis Diagnose(SampleCluster cluster, string lines) =>
-        Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse($"host.name=h3\n{lines}"))]);
+        Diagnosis.Of(cluster.Overview, [Report(cluster.Nodes[2].Id, HostState.Parse($"host.name=h3\n{lines}"))], []);
 
     private static HostReport Report(string node, HostState? state) =>
         new(new(SshTarget.Parse("root@192.0.2.3"), HostRole.Manager), node, state) { NeedsSkepd = true, IsInMesh = true };

@@ -1,0 +1,64 @@
+using System.Net;
+using Skep.Hosts.Network;
+
+namespace Skep.Hosts.Faults;
+
+/// <summary>A network interface with one of its IPv4 addresses.</summary>
+public sealed record HostDevice(string Name, IPAddress Address, long Mtu);
+
+/// <param name="Text">As ip prints it.</param>
+/// <param name="Device">Null for a route that discards packets.</param>
+public sealed record KernelRoute(string Text, IPNetwork Range, string? Device, bool HasGateway);
+
+/// <summary>A queueing discipline that delays or drops packets on purpose.</summary>
+public sealed record TrafficShaper(string Device, string Text);
+
+/// <summary>The settings of a host that decide whether its IPv4 packets get through.</summary>
+public sealed record HostPaths
+{
+    internal const string Script = $$"""
+        ip -o -4 address show scope global | while read -r _ device _ address _; do
+            read -r mtu <"/sys/class/net/$device/mtu" && echo "$device ${address%/*} $mtu"
+        done | list devices
+        ip -4 route show | list routes
+        tc qdisc show | grep -E '^qdisc (netem|tbf) ' | list shapers
+        {{PacketRule.Script}}
+        """;
+
+    public IReadOnlyList<HostDevice> Devices { get; init; } = [];
+
+    /// <summary>Those of the main table, without the default route.</summary>
+    public IReadOnlyList<KernelRoute> Routes { get; init; } = [];
+
+    public IReadOnlyList<TrafficShaper> Shapers { get; init; } = [];
+
+    public IReadOnlyList<PacketRule> Rules { get; init; } = [];
+
+    /// <summary>Null unless <see cref="HostFirewallScripts.Inspect"/> has found one.</summary>
+    public HostFirewall? Firewall { get; init; }
+
+    internal static HostPaths Parse(HostOutput output) => new()
+    {
+        Devices = [.. output.List("devices").Select(ParseDevice).OfType<HostDevice>()],
+        Routes = [.. output.List("routes").Select(ParseRoute).OfType<KernelRoute>()],
+        Shapers = [.. output.List("shapers").Select(line => new TrafficShaper(After("dev", line) ?? "", line))],
+        Rules = [.. PacketRule.Parse(output)],
+        Firewall = HostFirewall.Parse(key => output[key]),
+    };
+
+    /// <param name="text">A subnet or a single address.</param>
+    internal static IPNetwork? RangeOf(string text) =>
+        IPNetwork.TryParse(text, out var range) ? range : IPAddress.TryParse(text, out var address) ? PortRule.RangeOf(address) : null;
+
+    private static HostDevice? ParseDevice(string line) =>
+        line.Split(' ') is [var name, var text, var mtu] && IPAddress.TryParse(text, out var address)
+            ? new(name, address, HostOutput.Number(mtu))
+            : null;
+
+    private static KernelRoute? ParseRoute(string line) =>
+        line.Split(' ').Take(2).Select(RangeOf).FirstOrDefault(range => range is not null) is { } range
+            ? new(line, range, After("dev", line), After("via", line) is not null)
+            : null;
+
+    private static string? After(string keyword, string line) => line.Split(' ').SkipWhile(word => word != keyword).ElementAtOrDefault(1);
+}

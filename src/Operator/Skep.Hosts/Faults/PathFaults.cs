@@ -1,0 +1,62 @@
+using Skep.Hosts.Network;
+using Skep.View.Health;
+
+namespace Skep.Hosts.Faults;
+
+/// <summary>Finds the routes and interface settings of a host that may keep packets from the other hosts. Pure.</summary>
+internal sealed class PathFaults(HostReport report, HostPaths paths, IReadOnlyList<HostReport> peers)
+{
+    public const string Bridge = "docker_gwbridge";
+
+    /// <summary>The strongest evidence first.</summary>
+    public IEnumerable<HostFault> All() => [.. OfRoutesToPeers(), .. OfRoutesToContainers(), .. OfShapers(), .. OfMtus()];
+
+    private IEnumerable<HostDevice> ClusterDevices() =>
+        paths.Devices.Where(device => device.Name == Mesh.Device || report.Addresses.Contains(device.Address));
+
+    /// <summary>A route is suspect if it discards packets, or overrides the direct one.</summary>
+    private IEnumerable<HostFault> OfRoutesToPeers() =>
+        from peer in peers
+        from address in peer.Addresses
+        let routes = paths.Routes.Where(route => route.Range.Contains(address)).OrderByDescending(route => route.Range.PrefixLength)
+            .ToList()
+        where routes is [{ Device: null }, ..] || routes.Skip(1).Any(direct => Overrides(routes[0], direct))
+        group peer by routes[0] into cutOff
+        select OfRoute(cutOff.Key, Effects.Connections, string.Join(", ", cutOff.Select(peer => peer.Name).Distinct())) with
+        {
+            Peers = [.. cutOff],
+        };
+
+    private IEnumerable<HostFault> OfRoutesToContainers() =>
+        from direct in paths.Routes
+        where direct.Device == Bridge
+        from route in paths.Routes
+        where direct.Range.Contains(route.Range.BaseAddress) && Overrides(route, direct)
+        select OfRoute(route, Effects.Ports, $"its containers on {Bridge}");
+
+    private static bool Overrides(KernelRoute route, KernelRoute direct) => direct is { Device: not null, HasGateway: false }
+        && route.Range.PrefixLength > direct.Range.PrefixLength && (route.HasGateway || route.Device != direct.Device);
+
+    private HostFault OfRoute(KernelRoute route, Effects effects, string destination) => HostFault.Suspected(
+        report, Cause.WrongRoute, effects,
+        $"A route on {report.Name} {(route.Device is null ? "discards" : "diverts")} the packets for {destination}.\n  {route.Text}",
+        Remedy.Of($"if the route is a mistake, {report.Command($"ip route del {route.Range}")} deletes it")
+            .Then($"Also remove it from whatever sets it, such as a VPN"));
+
+    private IEnumerable<HostFault> OfShapers() =>
+        from shaper in paths.Shapers
+        where shaper.Device == Bridge || ClusterDevices().Any(device => device.Name == shaper.Device)
+        select HostFault.Suspected(report, Cause.TrafficShaped, shaper.Device == Bridge ? Effects.Ports : Effects.Connections,
+            $"Traffic control on {report.Name} limits, delays or drops the packets of {shaper.Device}.\n  {shaper.Text}",
+            $"if that is a mistake, {report.Command($"tc qdisc del dev {ShellWord.Quote(shaper.Device)} root")} removes it");
+
+    private IEnumerable<HostFault> OfMtus() =>
+        from device in ClusterDevices()
+        let usual = peers.SelectMany(peer => peer.State?.Paths.Devices ?? []).Where(other => other.Name == device.Name)
+            .Min(other => (long?)other.Mtu)
+        where device.Mtu < usual
+        select HostFault.Suspected(report, Cause.MtuTooSmall, Effects.Manager | Effects.Heartbeats | Effects.Overlay,
+            $"The MTU of {device.Name} is {device.Mtu} on {report.Name}, and {usual} on the other hosts.",
+            Remedy.Of($"if its network supports that, {report.Command($"ip link set {ShellWord.Quote(device.Name)} mtu {usual}")}")
+                .Then($"Otherwise {Run.Doctor} says how to adapt the overlay networks"));
+}
