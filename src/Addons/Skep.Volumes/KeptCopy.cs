@@ -12,6 +12,13 @@ public sealed record KeptCopy(string Volume, string Name, long Size)
     internal static string NameAt(DateTimeOffset time) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{time.UtcDateTime:yyyyMMdd-HHmmss}");
 
+    /// <summary>Whether the volume is known to have got no other data since copies of this name were made.</summary>
+    internal static bool IsUntouchedSince(string? name, VolumeRecord? record) =>
+        record is not null
+        && DateTimeOffset.TryParseExact(string.Join('-', name?.Split('-').Skip(1).Take(2) ?? []), "yyyyMMdd-HHmmss",
+            CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        && record.Replaced < time.ToUnixTimeSeconds();
+
     /// <summary>Says how to get the data back, and how to remove it.</summary>
     internal static string Describe(IReadOnlyList<string> volumes, string name, string node) => $"""
         The data that {node} had in {string.Join(", ", volumes)} is kept there until you remove it.

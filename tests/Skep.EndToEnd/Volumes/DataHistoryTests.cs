@@ -92,6 +92,38 @@ public sealed class DataHistoryTests
     }
 
     [Fact]
+    public async Task A_rollback_and_its_way_back_cover_empty_volumes_and_those_of_removed_services()
+    {
+        await using var cluster = await VolumeCluster.StartAsync();
+        Task<string> RollBackAsync(string flags) => cluster.SkepAsync($"rollback shop --with-data --yes {flags} --image {cluster.Image}");
+        async Task<(string, string)> FilesAsync() =>
+            (await cluster.ExecAsync("shop_db", "ls /data"), await cluster.ExecAsync("shop_web", "ls /data"));
+        await cluster.DeployAsync("shop", Projects.Shop());
+        await cluster.EnableBackupsAsync("node:h2");
+        await cluster.ExecAsync("shop_db", "touch /data/old");
+        await cluster.ExecAsync("shop_web", "touch /data/old");
+        await cluster.VolumeAsync("backup --project shop --yes");
+        var snapshot = (await cluster.SnapshotsAsync("shop_data"))[^1];
+        await cluster.DeployAsync("shop", Projects.Shop().Replace("sleep 1d", "sleep 2d", StringComparison.Ordinal));
+        await cluster.ExecAsync("shop_db", "mv /data/old /data/new");
+        await cluster.ExecAsync("shop_web", "rm /data/old");
+        await cluster.FollowAdviceAsync(await RollBackAsync("--to 1"), "the former data and release:");
+        Assert.Equal(("new", ""), await FilesAsync());
+
+        var file = $"{cluster.Hosts.Folder}/shop/compose.yaml";
+        await File.WriteAllTextAsync(file, Projects.Notes("h4"));
+        await cluster.SkepAsync($"deploy --yes -f {file} --abandon-volume shop_uploads");
+        await RollBackAsync($"--snapshot {snapshot}");
+        Assert.Equal(("old", "old"), await FilesAsync());
+
+        // Release 5 has no uploads, so they get no kept copy.
+        await cluster.ExecAsync("shop_db", "mv /data/old /data/last");
+        var output = await RollBackAsync("--to 5 --abandon-volume shop_uploads");
+        Assert.Contains("stays as it is", await cluster.FollowAdviceAsync(output, "the former data and release:"), StringComparison.Ordinal);
+        Assert.Equal(("last", "old"), await FilesAsync());
+    }
+
+    [Fact]
     public async Task A_disk_that_went_back_is_reported_when_its_node_returns()
     {
         await using var cluster = await VolumeCluster.StartAsync();

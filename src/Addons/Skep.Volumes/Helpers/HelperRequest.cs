@@ -60,8 +60,9 @@ internal abstract record HelperRequest
 
     /// <summary>One pass of a copy of the present data to the node's kept copies. It does nothing without data.</summary>
     /// <param name="Name">Null for a pass while the data may still change.</param>
+    /// <param name="KeepsEmpty">Whether volumes without data get a copy all the same.</param>
     /// <returns>The name that the copy got; empty if there is none.</returns>
-    public sealed record Keep(IReadOnlyList<string> Volumes, string? Name) : HelperRequest<string>;
+    public sealed record Keep(IReadOnlyList<string> Volumes, string? Name, bool KeepsEmpty = false) : HelperRequest<string>;
 
     public sealed record ListKept : HelperRequest<KeptCopy[]>;
 

@@ -29,6 +29,8 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         var source = RestorePlan.ReleaseOf(restores, history);
         var target = named ?? source ?? throw new CommandException(
             $"the release of that snapshot is not known, or no longer kept. Name one with --to. See: skep releases {project}");
+        if (named is null && !WrittenBy(target).SetEquals(WrittenBy(history.Current)))
+            restores = await PlanAsync(choice!, target, cancellation);
 
         var replaced = restores.SelectMany(restore => restore.Sources.Keys).ToHashSet();
         var preview = new DataReplacement(replaced, source is null ? 0 : history.OriginOf(source));
@@ -79,11 +81,13 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
         };
     }
 
+    private static HashSet<string> WrittenBy(Release? release) =>
+        [.. release?.Content?.Services.SelectMany(service => service.Spec.TaskTemplate.WrittenSources()) ?? []];
+
     private async Task<IReadOnlyList<RestorePlan>> PlanAsync(SnapshotChoice choice, Release? release, CancellationToken cancellation)
     {
         var planner = new RestorePlanner(context);
-        var written = release?.Content?.Services.SelectMany(service => service.Spec.TaskTemplate.WrittenSources()) ?? [];
-        return (await planner.VolumesOfAsync(project, cancellation)).Intersect(written).ToList() is [_, ..] volumes
+        return await planner.RestorableAsync(project, WrittenBy(release), cancellation) is [_, ..] volumes
             ? await planner.PlanAsync(new(volumes, choice), cancellation)
             : throw new CommandException($"that release of {project} writes to no volume with backups. Leave out --with-data");
     }
@@ -120,7 +124,10 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
             if (isBack)
                 await pause.ResumeAsync();
             if (isBack && result is null)
+            {
+                context.Report("The data and the release are unchanged, and any stopped services are starting");
                 throw;
+            }
             var state = isBack
                 ? "The former data and release are back, and starting"
                 : $"The rollback is unfinished, and the services stay stopped. Repeat the command to finish it. {wayBack}";

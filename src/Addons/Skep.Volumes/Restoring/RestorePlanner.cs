@@ -46,8 +46,7 @@ public sealed class RestorePlanner(VolumeContext context)
     public async Task<IReadOnlyList<string>> VolumesOfAsync(string project, CancellationToken cancellation)
     {
         var map = await VolumeMap.ReadAsync(context.Api, cancellation);
-        var records = await BackupRecord.ListAsync(context.Api, cancellation);
-        var saved = records.Keys.Concat(VolumeUse.Scheduled(map.Services)).ToHashSet();
+        var saved = await SavedAsync(map, cancellation);
         var used = map.VolumesOf(project);
         foreach (var volume in used.Except(saved))
             context.Report($"note: {volume} has no backups");
@@ -57,6 +56,26 @@ public sealed class RestorePlanner(VolumeContext context)
         return volumes.Count > 0 ? volumes
             : throw new CommandException($"no volume of a project {project} has backups in this cluster. "
                 + $"For those of another cluster, name each volume: skep volume restore {project}_data");
+    }
+
+    /// <summary>Those of a release's volumes that a rollback can restore. Their services may have been removed since.</summary>
+    internal async Task<IReadOnlyList<string>> RestorableAsync(string project, IEnumerable<string> written, CancellationToken cancellation)
+    {
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        var (saved, used, volumes) = (await SavedAsync(map, cancellation), map.VolumesOf(project), new List<string>());
+        foreach (var volume in written.Intersect([.. used, .. saved, .. map.Records.Keys]).Order(StringComparer.Ordinal))
+        {
+            var obstacle = !saved.Contains(volume) ? "has no backups"
+                : used.Contains(volume) ? null
+                : VolumeUse.Together(volume, map.Services).Count > 0 ? "is used by another project now"
+                : map.NodeOf(volume)?.TakesTasks() != true ? "is on no active node"
+                : null;
+            if (obstacle is null)
+                volumes.Add(volume);
+            else
+                context.Report($"note: {volume} {obstacle}, and is not restored");
+        }
+        return volumes;
     }
 
     internal static List<MovePlan> PlacesOf(RestoreRequest request, VolumeMap map)
@@ -88,6 +107,9 @@ public sealed class RestorePlanner(VolumeContext context)
         return places;
     }
 
+    private async Task<HashSet<string>> SavedAsync(VolumeMap map, CancellationToken cancellation) =>
+        [.. (await BackupRecord.ListAsync(context.Api, cancellation)).Keys, .. VolumeUse.Scheduled(map.Services)];
+
     private async Task<IReadOnlyList<RestorePlan>> FromKeptAsync(
         List<MovePlan> places, Func<string, string> sourceOf, RestoreRequest request, CancellationToken cancellation)
     {
@@ -98,12 +120,18 @@ public sealed class RestorePlanner(VolumeContext context)
             var copies = (await browser.KeptAsync(cancellation)).Where(copy => copy.Name == name).ToDictionary(copy => copy.Volume);
             var sources = request.TargetsIn(place).Where(volume => copies.ContainsKey(sourceOf(volume)))
                 .ToDictionary(volume => volume, RestoreSource (volume) => new RestoreSource.Kept(copies[sourceOf(volume)]));
-            if (sources.Count == 0)
+            if (sources.Count > 0)
+                plans.Add(new(place, sources));
+        }
+        foreach (var place in places.Except(plans.Select(plan => plan.Place)))
+        {
+            var volume = sourceOf(place.Volumes[0].Source);
+            if (plans.Count == 0 || !place.Names.All(one => KeptCopy.IsUntouchedSince(name, place.Records.GetValueOrDefault(one))))
             {
-                throw new CommandException($"{place.To.Description.Hostname} has no copy {name} of {sourceOf(place.Volumes[0].Source)}. "
-                    + "Name its node with --to. See: skep volume ls");
+                throw new CommandException($"{place.To.Description.Hostname} has no copy {name} of {volume}. If 'skep volume ls' shows it "
+                    + $"on another node, add --to NODE to a restore, or before a rollback run: skep volume move {volume} NODE");
             }
-            plans.Add(new(place, sources));
+            context.Report($"note: {place.VolumeNames} was not replaced when {name} was made, and stays as it is");
         }
         return plans;
     }

@@ -24,7 +24,7 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
 
     private string Node => _place.To.Description.Hostname;
 
-    private bool HasPresentData => _replaced.Exists(volume => !_disk.Of(volume).IsEmpty);
+    public bool HasPresentData => _replaced.Exists(volume => !_disk.Of(volume).IsEmpty);
 
     /// <summary>Whether an application may be running in the volumes while the new data arrives.</summary>
     private bool IsInUse => _place.From.Description.Hostname == Node
@@ -84,10 +84,12 @@ internal sealed class RestoreRun(VolumeContext context, RestorePlan plan, Helper
         await helper.AskAsync(new Keep(_replaced, Name: null), cancellation, HasPresentData ? "keeping the present data" : null);
     }
 
-    public async Task KeepAsync(string name, CancellationToken cancellation)
+    /// <param name="isAnyKept">Whether any volume of the restore has data. The way back then needs the empty ones too.</param>
+    public async Task KeepAsync(string name, bool isAnyKept, CancellationToken cancellation)
     {
         var activity = HasPresentData ? "keeping the last changes" : null;
-        if (await helper.AskAsync(new Keep(_replaced, name), cancellation, activity) is not { Length: > 0 } kept)
+        var keep = new Keep(_replaced, name, KeepsEmpty: isAnyKept && _place.Stays && _replaced.Count > 0);
+        if (await helper.AskAsync(keep, cancellation, activity) is not { Length: > 0 } kept)
             return;
         Kept = [.. _replaced.Select(volume => new KeptCopy(volume, kept, _disk.Of(volume).Allocated))];
         context.Report(KeptCopy.Describe(_replaced, kept, Node));

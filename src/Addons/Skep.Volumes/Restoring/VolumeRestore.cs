@@ -153,7 +153,7 @@ public sealed class VolumeRestore(VolumeContext context)
     private async Task SwapAsync(List<RestoreRun> runs, ServicePause pause, CancellationToken cancellation)
     {
         var (name, places) = (KeptCopy.NameAt(context.Now), runs.ConvertAll(run => run.Plan.Place));
-        await Task.WhenAll(runs.Select(run => run.KeepAsync(name, cancellation)));
+        await Task.WhenAll(runs.Select(run => run.KeepAsync(name, runs.Exists(other => other.HasPresentData), cancellation)));
         await pause.CheckStoppedAsync(places, cancellation);
         cancellation.ThrowIfCancellationRequested();
 

@@ -26,9 +26,9 @@ internal sealed class KeptCopies(string root) : IDisposable
             : throw new IOException($"{volume} has no copy {name} here");
 
     /// <inheritdoc cref="Helpers.HelperRequest.Keep"/>
-    public string Keep(IReadOnlyList<VolumeDirectory> volumes, string? name, Action<long, long> progress)
+    public string Keep(IReadOnlyList<VolumeDirectory> volumes, string? name, bool keepsEmpty, Action<long, long> progress)
     {
-        if (volumes.All(volume => volume.IsEmpty))
+        if (!keepsEmpty && volumes.All(volume => volume.IsEmpty))
             return "";
         var key = string.Join(' ', volumes.Select(volume => volume.Name));
         if (_current?.Volumes != key)

@@ -63,7 +63,7 @@ internal sealed class VolumeWorker(WorkerFolders folders, HelperListener listene
             case Receive receive:
                 return (_receiver ??= AcceptSource(receive.IsInPlace)).Pass(receive.IsLast, _progress);
             case Keep keep:
-                return _kept.Keep([.. keep.Volumes.Select(DirectoryOf)], keep.Name, _progress);
+                return _kept.Keep([.. keep.Volumes.Select(DirectoryOf)], keep.Name, keep.KeepsEmpty, _progress);
             case ListKept:
                 return _kept.List().ToArray();
             case OpenRepository open:

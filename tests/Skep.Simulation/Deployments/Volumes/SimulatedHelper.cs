@@ -95,7 +95,8 @@ internal sealed class SimulatedHelper(VolumeWorld world, SimulatedHost host, Hel
                     _disks.Replace(_volumes[seed.Volume], []);
                 break;
             case Keep keep:
-                return keep.Name is null || keep.Volumes.All(volume => before[volume].Count == 0) ? "" : KeepAs(keep, before);
+                var isNeeded = keep.KeepsEmpty || keep.Volumes.Any(volume => before[volume].Count > 0);
+                return keep.Name is not null && isNeeded ? KeepAs(keep, before) : "";
             case ListKept:
                 return _disks.Kept.Where(kept => kept.Key.Host == host)
                     .Select(kept => new KeptCopy(kept.Key.Volume, kept.Key.Name, SimulatedDisks.SizeOf(kept.Value))).ToArray();
