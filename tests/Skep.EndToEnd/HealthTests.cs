@@ -29,7 +29,7 @@ public sealed class HealthTests
     [Long(Part.Wireguard)]
     public Task A_dead_tunnel_is_named_or_restarted() =>
         LabScript.RunAsync("health", minutes: 25, "--wireguard",
-            "stopped_tunnel", "blocked_tunnel", "edited_tunnel", "shadowed_tunnel", "killed_tunnel", "tunnel_peers");
+            "stopped_tunnel", "blocked_tunnel", "edited_tunnel", "shadowed_tunnel", "public_redirect", "killed_tunnel", "tunnel_peers");
 
     /// <remarks>The limit allows for failures, each of which costs a new cluster.</remarks>
     private static Task RunShardAsync(int shard) =>

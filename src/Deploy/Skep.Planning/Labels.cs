@@ -10,7 +10,7 @@ public static class Labels
     public const string Version = "skep.deploy.version";
 
     /// <summary>When the service was deployed last, in seconds since 1970. Release 0.2.0 rolls back by it.</summary>
-    public const string Deployed = "skep.deploy.time";
+    public const string Deployed = DockerLabels.Deployed;
 
     /// <summary>Who owned the checkout whose files the service has, as UID:GID.</summary>
     public const string FilesOwner = "skep.files.owner";

@@ -15,6 +15,9 @@ public static class DockerLabels
     /// <summary>Skep's own, on a node: where ssh reaches it.</summary>
     public const string Host = "skep.host";
 
+    /// <summary>Skep's own, on a service: when skep last deployed or restarted it.</summary>
+    public const string Deployed = "skep.deploy.time";
+
     /// <summary>Skep's own, "true" on a node from which Skep removes the old images that it has deployed.</summary>
     public const string PruneImages = "skep.prune-images";
 

@@ -71,7 +71,8 @@ internal static class NetworkMove
         where attachment.Target == network.Id
         let aliases = (attachment.Aliases ?? []).Select(alias => $",alias={alias}")
         let options = (attachment.DriverOpts ?? []).Select(option => $",driver-opt={option.Key}={option.Value}")
-        select ($"--network-rm {network.Id}", $"--network-add {ShellWord.Quote($"name={network.Name}{string.Concat(aliases.Concat(options))}")}"),
+        select ($"--network-rm {network.Id}",
+            $"--network-add {ShellWord.Quote($"name={network.Name}{string.Concat(aliases.Concat(options))}")}"),
     ];
 
     private static IEnumerable<string> CreateFlags(Types.NetworkResource network, IPNetwork old, string subnet)

@@ -9,7 +9,7 @@ internal sealed class FirewallFaults(
 {
     private const int DataPort = 4789;
 
-    public IEnumerable<HostFault> All() => paths.Rules.Select(OfRule).Append(OfClosedPorts()).OfType<HostFault>();
+    public IEnumerable<HostFault> All() => paths.Rules.Select(OfRule).Concat([OfClosedPorts(), OfOutgoing()]).OfType<HostFault>();
 
     /// <summary>The ports that the other hosts need here.</summary>
     private IEnumerable<(long Port, Effects Effects)> ClusterPorts()
@@ -65,18 +65,34 @@ internal sealed class FirewallFaults(
         _ => Effects.None,
     };
 
-    /// <summary>Most firewalls end with a rule that rejects everything else, which is no fault.</summary>
+    /// <summary>Most firewalls end, also for each interface, with a rule that rejects everything else, which is no fault.</summary>
     private Effects EffectsOnAllPorts(PacketRule rule, bool isFirst, bool namesPeer)
     {
         var isForwarding = rule.Chain.ToUpperInvariant() is "FORWARD" or "DOCKER-USER";
-        if (rule.Devices.Contains(PathFaults.Bridge) || (isForwarding && isFirst))
+        if (isFirst && (isForwarding || rule.Devices.Contains(PathFaults.Bridge)))
             return Effects.Ports;
-        var isAimed = namesPeer || rule.Devices.Contains(Mesh.Device) || (rule.IsLossy && isFirst);
+        var isAimed = namesPeer || (isFirst && (rule.IsLossy || rule.Devices.Contains(Mesh.Device)));
         return isAimed && (report.IsInMesh || IsOnClusterDevice(rule)) ? Effects.Connections : Effects.None;
     }
 
     private bool IsOnClusterDevice(PacketRule rule) => rule.Devices.Count == 0
         || paths.Devices.Any(device => rule.Devices.Contains(device.Name) && device.Address.Equals(report.NodeAddress));
+
+    private HostFault? OfOutgoing()
+    {
+        var hasExceptions = paths.Rules.Any(rule => !rule.Blocks && rule.Chain is "OUTPUT" or "ufw-user-output"
+            && (rule.HasPort(DataPort) || rule.Devices.Contains(Mesh.Device) || rule.Ranges.Any(IsAnyPeer)));
+        if (!paths.DeniesOutgoing || hasExceptions)
+            return null;
+        var undo = report.Command(paths.Firewall?.Kind == FirewallKind.Ufw ? "ufw default allow outgoing" : "iptables -P OUTPUT ACCEPT");
+        var needed = report.IsInMesh ? $"{Mesh.Port}/udp, and all traffic on {Mesh.Device}" : "traffic to the cluster's hosts";
+        return HostFault.Suspected(report, Cause.FirewallBlocks, Effects.Connections,
+            $"The firewall of {report.Name} denies outgoing connections by default, also those to the cluster.",
+            Remedy.Of($"if that is a mistake, {undo}").Then($"Otherwise allow outgoing {needed}"));
+
+        bool IsAnyPeer(IEnumerable<System.Net.IPNetwork> ranges) =>
+            ranges.Any(range => peers.Any(peer => peer.Addresses.Any(range.Contains)));
+    }
 
     private HostFault? OfClosedPorts()
     {

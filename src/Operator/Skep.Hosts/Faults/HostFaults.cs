@@ -31,7 +31,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
 
     private IEnumerable<HostFault?> OfPrograms()
     {
-        var disks = state.EngineDisks.Append(report.NeedsSkepd ? state.SkepdDisk : null).OfType<HostDisk>()
+        var disks = state.EngineDisks.Append(report.NeedsSkepd ? state.SkepdDisk : null).Append(state.RunDisk).OfType<HostDisk>()
             .Where(disk => disk.IsFull || disk.IsReadOnly).DistinctBy(disk => disk.Mount).Select(OfDisk).ToList();
         bool IsExplained(HostUnit unit, Effects effect) =>
             unit.State == UnitState.Failed && disks.Exists(disk => disk.Effects.HasFlag(effect));
@@ -48,6 +48,12 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
     {
         var hasEngine = state.EngineDisks.Any(other => other.Mount == disk.Mount);
         var hasLog = report.NeedsSkepd && state.SkepdDisk?.Mount == disk.Mount;
+        if (!hasEngine && !hasLog)
+        {
+            return Fault(Cause.DiskFull, Effects.Tasks,
+                $"The file system {disk.Mount} of {_name} is {(disk.IsReadOnly ? "read-only" : "full")}, so no container can start there.",
+                $"{On("du -xah -t 1M -d 3 /run")} shows what fills it");
+        }
         var effects = (hasEngine ? Effects.Node : Effects.None) | (hasLog ? Effects.Manager : Effects.None);
         var content = hasEngine && hasLog ? "Docker's data and the Raft log" : hasEngine ? "Docker's data" : "the Raft log";
         var errors = (hasEngine ? Quote("Docker Engine", state.Engine) : "") + (hasLog ? Quote("skepd", _skepd) : "");
@@ -103,8 +109,14 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
 
     private HostFault? OfEngine() => state.Engine switch
     {
+        { State: UnitState.Running, Swarm: "inactive" } when state.NewDataRoot is { } root => Suspect(Cause.EngineDown, Effects.Node,
+            $"Docker's data-root on {_name} was changed to {root}, but the node's state and volumes are still in /var/lib/docker.",
+            Remedy.Of($"remove data-root from /etc/docker/daemon.json, and then {On("systemctl restart docker")}")
+                .Then($"To move the data instead, copy all of it while Docker is stopped")),
         { State: UnitState.Running, Swarm: "inactive" } => Suspect(Cause.EngineDown, Effects.Node,
-            $"The engine of {_name} has left the cluster.", $"{Run.AsAdmin("skep apply")} joins it again, as a new node") with
+            $"The engine of {_name} has left the cluster.",
+            Remedy.Of($"if Docker's data directory was moved or is not mounted, correct that and restart Docker")
+                .Then($"Otherwise {Run.AsAdmin("skep apply")} joins it again, as a new node")) with
         { Explains = problem => problem.Cause == Cause.TwoManagers && report.Host.Role == HostRole.Manager },
         { State: UnitState.Unknown or UnitState.Running } => null,
         _ => OfUnit(Cause.EngineDown, Effects.Node, "Docker Engine", "docker", state.Engine),
@@ -162,6 +174,11 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
             $"{program} is not responding on {_name}, although it runs.{Quote(program, unit)}",
             Remedy.Of($"{On($"journalctl -u {name} -n 30")} and {On("uptime")} show errors and overload")
                 .Then($"If there are none, {On($"systemctl restart {name}")}")),
+        { BrokenProgram: { } path } => Fault(cause, effects,
+            $"{program} cannot start on {_name}, because {path} is missing, damaged or not executable.",
+            name == "skepd"
+                ? Remedy.Of($"{Run.AsAdmin("skep apply")} installs it again")
+                : Remedy.Of($"reinstall its package, and then {Start(name, unit)}")),
         { IsMasked: true } => Fault(cause, effects, $"{program} is not responding on {_name}, because its unit is masked.",
             $"{On($"systemctl unmask {name}")}, and then {Start(name, unit)}"),
         { State: UnitState.Stopped } =>

@@ -7,7 +7,7 @@ namespace Skep.Hosts.Faults;
 public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider clock)
 {
     /// <summary>Of more hosts, only managers and the nodes of problems are asked.</summary>
-    internal const int MaxHosts = 24;
+    public const int MaxHosts = 24;
 
     private const string Script = $"{Network.HostFirewallScripts.Inspect}\n{HostState.Script}";
 

@@ -22,6 +22,7 @@ public sealed record HostPaths
         done | list devices
         ip -4 route show | list routes
         tc qdisc show | grep -E '^qdisc (netem|tbf) ' | list shapers
+        echo "policy.output=$(iptables -w 2 -S OUTPUT | sed -n 's/^-P OUTPUT //p')"
         {{PacketRule.Script}}
         """;
 
@@ -34,6 +35,9 @@ public sealed record HostPaths
 
     public IReadOnlyList<PacketRule> Rules { get; init; } = [];
 
+    /// <summary>Whether the policy of iptables' OUTPUT chain is DROP.</summary>
+    public bool DeniesOutgoing { get; init; }
+
     /// <summary>Null unless <see cref="HostFirewallScripts.Inspect"/> has found one.</summary>
     public HostFirewall? Firewall { get; init; }
 
@@ -43,6 +47,7 @@ public sealed record HostPaths
         Routes = [.. output.List("routes").Select(ParseRoute).OfType<KernelRoute>()],
         Shapers = [.. output.List("shapers").Select(line => new TrafficShaper(After("dev", line) ?? "", line))],
         Rules = [.. PacketRule.Parse(output)],
+        DeniesOutgoing = output["policy.output"] == "DROP",
         Firewall = HostFirewall.Parse(key => output[key]),
     };
 

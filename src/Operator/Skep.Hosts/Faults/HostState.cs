@@ -28,6 +28,9 @@ public sealed record HostUnit(UnitState State, string Error = "")
     /// <summary>See <see cref="SkepdStatus.DamagedState"/>.</summary>
     public bool HasDamagedState { get; init; }
 
+    /// <summary>The path of its program, if that cannot even print its version.</summary>
+    public string? BrokenProgram { get; init; }
+
     /// <summary>Whether systemctl mask keeps it from starting.</summary>
     public bool IsMasked { get; init; }
 
@@ -89,9 +92,10 @@ public sealed record HostState
                 /etc/systemd/system*/"$2".service.d/*.conf /run/systemd/system*/"$2".service.d/*.conf)
             case $state in
                 *ActiveState=active*) echo "$1.recent=$(log "$2" --since=-1min | grep -E 'level=error| ERR ' | tail -n 1)"; return 0 ;;
-                *ExecMainCode=1*) ;;
-                *) return 1 ;;
             esac
+            program=$(systemctl show -p ExecStart --value "$2" | sed -nE 's/^. path=([^ ]*(skepd|dockerd|containerd)) .*/\1/p')
+            [ -z "$program" ] || { timeout 3 "$program" --version; [ $? != 124 ] || echo slow; } | grep -q . || echo "$1.broken=$program"
+            case $state in *ExecMainCode=1*) ;; *) return 1 ;; esac
             error=$(systemctl show -p StatusText --value "$2")
             echo "$1.error=${error:-$(last_line "$2")}"
             return 1
@@ -132,7 +136,8 @@ public sealed record HostState
         echo "host.name=$(uname -n)"
         echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
         echo "skepd.folder=$data"
-        disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"
+        disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"; disk run /run
+        [ -s "$root/swarm/docker-state.json" ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
         case $flags in *--containerd*) unit runtime containerd && answers runtime containerd ctr version ;; esac
         if unit engine docker && answers engine docker docker -H unix://$engine version; then
             swarm engine $engine
@@ -187,6 +192,12 @@ public sealed record HostState
     /// <summary>Those with images, containers and volumes.</summary>
     public IReadOnlyList<HostDisk> EngineDisks { get; init; } = [];
 
+    /// <summary>That of /run, which has the state of running containers.</summary>
+    public HostDisk? RunDisk { get; init; }
+
+    /// <summary>The engine's data-root, if the node's state is not there but in the default one.</summary>
+    public string? NewDataRoot { get; init; }
+
     public HostDisk? SkepdDisk { get; init; }
 
     public string SkepdFolder { get; init; } = "/var/lib/skep";
@@ -218,6 +229,8 @@ public sealed record HostState
             Paths = HostPaths.Parse(values),
             Containers = [.. values.List("containers").Select(HostContainer.Parse)],
             EngineDisks = [.. new[] { Disk("engine"), Disk("runtime") }.OfType<HostDisk>().DistinctBy(disk => disk.Mount)],
+            RunDisk = Disk("run"),
+            NewDataRoot = values["engine.moved"],
             SkepdDisk = Disk("skepd"),
             SkepdFolder = values["skepd.folder"] ?? "/var/lib/skep",
             LacksForwarding = values.Has("network.forwarding"),
@@ -247,6 +260,7 @@ public sealed record HostState
         return new(state, Shorten(error))
         {
             HasDamagedState = state == UnitState.Failed && Number(Property("StatusErrno")) == SkepdStatus.DamagedState,
+            BrokenProgram = values[$"{name}.broken"],
             IsMasked = Property("LoadState") == "masked",
             IsSuspended = values[$"{name}.process"] == "T",
             Limits = Shorten(values[$"{name}.limits"] ?? ""),

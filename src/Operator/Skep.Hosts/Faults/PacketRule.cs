@@ -77,7 +77,7 @@ public sealed partial record PacketRule(string Table, string Chain, string Text)
     [GeneratedRegex("""(-m comment --)?comment ("(\\.|[^"\\])*"|\S+) ?""")]
     private static partial Regex Comment();
 
-    [GeneratedRegex(@"-j (DROP|REJECT|REDIRECT|DNAT)\b|(^| )(drop|reject|redirect|dnat)\b")]
+    [GeneratedRegex(@"-j (DROP|REJECT|REDIRECT|DNAT)\b|(^| )(drop|reject|redirect|dnat( ip)? to)\b")]
     private static partial Regex Blocking();
 
     /// <summary>Docker adds rules with u32 or bpf for encrypted networks, and one between the containers of a bridge.</summary>

@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Client.View;
+using Skep.Docker;
 using Skep.Hosts;
 using Skep.Hosts.Faults;
 using Skep.Operations.Clusters;
@@ -28,12 +29,15 @@ public static class StatusOperation
     public static async Task<StatusResult> RunAsync(OperationContext context, DockerApi api, CancellationToken cancellation)
     {
         var result = await ReadAsync(api, cancellation);
-        if (result is StatusResult.OfProject or StatusResult.Current { Status.Overview: null or { Problems: [] } })
+        if (result is StatusResult.OfProject || FindFile(context, VerdictOf(result)?.Cluster) is not var (file, spec))
             return result;
-        using var hosts = await OpenHostsAsync(context, VerdictOf(result)?.Cluster, cancellation);
+        var closed = result is StatusResult.Current current ? await ClosedPortsAsync(api, spec, current.Status, cancellation) : [];
+        if (closed.Count == 0 && result is StatusResult.Current { Status.Overview: null or { Problems: [] } })
+            return result;
+        using var hosts = await OpenHostsAsync(context, spec, file, cancellation);
         if (hosts is null)
             return result;
-        var explaining = ExplainAsync(context, hosts, result, cancellation);
+        var explaining = ExplainAsync(context, hosts, result, closed, cancellation);
         if (await Task.WhenAny(explaining, Task.Delay(s_progressAfter, context.Clock, cancellation)) != explaining)
             await context.Errors.WriteLineAsync("Looking for the cause on the hosts, over SSH");
         return await explaining;
@@ -76,7 +80,7 @@ public static class StatusOperation
 
     /// <param name="cluster">The ID of the cluster that has answered; null if none has.</param>
     /// <returns>Null unless the current Docker context remembers the file of that cluster.</returns>
-    private static async Task<ClusterHosts?> OpenHostsAsync(OperationContext context, string? cluster, CancellationToken cancellation)
+    private static (string File, ClusterSpec Spec)? FindFile(OperationContext context, string? cluster)
     {
         if (context.DockerContexts is null || RememberedFile.Find(TextWriter.Null) is not { } file)
             return null;
@@ -84,7 +88,7 @@ public static class StatusOperation
         {
             var spec = ClusterFile.Open(file);
             var isMeant = string.IsNullOrEmpty(cluster) ? context.Host is null : cluster == spec.ClusterId;
-            return isMeant ? await ClusterHosts.OpenAsync(context, spec, file, cancellation) : null;
+            return isMeant ? (file, spec) : null;
         }
         catch (Exception e) when (CommandException.IsExpected(e))
         {
@@ -93,8 +97,36 @@ public static class StatusOperation
         }
     }
 
+    private static async Task<ClusterHosts?> OpenHostsAsync(
+        OperationContext context, ClusterSpec spec, string file, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ClusterHosts.OpenAsync(context, spec, file, cancellation);
+        }
+        catch (Exception e) when (CommandException.IsExpected(e))
+        {
+            context.Warn($"the hosts were not checked: {e.Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Skips the nodes that have a problem already.</summary>
+    private static async Task<IReadOnlyList<Problem>> ClosedPortsAsync(
+        DockerApi api, ClusterSpec spec, ClusterStatus status, CancellationToken cancellation)
+    {
+        var edge = status.ServiceObjects.FirstOrDefault(service => service.Spec.Name == Routes.EdgeNames.Edge);
+        if (edge is not { ServiceStatus.RunningTasks: > 1 and <= HostInspection.MaxHosts } || status.Overview is not { } verdict)
+            return [];
+        var ids = (await api.Tasks.ListAnyAsync(Filter.Service, [edge.ID], cancellation))
+            .Where(task => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }).Select(task => task.NodeID)
+            .Except(verdict.Problems.SelectMany(problem => problem.Nodes));
+        return await PublicPorts.FindClosedAsync(spec, status.Nodes.IntersectBy(ids, node => node.ID).Select(NodeFacts.From), cancellation);
+    }
+
+    /// <param name="closed">Such a port may be meant, so it is a problem only if a fault of its host explains it.</param>
     private static async Task<StatusResult> ExplainAsync(
-        OperationContext context, ClusterHosts hosts, StatusResult result, CancellationToken cancellation)
+        OperationContext context, ClusterHosts hosts, StatusResult result, IReadOnlyList<Problem> closed, CancellationToken cancellation)
     {
         var inspection = new HostInspection(hosts.Spec, hosts.Ssh, context.Clock);
         if (result is StatusResult.Unavailable own)
@@ -110,10 +142,14 @@ public static class StatusOperation
                 result = own with { Failure = new($"no manager in cluster.yaml answers and has a leader. Yours: {own.Failure.Message}") };
             }
         }
-        var verdict = VerdictOf(result);
+        var verdict = VerdictOf(result) is { } known ? known with { Problems = [.. known.Problems, .. closed] } : null;
         var status = (result as StatusResult.Current)?.Status;
         var reports = await inspection.ReportsAsync(verdict?.Problems ?? [], [.. status?.Nodes.Select(NodeFacts.From) ?? []], cancellation);
         var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? []);
+        bool IsUnexplainedPort(Problem problem) => closed.Any(port => port.Subject == problem.Subject);
+        foreach (var port in diagnosis.Others.Where(IsUnexplainedPort))
+            context.Warn($"{port.Summary} {port.Remedy}");
+        diagnosis = diagnosis with { Others = [.. diagnosis.Others.Where(problem => !IsUnexplainedPort(problem))] };
         if (status?.Overview is { } overview)
             status.Overview = diagnosis.ApplyTo(overview);
         return result is StatusResult.Unavailable unavailable ? unavailable with { Problems = diagnosis.Problems } : result;

@@ -14,12 +14,19 @@ internal static class LastUpdate
     /// <returns>A line of detail for a problem; empty if no known setting has changed.</returns>
     public static string Describe(ServiceCase about)
     {
-        if (about.Needs().LastChanges() is not [_, ..] changes)
+        var changes = about.Needs().LastChanges()
+            .Select(change => change with { Before = [.. change.Before.Where(IsUsers)], Now = [.. change.Now.Where(IsUsers)] })
+            .Where(change => change.Before.Count + change.Now.Count > 0).ToList();
+        if (changes.Count == 0)
             return "";
         var isByHand = about.Service.UpdatedAt > about.Releases().FirstOrDefault()?.EndedAt + ProxyConditions.Grace;
         return $"\n  It began after {about.Service.Name} was updated{(isByHand ? " outside of a deployment" : "")}. "
             + string.Join(' ', changes.Take(MaxSettings).Select(change => $"{change.Name}: {Describe(change)}."));
     }
+
+    /// <summary>Each deployment changes these labels.</summary>
+    private static bool IsUsers(string item) => !item.StartsWith("skep.deploy.", StringComparison.Ordinal)
+        && !item.StartsWith("com.docker.stack.", StringComparison.Ordinal);
 
     private static string Describe(SettingChange change)
     {

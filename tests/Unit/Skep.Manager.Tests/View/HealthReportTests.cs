@@ -216,7 +216,11 @@ public sealed class HealthReportTests
     public void A_failure_that_began_with_an_update_says_what_that_changed(bool isRecent)
     {
         var cluster = isRecent ? Updated(Scenes.Applications(), "shop_db") : Scenes.Applications();
-        cluster.LastChanges = [new("Networks", ["shop_default"], []), new("Environment", ["PGPORT"], ["PGPORT (changed)"])];
+        cluster.LastChanges =
+        [
+            new("Networks", ["shop_default"], []), new("Environment", ["PGPORT"], ["PGPORT (changed)"]),
+            new("Labels", [], [DockerLabels.Deployed]),
+        ];
         Report(cluster, new(1, []) { Requests = [s_errors] });
         const string Detail = "  It began after shop_db was updated outside of a deployment. "
             + "Networks: removed shop_default. Environment: PGPORT (changed).";

@@ -26,6 +26,7 @@ public sealed class DiagnosisTests
     [InlineData($"skepd.unit={Running}\nskepd.hung=true\nskepd.process=T", "skepd-down", "suspended it", "--signal CONT skepd")]
     [InlineData($"skepd.unit=LoadState=masked {Stopped}", "skepd-down", "its unit is masked", "systemctl unmask skepd")]
     [InlineData($"skepd.unit={Looping}\nskepd.limits=MemoryMax=20M", "skepd-down", "limits skepd to MemoryMax=20M", "start skepd")]
+    [InlineData($"skepd.unit={Looping}\nskepd.broken=/usr/bin/skepd", "skepd-down", "/usr/bin/skepd is missing, damaged", "`skep apply`")]
     [InlineData("network.route=198.18.0.1 tun0", "host-cut-off", "uses tun0 instead of the WireGuard tunnel", "dev tun0")]
     [InlineData("network.route=198.18.0.1 skep0", "host-cut-off", "probably blocks 51377/udp", "`skep apply`")]
     [InlineData("network.route=198.18.0.1 ", "host-cut-off", "no route to 198.18.0.1", "ip route`")]
@@ -103,6 +104,23 @@ public sealed class DiagnosisTests
     [InlineData($"engine.unit={Running}\nengine.recent=bad certificate", "and Docker runs on h3.\n  Docker Engine: bad certificate")]
     public void A_host_without_a_known_fault_says_what_it_knows(string lines, string text) =>
         Assert.EndsWith(text, Assert.Single(Diagnose(Unreachable(), lines).Problems).Text, StringComparison.Ordinal);
+
+    [Fact]
+    public void An_engine_without_its_data_is_not_joined_again()
+    {
+        var lines = $"engine.unit={Running}\nengine.swarm=inactive\nengine.moved=/srv/docker";
+        var problem = Assert.Single(Diagnose(Scenes.Applications().Lost("h3"), lines).Problems);
+        Assert.Contains("data-root on h3 was changed to /srv/docker", problem.Summary, StringComparison.Ordinal);
+        Assert.EndsWith("restart docker", Assert.Single(problem.Remedy.Commands).Line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_full_runtime_directory_is_not_blamed_on_images()
+    {
+        var problem = Assert.Single(Diagnose(Scenes.Applications(), "run.disk=20480 0 /run 9 9 rw").Problems);
+        Assert.StartsWith("The file system /run of h3 is full", problem.Text, StringComparison.Ordinal);
+        Assert.EndsWith(" /run", Assert.Single(problem.Remedy.Commands).Line, StringComparison.Ordinal);
+    }
 
     private static SampleCluster Unreachable() =>
         new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");

@@ -27,6 +27,7 @@ public sealed class HostEvidenceTests
     [InlineData($"{Subnet}=blackhole 192.0.2.1", "ip route del 192.0.2.1/32")]
     [InlineData($"{Subnet}=192.0.2.0/25 dev tun0", "ip route del 192.0.2.0/25")]
     [InlineData("shapers.001=qdisc netem 8001: dev eth0 root refcnt 2 limit 1000 loss 30%", "tc qdisc del dev eth0 root")]
+    [InlineData("policy.output=DROP", "iptables -P OUTPUT ACCEPT")]
     [InlineData("devices.001=eth0 192.0.2.3 1200", "ip link set eth0 mtu 1500")]
     public void A_setting_that_blocks_the_overlay_is_named_only_while_that_fails(string lines, string command)
     {
@@ -48,6 +49,8 @@ public sealed class HostEvidenceTests
     [InlineData("iptables.001=filter [0:0] -A INPUT -p udp --dport 4789 -j DROP")]
     [InlineData("nftables.001=inet own in udp dport 4789 counter packets 0 bytes 0 drop # handle 7")]
     [InlineData("nftables.001=inet skep cluster counter packets 5 bytes 300 drop # handle 12")]
+    [InlineData("nftables.001=inet own in udp dport 4789 ct status dnat accept # handle 7")]
+    [InlineData("policy.output=DROP\niptables.001=filter [5:9] -A OUTPUT -d 192.0.2.0/24 -j ACCEPT")]
     [InlineData($"{Subnet}=blackhole 192.0.0.0/16")]
     [InlineData("shapers.001=qdisc tbf 8001: dev veth1 root rate 1Mbit")]
     [InlineData("host-firewall=ufw\nlive-rules=allow 22/tcp;allow from 192.0.2.0/24")]
@@ -55,7 +58,8 @@ public sealed class HostEvidenceTests
         Assert.Equal(Cause.OverlayBlocked, Assert.Single(Diagnose(BlockedOverlay(), lines)).Cause);
 
     [Theory]
-    [InlineData("host-firewall=ufw\nlive-rules=allow 22/tcp;allow 2377/tcp", "(ufw) has no rule that admits these ports of the cluster: 7946, 4789.")]
+    [InlineData("host-firewall=ufw\nlive-rules=allow 22/tcp;allow 2377/tcp",
+        "(ufw) has no rule that admits these ports of the cluster: 7946, 4789.")]
     [InlineData("tunnel.edited=true", "WireGuard configuration of h3 was edited")]
     public void Skep_apply_restores_what_it_has_set_up(string lines, string text)
     {
@@ -97,6 +101,15 @@ public sealed class HostEvidenceTests
         Assert.Equal(Cause.RequestsFail, problem.Cause);
         Assert.Contains($"\n  The container of shop_db on h3 {text}", problem.Text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void The_test_of_the_mesh_configuration_expects_the_port_that_is_written() =>
+        Assert.Contains($"'ListenPort = {Skep.Hosts.Network.Mesh.Port}'", HostState.Script, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_public_port_counts_as_closed_only_if_another_node_has_it_open() => Assert.StartsWith("Port 443 of h2 ",
+        Assert.Single(PublicPorts.Judge([("1", "h1", 80, false), ("1", "h1", 443, true), ("2", "h2", 80, false), ("2", "h2", 443, false)]))
+            .Text, StringComparison.Ordinal);
 
     [Fact]
     public void What_a_host_reports_is_no_command_for_either_shell() => Assert.Equal(

@@ -44,6 +44,8 @@ internal static class StateNeeds
             return false;
         var restarted = previous.Clone();
         restarted.Task.ForceUpdate = present.Task.ForceUpdate;
+        if (present.Annotations.Labels.TryGetValue(Docker.DockerLabels.Deployed, out var time))
+            restarted.Annotations.Labels[Docker.DockerLabels.Deployed] = time;
         return restarted.Task.Equals(present.Task) && restarted.Annotations.Equals(present.Annotations);
     }
 
