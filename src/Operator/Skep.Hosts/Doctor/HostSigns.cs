@@ -48,8 +48,8 @@ public sealed record HostSigns
         echo "certificates=$certificates"
         # An engine that reaches others by TCP and not by UDP complains of it every few seconds. A busy machine may do so once.
         echo "complaints=$(timeout 10 journalctl -q --no-pager -u docker --since -1min 2>/dev/null | sed -n 's/.*Was able to connect to \([0-9a-f]*\) but other probes failed.*/\1/p' | awk '{ lines++; if (!known[$1]++) others++ } END { print (lines > 4 ? others : 0) }')"
-        {{{Connections.CountPackets}}}
         {{{Faults.HostState.Script}}}
+        {{{Connections.CountPackets}}}
         echo "end=$(date +%s.%N)"
         """;
 

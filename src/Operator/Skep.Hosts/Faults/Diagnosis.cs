@@ -62,7 +62,14 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         Health = Problems.Any(problem => problem.Severity == Severity.Critical) ? "critical" : verdict.Health,
         Problems = Problems,
         ProblemsTotal = verdict.ProblemsTotal - verdict.Problems.Count + Problems.Count,
+        Applications = verdict.Applications is { } page ? page with { Rows = [.. page.Rows.Select(Doubt)] } : null,
     };
+
+    /// <summary>The managers may not know that a host's ports fail.</summary>
+    private ApplicationRow Doubt(ApplicationRow application) => application is { Health: Condition.Good, Urls: [_, ..] }
+        && Faults.FirstOrDefault(fault => fault.Effects == Effects.Ports) is { } blocked
+            ? application with { Health = Condition.Unknown, Reason = $"Requests that arrive at {blocked.Report.Name} may fail." }
+            : application;
 
     private static Effects ExplainedBy(Problem problem) => s_explainedBy.GetValueOrDefault(problem.Cause);
 

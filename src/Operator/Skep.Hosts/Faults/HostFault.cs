@@ -50,6 +50,7 @@ public sealed record HostFault(HostReport Report, Problem Problem, Effects Effec
     public static HostFault Suspected(HostReport report, Cause cause, Effects effects, string text, Remedy remedy) =>
         Certain(report, cause, effects, text, remedy) with { NeedsSymptom = true };
 
+    /// <summary>A peer that does not answer over SSH has a fault of its own.</summary>
     public bool Affects(string node, Effects effects) =>
-        (Effects & effects) != Effects.None && Peers.Prepend(Report).Any(host => host.NodeId == node);
+        (Effects & effects) != Effects.None && Peers.Prepend(Report).Any(host => host.NodeId == node && host.State is not null);
 }

@@ -110,9 +110,10 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
     private HostFault? OfEngine() => state.Engine switch
     {
         { State: UnitState.Running, Swarm: "inactive" } when state.NewDataRoot is { } root => Suspect(Cause.EngineDown, Effects.Node,
-            $"Docker's data-root on {_name} was changed to {root}, but the node's state and volumes are still in /var/lib/docker.",
-            Remedy.Of($"remove data-root from /etc/docker/daemon.json, and then {On("systemctl restart docker")}")
-                .Then($"To move the data instead, copy all of it while Docker is stopped")),
+            $"Docker's data-root on {_name} was changed to {root}, but only /var/lib/docker has a node's state.",
+            Remedy.Of($"if the data was never moved, remove data-root from /etc/docker/daemon.json, "
+                    + $"and then {On("systemctl restart docker")}")
+                .Then($"If it was, /var/lib/docker is outdated: check that {root} is mounted and complete")),
         { State: UnitState.Running, Swarm: "inactive" } => Suspect(Cause.EngineDown, Effects.Node,
             $"The engine of {_name} has left the cluster.",
             Remedy.Of($"if Docker's data directory was moved or is not mounted, correct that and restart Docker")

@@ -122,6 +122,24 @@ public sealed class DiagnosisTests
         Assert.EndsWith(" /run", Assert.Single(problem.Remedy.Commands).Line, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void No_route_counts_as_good_while_a_host_blocks_its_ports()
+    {
+        var fault = HostFault.Suspected(Report("n", new()), Cause.FirewallBlocks, Effects.Ports, "", Remedy.None);
+        var applications = new Diagnosis([fault], []).ApplyTo(Scenes.Applications().Overview).Applications!.Rows;
+        Assert.Equal([Condition.Unknown], applications.Select(application => application.Health).Distinct());
+    }
+
+    [Fact]
+    public void An_edited_tunnel_does_not_explain_a_peer_that_is_off()
+    {
+        var cluster = Unreachable();
+        HostReport edited = new(new(SshTarget.Parse("root@192.0.2.1"), HostRole.Manager), cluster.Nodes[0].Id,
+            new() { HasEditedTunnel = true });
+        var diagnosis = Diagnosis.Of(cluster.Overview, [edited, Report(cluster.Nodes[2].Id, state: null)], []);
+        Assert.Equal(Cause.ManagerUnreachable, Assert.Single(diagnosis.Problems).Cause);
+    }
+
     private static SampleCluster Unreachable() =>
         new SampleCluster().Node("h1", "leader").Node("h2", "reachable").Node("h3", "unreachable");
 
