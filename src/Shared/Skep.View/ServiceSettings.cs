@@ -70,7 +70,9 @@ internal sealed class ServiceSettings
     public IReadOnlyList<SettingChange> ChangesSince(ServiceSettings before)
     {
         var names = _kinds.Select(kind => kind.Name).Union(before._kinds.Select(kind => kind.Name));
-        return [.. names.Select(name => new SettingChange(name, Differing(before.ItemsOf(name), ItemsOf(name), ""), Differing(ItemsOf(name), before.ItemsOf(name), ChangedMark))).Where(change => change.Before.Count + change.Now.Count > 0)];
+        return [.. names.Select(name => new SettingChange(name,
+                Differing(before.ItemsOf(name), ItemsOf(name), ""), Differing(ItemsOf(name), before.ItemsOf(name), ChangedMark)))
+            .Where(change => change.Before.Count + change.Now.Count > 0)];
     }
 
     private List<Item> ItemsOf(string name) => _kinds.Find(kind => kind.Name == name).Items ?? [];

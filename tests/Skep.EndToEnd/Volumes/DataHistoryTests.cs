@@ -119,7 +119,8 @@ public sealed class DataHistoryTests
         // Release 5 has no uploads, so they get no kept copy.
         await cluster.ExecAsync("shop_db", "mv /data/old /data/last");
         var output = await RollBackAsync("--to 5 --abandon-volume shop_uploads");
-        Assert.Contains("stays as it is", await cluster.FollowAdviceAsync(output, "the former data and release:"), StringComparison.Ordinal);
+        Assert.Contains("stays as it is",
+            await cluster.FollowAdviceAsync(output, "the former data and release:"), StringComparison.Ordinal);
         Assert.Equal(("last", "old"), await FilesAsync());
     }
 
