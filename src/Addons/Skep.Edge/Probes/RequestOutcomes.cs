@@ -28,7 +28,6 @@ internal sealed class RequestOutcomes
     public void Add(HttpContext http, string service, long began, bool isGuarded)
     {
         var counter = _services.GetOrAdd(service, static _ => new());
-        Interlocked.Increment(ref counter.Total);
         var (status, now) = (http.Response.StatusCode, Stopwatch.GetElapsedTime(0, began));
         var failure = http.Features.Get<TaskFailure>();
         var hasLeft = (!http.Response.HasStarted || (failure is not null && status < StatusCodes.Status300MultipleChoices && IsHeldUp(http)))
@@ -41,6 +40,8 @@ internal sealed class RequestOutcomes
         {
             if (Stopwatch.GetElapsedTime(began) >= s_unanswered)
                 counter.Fail(ref counter.Unanswered, 0, failure);
+            else
+                counter.Pass();
         }
         else if (status >= StatusCodes.Status500InternalServerError)
             counter.Fail(ref counter.Errors, status, failure);
@@ -49,6 +50,8 @@ internal sealed class RequestOutcomes
             AddFound(http.Request, counter, isGuarded, now);
         else if (IsLost(http, counter, isGuarded, now))
             counter.Fail(ref counter.Missing, status, failure);
+        else
+            counter.Pass();
     }
 
     /// <summary>A request that no route takes is a failure of the service that served its page until lately.</summary>
@@ -57,14 +60,12 @@ internal sealed class RequestOutcomes
         if (http.Response.StatusCode != StatusCodes.Status404NotFound || OwnerOf(http.Request) is not { } counter
             || !counter.Pages.Contains(http.Request, Stopwatch.GetElapsedTime(0, began), s_changedRoute))
             return;
-        Interlocked.Increment(ref counter.Total);
         counter.Fail(ref counter.Missing, StatusCodes.Status404NotFound, null);
     }
 
     public void AddFailedHandshake(string service)
     {
         var counter = _services.GetOrAdd(service, static _ => new());
-        Interlocked.Increment(ref counter.Total);
         counter.Fail(ref counter.Missing, FailureTraits.FailedHandshake, null);
     }
 
@@ -75,7 +76,7 @@ internal sealed class RequestOutcomes
         {
             var (errors, unanswered) = (Interlocked.Exchange(ref counter.Errors, 0), Interlocked.Exchange(ref counter.Unanswered, 0));
             var missing = Interlocked.Exchange(ref counter.Missing, 0);
-            var total = Math.Max(Interlocked.Exchange(ref counter.Total, 0), errors + unanswered + missing);
+            var total = Interlocked.Exchange(ref counter.Passed, 0) + errors + unanswered + missing;
             if (total > 0)
             {
                 taken.Add(new(service, new(total, errors, unanswered, missing), Stopwatch.GetElapsedTime(counter.FailedAt) < s_lately)
@@ -101,6 +102,7 @@ internal sealed class RequestOutcomes
         ref var owner = ref OwnerOf(request);
         if (owner != counter)
             owner = counter;
+        counter.Pass();
     }
 
     /// <summary>Whether the task, and not the client, is why a response is incomplete. One without a length may be a stream.</summary>
@@ -129,21 +131,24 @@ internal sealed class RequestOutcomes
         _ => false,
     };
 
+    /// <summary>A request adds to exactly one count, so it cannot be split between two reports.</summary>
     private sealed class Counter
     {
         public readonly FoundPages Pages = new();
-        public long Total;
+        public long Passed;
         public long Errors;
         public long Unanswered;
         public long Missing;
         public long FailedAt;
-        public long UsedAt;
+        public long UsedAt = Stopwatch.GetTimestamp();
 
         /// <summary>Whether a login or an allow list has let a request through.</summary>
         public bool HasAdmitted;
 
         private readonly Lock _lock = new();
         private FailureTraits? _traits;
+
+        public void Pass() => Interlocked.Increment(ref Passed);
 
         public FailureTraits? TakeTraits()
         {
@@ -160,8 +165,8 @@ internal sealed class RequestOutcomes
             var traits = new FailureTraits(status, failure?.Task.ToString() ?? FailureTraits.Edge);
             lock (_lock)
                 _traits = _traits?.Intersect(traits) ?? traits;
-            Interlocked.Increment(ref count);
             FailedAt = Stopwatch.GetTimestamp();
+            Interlocked.Increment(ref count);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Skep.Edge.Probes;
 using Skep.Edge.Requests;
 using Skep.Routes;
@@ -108,6 +109,31 @@ public sealed class ProbeResultsTests
             results.Note(outcomes.Take(), s_start.AddSeconds(4 * index));
         }
         Assert.Equal(isFailing, results.Failures.Any());
+    }
+
+    [Fact]
+    public void A_request_is_counted_once_although_a_report_is_taken_meanwhile()
+    {
+        var (outcomes, taken) = (new RequestOutcomes(), new List<ServiceRequests>());
+        var http = new DefaultHttpContext { Response = { StatusCode = 500 } };
+        http.Features.Set<IHttpRequestLifetimeFeature>(new ObservedLifetime(() => taken.AddRange(outcomes.Take())));
+        outcomes.Add(http, "web", Stopwatch.GetTimestamp(), isGuarded: false);
+        Assert.Equal(new(1, 1, 0), Assert.Single(taken.Concat(outcomes.Take())).Counts);
+    }
+
+    private sealed class ObservedLifetime(Action onRead) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted
+        {
+            get
+            {
+                onRead();
+                return field;
+            }
+            set;
+        }
+
+        public void Abort() => throw new NotSupportedException();
     }
 
     [Theory]
