@@ -6,7 +6,10 @@ namespace Skep.Hosts.Faults;
 /// <param name="Id">Its first 12 digits.</param>
 public sealed record HostContainer(string Id, string ServiceId)
 {
-    /// <summary>A shell function for the 100 newest containers of the engine at $engine. It reads cgroups of both versions.</summary>
+    /// <summary>
+    /// A shell function for the 100 newest containers of the engine at $engine. It reads cgroups of both versions.
+    /// Users choose paths and labels, so those are escaped, and a mount with special characters is not measured.
+    /// </summary>
     internal const string Script = """
         resources() {
             awk '
@@ -35,8 +38,8 @@ public sealed record HostContainer(string Id, string ServiceId)
                 }' "/proc/$1/cgroup"
         }
         containers() {
-            format='{{.State.Pid}} ,{{range .Mounts}}{{if .RW}}{{join (split .Destination " ") "?"}},{{end}}{{end}}'
-            format=$format' id={{printf "%.12s" .Id}} service={{index .Config.Labels "com.docker.swarm.service.id"}}'
+            format='{{.State.Pid}} ,{{range .Mounts}}{{if .RW}}{{urlquery .Destination}},{{end}}{{end}}'
+            format=$format' id={{printf "%.12s" .Id}} service={{index .Config.Labels "com.docker.swarm.service.id" | urlquery}}'
             format=$format' paused={{.State.Paused}} networks={{range .NetworkSettings.Networks}}{{.NetworkID}},{{end}}'
             format=$format' memory={{.HostConfig.Memory}}'
             end=$(($(date +%s) + 5))
@@ -44,7 +47,7 @@ public sealed record HostContainer(string Id, string ServiceId)
                 timeout 3 xargs -r docker -H unix://$engine container inspect --format "$format" |
             while read -r pid mounts facts && [ "$(date +%s)" -lt $end ]; do
                 down=$(nsenter -t "$pid" -n ip -o link | sed -n '/LOWER_UP/!s/^[0-9]*: \(eth[0-9]*\)@.*/\1/p')
-                full=$([ "$mounts" != , ] && cd "/proc/$pid/root" && echo "$mounts" | tr , '\n' | sed -n 's|^/|./|p' |
+                full=$([ "$mounts" != , ] && cd "/proc/$pid/root" && echo "$mounts" | tr , '\n' | sed -n 's|%2F|/|g; s|^/|./|p' |
                     timeout -s KILL 1 xargs -d '\n' stat -f -c '%b %a %c %d %n' |
                     awk '($1 && $2 < 16 && $2 < $1 / 20) || ($3 && !$4) { print substr($5, 2); exit }')
                 echo "$facts $(resources "$pid") full=$full" down=$down
