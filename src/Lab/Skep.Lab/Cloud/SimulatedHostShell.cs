@@ -68,7 +68,7 @@ internal sealed class SimulatedHostShell(SimulatedHost host, SimulatedHosts host
                 await call.EndAsync(await SignsAsync());
                 return;
             case Connections.Try:
-                await call.EndAsync(Try(arguments[0], arguments[1..]));
+                await call.EndAsync(Try(arguments[0], arguments[3..]));
                 return;
             case Connections.CountPackets:
                 await call.EndAsync($"packets={host.Packets}\n");

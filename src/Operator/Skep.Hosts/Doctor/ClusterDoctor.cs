@@ -46,7 +46,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             Silent = silent.Keys.ToHashSet(),
             Connections = await ConnectAsync(
                 [.. hosts.Where(host => host is { HasWorkingEngine: true, Facts.Engine.IsActive: true, State.DeadTunnel: null })],
-                cluster?.Networks.Max(network => (int?)network.Mtu), cancellation),
+                cluster, cancellation),
             Overview = cluster is null ? null : await JudgeAsync(unseen, cancellation),
             Refusals = cluster is { IsSkep: true } ? await RefusalsAsync(unseen, cancellation) : [],
             SharedMounts = cluster is null ? [] : await SharedMountsAsync(hosts, cluster, unseen, cancellation),
@@ -210,11 +210,12 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
     }
 
     /// <summary>Lets hosts try each other's ports.</summary>
-    /// <param name="largest">The largest packet that an overlay network sends; null if that is not known.</param>
-    private async Task<IReadOnlyList<Connection>> ConnectAsync(List<SeenHost> hosts, int? largest, CancellationToken cancellation)
+    private async Task<IReadOnlyList<Connection>> ConnectAsync(List<SeenHost> hosts, ClusterFacts? cluster, CancellationToken cancellation)
     {
         if (hosts.Count < 2)
             return [];
+        var largest = cluster?.Networks.Max(network => (int?)network.Mtu);
+        var dataPort = cluster?.DataPort ?? Observation.DefaultDataPort;
         var connections = new ConcurrentBag<Connection>();
         var senders = new ConcurrentDictionary<SshTarget, bool>();
         static string AddressOf(SeenHost host) => host.Signs.Advertised ?? HostWork.AddressOf(host.Spec, host.Facts);
@@ -222,7 +223,9 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         await EachAsync(hosts.Index(), host => host.Item.Target, async (host, stop) =>
         {
             var tried = Connections.For(host.Index, hosts).Select(port => (port.To, port.Port, Place: $"{AddressOf(port.To)}:{port.Port}")).ToList();
-            var times = Connections.Parse(await ssh.RunAsync(host.Item.Target, Connections.Try, [AddressOf(hosts[(host.Index + 1) % hosts.Count]), $"{SizeOf(host.Index)}", .. tried.Select(port => port.Place)], cancellation: stop));
+            var neighbour = AddressOf(hosts[(host.Index + 1) % hosts.Count]);
+            var times = Connections.Parse(await ssh.RunAsync(host.Item.Target, Connections.Try,
+                [neighbour, $"{dataPort}", $"{SizeOf(host.Index)}", .. tried.Select(port => port.Place)], cancellation: stop));
             senders[host.Item.Target] = times.Keys.Any(place => place != Connections.FullSize);
             if (times.TryGetValue(Connections.FullSize, out var fullSize))
                 connections.Add(new Connection(host.Item, hosts[(host.Index + 1) % hosts.Count], Connections.FullSize, fullSize));
@@ -235,7 +238,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             var packets = HostSigns.Parse(await ssh.RunAsync(host.Item.Target, Connections.CountPackets, cancellation: stop), default, default).Packets;
             // A busy network may lose some packets, so half of them are enough.
             if (senders.GetValueOrDefault(sender.Target) && packets - host.Item.Signs.Packets is { } arrived)
-                connections.Add(new Connection(sender, host.Item, NetworkChecks.DataPort, arrived >= Connections.Burst / 2 ? TimeSpan.Zero : null));
+                connections.Add(new(sender, host.Item, $"{dataPort}/udp", arrived >= Connections.Burst / 2 ? TimeSpan.Zero : null));
         }, cancellation);
         return [.. connections];
     }

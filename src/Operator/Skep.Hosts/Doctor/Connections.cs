@@ -14,7 +14,7 @@ internal static class Connections
     public const int GossipPort = 7946;
 
     /// <summary>How many UDP packets a host sends to its neighbour. The neighbour counts all that arrive, so there must be enough to tell them from the others.</summary>
-    public const int Burst = 100;
+    public const int Burst = 500;
 
     /// <summary>Stands for the port in a <see cref="Connection"/> that is a ping of the full size, where a small one was answered.</summary>
     public const string FullSize = "full-size";
@@ -23,12 +23,13 @@ internal static class Connections
     private const int Neighbours = 3;
 
     /// <summary>
-    /// $1 is the address to which UDP packets and pings go, $2 the size of the largest, and the others are ADDRESS:PORT to connect to. Prints the microseconds of each connection. The packets are too short for a
+    /// $1 is the address to which UDP packets and pings go, $2 its VXLAN port, and $3 the size of the largest ping. The others
+    /// are ADDRESS:PORT to connect to. Prints the microseconds of each connection. The packets are too short for a
     /// VXLAN, so the kernel counts and drops them.
     /// </summary>
     public const string Try = """
         command -v bash >/dev/null || exit 0
-        neighbour=$1 size=$2; shift 2
+        neighbour=$1 port=$2 size=$3; shift 3
         answers() { ping -q -n -c 3 -i 0.2 -W 1 -M do -s "$1" "$neighbour" >/dev/null 2>&1; }
         if [ "$size" -gt 576 ] && answers 56; then echo "full-size=$({ answers $((size - 28)) || answers $((size - 28)); } && echo 0)"; fi &
         for place; do
@@ -37,7 +38,7 @@ internal static class Connections
                 echo "$place=$time"
             ) &
         done
-        timeout 4 bash -c 'exec 3>"/dev/udp/$1/4789"; for packet in {1..100}; do echo >&3; done' bash "$neighbour" 2>/dev/null
+        timeout 4 bash -c 'exec 3>"/dev/udp/$1/$2"; for packet in {1..500}; do echo >&3; done' bash "$neighbour" "$port" 2>/dev/null
         wait
         """;
 

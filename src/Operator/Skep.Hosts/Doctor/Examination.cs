@@ -69,7 +69,9 @@ public sealed record Examination
 
     /// <summary>The faults of the hosts that answered, and the problems of <see cref="Overview"/> that they do not explain.</summary>
     public Diagnosis Diagnose() => s_diagnoses.GetValue(this, _ => Diagnosis.Of(
-        Overview, [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? []))], Cluster?.Services ?? []));
+        Overview,
+        [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? [], Cluster?.DataPort))],
+        Cluster?.Services ?? []));
 
     /// <summary>The hosts that have a fault with this effect, which other checks need not report again.</summary>
     public IReadOnlySet<SshTarget> Faulty(Effects effect) =>

@@ -6,7 +6,6 @@ namespace Skep.Hosts.Doctor;
 internal static class NetworkChecks
 {
     public const string ClusterPort = "2377/tcp";
-    public const string DataPort = "4789/udp";
 
     /// <summary>How full a subnet may be.</summary>
     private const double MostTaken = 0.8;
@@ -30,7 +29,7 @@ internal static class NetworkChecks
             var parts = port.Key.Port.Split('/');
             yield return new Finding(Severity.Problem, port.First().To.Name,
                 $"port {port.Key.Port} is unreachable from {Checks.Some(shut)}. "
-                + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : port.Key.Port == DataPort ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
+                + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : parts[1] == "udp" ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
                 Routing(seen, port.First(connection => connection.Time is null)) + Opening(seen, port.First().To, parts[1], parts[0]));
         }
         var complaining = seen.Hosts.Where(host => host.Signs.Complaints > 0).ToList();

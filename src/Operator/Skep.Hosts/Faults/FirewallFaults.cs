@@ -7,8 +7,6 @@ namespace Skep.Hosts.Faults;
 internal sealed class FirewallFaults(
     HostReport report, HostPaths paths, IReadOnlyList<HostReport> peers, IReadOnlyList<Types.Service> services)
 {
-    private const int DataPort = 4789;
-
     public IEnumerable<HostFault> All() => paths.Rules.Select(OfRule).Concat([OfClosedPorts(), OfOutgoing()]).OfType<HostFault>();
 
     /// <summary>The ports that the other hosts need here.</summary>
@@ -18,7 +16,7 @@ internal sealed class FirewallFaults(
             yield return (Mesh.Port, Effects.Connections);
         yield return (HostWork.ClusterPort, Effects.Manager | Effects.Heartbeats);
         yield return (HostFirewallPlan.GossipPort, Effects.Overlay);
-        yield return (DataPort, Effects.Overlay);
+        yield return (report.DataPort, Effects.Overlay);
     }
 
     private static IEnumerable<long> PortsOf(Types.Service service) =>
@@ -81,7 +79,7 @@ internal sealed class FirewallFaults(
     private HostFault? OfOutgoing()
     {
         var hasExceptions = paths.Rules.Any(rule => !rule.Blocks && rule.Chain is "OUTPUT" or "ufw-user-output"
-            && (rule.HasPort(DataPort) || rule.Devices.Contains(Mesh.Device) || rule.Ranges.Any(IsAnyPeer)));
+            && (rule.HasPort(report.DataPort) || rule.Devices.Contains(Mesh.Device) || rule.Ranges.Any(IsAnyPeer)));
         if (!paths.DeniesOutgoing || hasExceptions)
             return null;
         var undo = report.Command(paths.Firewall?.Kind == FirewallKind.Ufw ? "ufw default allow outgoing" : "iptables -P OUTPUT ACCEPT");

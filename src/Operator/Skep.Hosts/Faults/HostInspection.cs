@@ -17,7 +17,7 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
     private static readonly TimeSpan s_managerTimeout = TimeSpan.FromSeconds(6);
 
     public async Task<IReadOnlyList<HostReport>> ReportsAsync(
-        IEnumerable<Problem> problems, IReadOnlyList<NodeFacts> nodes, CancellationToken cancellation)
+        IEnumerable<Problem> problems, IReadOnlyList<NodeFacts> nodes, uint? dataPort, CancellationToken cancellation)
     {
         var ids = problems.SelectMany(problem => problem.Nodes).ToHashSet();
         var suspects = nodes.Where(node => ids.Contains(node.Id)).Select(node => node.Host).ToHashSet();
@@ -30,7 +30,7 @@ public sealed class HostInspection(ClusterSpec spec, ISsh ssh, TimeProvider cloc
             (host, reason) => silences[host] = reason, cancellation, s_hostTimeout);
         return
         [
-            .. hosts.Select(host => HostReport.Of(spec, host, states.GetValueOrDefault(host.Target), nodes) with
+            .. hosts.Select(host => HostReport.Of(spec, host, states.GetValueOrDefault(host.Target), nodes, dataPort) with
             {
                 Silence = silences.GetValueOrDefault(host.Target, ""),
             }),

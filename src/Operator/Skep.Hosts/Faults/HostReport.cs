@@ -18,6 +18,9 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
 
     public bool IsInMesh { get; init; }
 
+    /// <inheritdoc cref="Observation.DataPort"/>
+    public uint DataPort { get; init; } = Observation.DefaultDataPort;
+
     /// <summary>The address with which its node has joined; null if that is not known.</summary>
     public IPAddress? NodeAddress { get; init; }
 
@@ -26,13 +29,15 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
         [.. new[] { NodeAddress, AddressIn(Host.Address ?? Host.Target.Host) }.OfType<IPAddress>().Distinct()];
 
     /// <param name="nodes">Their labels name their hosts. They are unknown while no manager answers.</param>
-    public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes)
+    /// <param name="dataPort">Null or 0 for the default.</param>
+    public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes, uint? dataPort)
     {
         var id = state?.NodeId ?? nodes.FirstOrDefault(node => node.Host == host.Target.ToString())?.Id;
         return new(host, id, state)
         {
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
             IsInMesh = spec?.Mesh is not null,
+            DataPort = dataPort is > 0 and var port ? port : Observation.DefaultDataPort,
             NodeAddress = AddressIn(nodes.FirstOrDefault(node => node.Id == id)?.Address),
         };
     }

@@ -33,6 +33,9 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
 
     public IReadOnlyList<ErrandStatus> Errands => errands;
 
+    /// <summary>That of VXLAN; 0 for the default.</summary>
+    public uint DataPort { get; init; }
+
     public bool IsPaused { get; init; }
 
     public IReadOnlyList<Wire.FollowedRepository> Followed { get; init; } = [];
@@ -96,6 +99,7 @@ public sealed class ClusterStatus(IEnumerable<Types.Node> nodes, IEnumerable<Typ
             IsDrill = swarm.Spec.Labels?.GetValueOrDefault(Docker.VolumeLabels.Recovery) == Docker.VolumeLabels.Drill,
             Followed = await FollowedRepositories.ObserveAsync(api, services, cancellation),
             HasStockManagers = !await api.IsSkepAsync(cancellation),
+            DataPort = swarm.DataPathPort,
             IsPaused = ClusterSettings.ArePaused(swarm),
         };
     }

@@ -144,7 +144,8 @@ public static class StatusOperation
         }
         var verdict = VerdictOf(result) is { } known ? known with { Problems = [.. known.Problems, .. closed] } : null;
         var status = (result as StatusResult.Current)?.Status;
-        var reports = await inspection.ReportsAsync(verdict?.Problems ?? [], [.. status?.Nodes.Select(NodeFacts.From) ?? []], cancellation);
+        var reports = await inspection.ReportsAsync(
+            verdict?.Problems ?? [], [.. status?.Nodes.Select(NodeFacts.From) ?? []], status?.DataPort, cancellation);
         var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? []);
         bool IsUnexplainedPort(Problem problem) => closed.Any(port => port.Subject == problem.Subject);
         foreach (var port in diagnosis.Others.Where(IsUnexplainedPort))

@@ -68,6 +68,13 @@ public sealed class HostEvidenceTests
         Assert.Equal("skep apply", problem.Remedy.Commands.First().Line);
     }
 
+    [Theory]
+    [InlineData(7789, true)]
+    [InlineData(4789, false)]
+    public void Only_a_rule_for_the_data_port_of_this_cluster_is_blamed(int blocked, bool isBlamed) => Assert.Equal(
+        isBlamed ? Cause.FirewallBlocks : Cause.OverlayBlocked,
+        Assert.Single(Diagnose(BlockedOverlay(), $"{Input} -p udp --dport {blocked} -j DROP", dataPort: 7789)).Cause);
+
     [Fact]
     public void A_rule_against_a_peer_explains_a_problem_that_names_only_the_peer()
     {
@@ -134,7 +141,7 @@ public sealed class HostEvidenceTests
         return cluster;
     }
 
-    private static IReadOnlyList<Problem> Diagnose(SampleCluster cluster, string lines)
+    private static IReadOnlyList<Problem> Diagnose(SampleCluster cluster, string lines, uint dataPort = Observation.DefaultDataPort)
     {
         var hosts =
             from node in cluster.Nodes
@@ -142,6 +149,7 @@ public sealed class HostEvidenceTests
             let state = HostState.Parse($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}\ndevices.001=eth0 {address} 1500")
             select new HostReport(new(SshTarget.Parse($"root@{address}"), HostRole.Manager), node.Id, state)
             {
+                DataPort = dataPort,
                 NodeAddress = IPAddress.Parse(address),
             };
         var services = cluster.Services.Select(row => new Docker.Types.Service
