@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Skep.Client.View;
 using Skep.Planning.Nodes;
 using Skep.Stacks.Nodes;
+using Skep.View.Health;
 
 namespace Skep.Hosts.Doctor;
 
@@ -33,7 +34,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             throw new CommandException("a deployer sees only its own project, so it cannot check the cluster. Use: skep ps");
         if (spec is null)
             unseen.Add("the hosts, because no cluster.yaml was found (name one with -f, or create one with 'skep up')");
-        return new Examination
+        var seen = new Examination
         {
             Now = DateTimeOffset.UtcNow,
             Spec = spec,
@@ -52,6 +53,7 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
             SharedMounts = cluster is null ? [] : await SharedMountsAsync(hosts, cluster, unseen, cancellation),
             Unseen = unseen,
         };
+        return seen with { ClosedPorts = await ClosedPortsAsync(seen, unseen, cancellation) };
     }
 
     /// <exception cref="CommandException">The repair failed. The message says why.</exception>
@@ -115,6 +117,21 @@ public sealed class ClusterDoctor(ClusterSpec? spec, ISsh ssh, Func<DockerApi> c
         {
             unseen.Add($"the health of applications: {e.Message}");
             return null;
+        }
+    }
+
+    private async Task<IReadOnlyList<Problem>> ClosedPortsAsync(Examination seen, List<string> unseen, CancellationToken cancellation)
+    {
+        if (spec is null || seen is not { Overview: { } verdict, Cluster: { } cluster })
+            return [];
+        try
+        {
+            return await Faults.PublicPorts.FindClosedAsync(Api!, spec, verdict, cluster.Nodes, cluster.Services, cancellation);
+        }
+        catch (CommandException e)
+        {
+            unseen.Add($"the proxy's ports: {e.Message}");
+            return [];
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Skep.Hosts.Faults;
+using Skep.View.Health;
 
 namespace Skep.Hosts.Doctor;
 
@@ -62,6 +63,9 @@ public sealed record Examination
 
     public IReadOnlyList<Connection> Connections { get; init; } = [];
 
+    /// <summary>From <see cref="PublicPorts"/>.</summary>
+    public IReadOnlyList<Problem> ClosedPorts { get; init; } = [];
+
     public IReadOnlyList<SharedMount> SharedMounts { get; init; } = [];
 
     /// <summary>What could not be looked at, and why.</summary>
@@ -71,11 +75,16 @@ public sealed record Examination
     public Diagnosis Diagnose() => s_diagnoses.GetValue(this, _ => Diagnosis.Of(
         Overview,
         [.. Hosts.Select(host => HostReport.Of(Spec, host.Spec, host.State, Cluster?.Nodes ?? [], Cluster?.DataPort))],
-        Cluster?.Services ?? []));
+        Cluster?.Services ?? [],
+        ClosedPorts));
 
     /// <summary>The hosts that have a fault with this effect, which other checks need not report again.</summary>
     public IReadOnlySet<SshTarget> Faulty(Effects effect) =>
         Diagnose().Faults.Where(fault => fault.Effects.HasFlag(effect)).Select(fault => fault.Report.Host.Target).ToHashSet();
+
+    /// <summary>The hosts for which the diagnosis does not report this cause already.</summary>
+    public IEnumerable<SeenHost> HostsWithout(Cause cause) => Hosts.ExceptBy(
+        Diagnose().Faults.Where(fault => fault.Problem.Cause == cause).Select(fault => fault.Report.Host.Target), host => host.Target);
 
     /// <summary>The hosts of the cluster's nodes, by the nodes' ids. A stopped engine cannot say which node it is, but the node has a label with the host's name.</summary>
     public IReadOnlyDictionary<string, SeenHost> HostsOfNodes()

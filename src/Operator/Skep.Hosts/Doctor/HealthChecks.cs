@@ -14,7 +14,8 @@ internal static class HealthChecks
             Repair = isStopped ? new Repair.Run(fault.Report.Host.Target, HostScripts.StartEngine) : null,
         };
 
-    public static IEnumerable<Finding> Others(Examination seen) => seen.Diagnose().Others.Select(problem => FindingOf(problem, seen));
+    public static IEnumerable<Finding> Others(Examination seen) => seen.Diagnose().Others.Select(problem => FindingOf(problem, seen))
+        .Concat(seen.Diagnose().ClosedPorts.Select(port => FindingOf(port, seen) with { Severity = Severity.Advice }));
 
     private static Finding FindingOf(Problem problem, Examination seen) =>
         new(Severity.Problem, problem.Subject.Name.Length > 0 ? problem.Subject.Name : "nodes", problem.Text, RemedyOf(problem, seen));

@@ -1,4 +1,5 @@
 using System.Net;
+using Skep.View.Health;
 
 namespace Skep.Hosts.Doctor;
 
@@ -10,10 +11,12 @@ internal static class NetworkChecks
     /// <summary>How full a subnet may be.</summary>
     private const double MostTaken = 0.8;
 
-    public static IEnumerable<Finding> Bridges(Examination seen) => seen.Hosts.Where(host => host.Signs.BridgeOverlap is not null).Select(host =>
-        new Finding(Severity.Problem, host.Name,
+    public static IEnumerable<Finding> Bridges(Examination seen) =>
+        from host in seen.HostsWithout(Cause.WrongRoute)
+        where host.Signs.BridgeOverlap is not null
+        select new Finding(Severity.Problem, host.Name,
             $"its route to {host.Signs.BridgeOverlap} overlaps the subnet of docker_gwbridge, so containers there get no answers from other hosts",
-            host.Target.RootCommand($"ip route del {host.Signs.BridgeOverlap}") + ", and remove it from whatever sets it, such as a VPN"));
+            host.Target.RootCommand($"ip route del {host.Signs.BridgeOverlap}") + ", and remove it from whatever sets it, such as a VPN");
 
     public static IEnumerable<Finding> Ports(Examination seen)
     {
@@ -89,7 +92,8 @@ internal static class NetworkChecks
 
     public static IEnumerable<Finding> PacketSizes(Examination seen)
     {
-        foreach (var hosts in seen.Hosts.Where(host => host.Signs.Mtu is not null).GroupBy(host => host.Signs.Mtu!.Value).OrderBy(hosts => hosts.Key))
+        var measured = seen.HostsWithout(Cause.MtuTooSmall).Where(host => host.Signs.Mtu is not null);
+        foreach (var hosts in measured.GroupBy(host => host.Signs.Mtu!.Value).OrderBy(hosts => hosts.Key))
         {
             var large = seen.Cluster?.Networks.Where(network => network.Mtu > hosts.Key).ToList() ?? [];
             if (large.Count == 0)

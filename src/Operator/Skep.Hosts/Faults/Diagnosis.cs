@@ -37,10 +37,17 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
     /// <summary>Causes before symptoms.</summary>
     public IReadOnlyList<Problem> Problems => [.. Faults.Select(fault => fault.Problem), .. Others];
 
+    /// <summary>Those that no fault explains. They may be closed on purpose, so they are not among the problems.</summary>
+    public IReadOnlyList<Problem> ClosedPorts { get; init; } = [];
+
     /// <param name="verdict">Null if no manager answers.</param>
-    public static Diagnosis Of(Overview? verdict, IReadOnlyList<HostReport> hosts, IReadOnlyList<Types.Service> services)
+    /// <param name="closedPorts">From <see cref="PublicPorts"/>.</param>
+    public static Diagnosis Of(
+        Overview? verdict, IReadOnlyList<HostReport> hosts, IReadOnlyList<Types.Service> services,
+        params IReadOnlyList<Problem> closedPorts)
     {
-        var (problems, hasLeader) = (verdict?.Problems ?? [], verdict is { IsOutdated: false });
+        List<Problem> problems = [.. verdict?.Problems ?? [], .. closedPorts];
+        var hasLeader = verdict is { IsOutdated: false };
         var suspects = problems.SelectMany(problem => problem.Nodes).ToHashSet();
         var peers = hosts.OrderByDescending(host => host.Host.Role == HostRole.Manager || suspects.Contains(host.NodeId ?? ""))
             .Take(HostInspection.MaxHosts).ToList();
@@ -54,7 +61,10 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
             || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).ToList();
         return new(
             [.. shown.Select(fault => Absorb(fault, [.. symptoms[fault]])).OrderByDescending(fault => fault.Problem.Severity)],
-            [.. symptoms[null].Select(problem => AddEvidence(AddClues(problem, containers), hosts, shown))]);
+            [.. symptoms[null].Except(closedPorts).Select(problem => AddEvidence(AddClues(problem, containers), hosts, shown))])
+        {
+            ClosedPorts = [.. symptoms[null].Intersect(closedPorts)],
+        };
     }
 
     public Overview ApplyTo(Overview verdict) => verdict with

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Skep.View;
 using Skep.View.Health;
 
 namespace Skep.Hosts.Faults;
@@ -14,13 +15,23 @@ public static class PublicPorts
     /// <summary>Long enough for one lost packet.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1.5);
 
-    /// <param name="nodes">Those that run the proxy.</param>
+    /// <summary>Skips the nodes that have a problem already.</summary>
     public static async Task<IReadOnlyList<Problem>> FindClosedAsync(
-        ClusterSpec spec, IEnumerable<NodeFacts> nodes, CancellationToken cancellation)
+        DockerApi api, ClusterSpec spec, Overview verdict, IEnumerable<NodeFacts> nodes, IEnumerable<Types.Service> services,
+        CancellationToken cancellation)
     {
-        var hosts = spec.Hosts.Join(nodes, host => host.Target.ToString(), node => node.Host, (host, node) => (host.Target, Node: node));
+        var edge = services.FirstOrDefault(service => service.Spec.Name == Routes.EdgeNames.Edge);
+        if (edge is not { ServiceStatus.RunningTasks: > 1 and <= HostInspection.MaxHosts })
+            return [];
+        var ids = (await api.Tasks.ListAnyAsync(Filter.Service, [edge.ID], cancellation))
+            .Where(task => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }).Select(task => task.NodeID)
+            .Except(verdict.Problems.SelectMany(problem => problem.Nodes));
+        var hosts =
+            from host in spec.Hosts
+            join node in nodes.IntersectBy(ids, node => node.Id) on host.Target.ToString() equals node.Host
+            select (host.Target, Node: node);
         return Judge(await Task.WhenAll(
-            hosts.Take(HostInspection.MaxHosts).SelectMany(_ => s_ports, async (host, port) =>
+            hosts.SelectMany(_ => s_ports, async (host, port) =>
                 (host.Node.Id, host.Node.Hostname, port, await IsOpenAsync(host.Target.Host, port, cancellation)))));
     }
 

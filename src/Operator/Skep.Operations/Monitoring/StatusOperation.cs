@@ -1,6 +1,5 @@
 using Skep.Client;
 using Skep.Client.View;
-using Skep.Docker;
 using Skep.Hosts;
 using Skep.Hosts.Faults;
 using Skep.Operations.Clusters;
@@ -31,7 +30,10 @@ public static class StatusOperation
         var result = await ReadAsync(api, cancellation);
         if (result is StatusResult.OfProject || FindFile(context, VerdictOf(result)?.Cluster) is not var (file, spec))
             return result;
-        var closed = result is StatusResult.Current current ? await ClosedPortsAsync(api, spec, current.Status, cancellation) : [];
+        var closed = result is StatusResult.Current { Status: { Overview: { } verdict } status }
+            ? await PublicPorts.FindClosedAsync(
+                api, spec, verdict, status.Nodes.Select(NodeFacts.From), status.ServiceObjects, cancellation)
+            : [];
         if (closed.Count == 0 && result is StatusResult.Current { Status.Overview: null or { Problems: [] } })
             return result;
         using var hosts = await OpenHostsAsync(context, spec, file, cancellation);
@@ -111,20 +113,6 @@ public static class StatusOperation
         }
     }
 
-    /// <summary>Skips the nodes that have a problem already.</summary>
-    private static async Task<IReadOnlyList<Problem>> ClosedPortsAsync(
-        DockerApi api, ClusterSpec spec, ClusterStatus status, CancellationToken cancellation)
-    {
-        var edge = status.ServiceObjects.FirstOrDefault(service => service.Spec.Name == Routes.EdgeNames.Edge);
-        if (edge is not { ServiceStatus.RunningTasks: > 1 and <= HostInspection.MaxHosts } || status.Overview is not { } verdict)
-            return [];
-        var ids = (await api.Tasks.ListAnyAsync(Filter.Service, [edge.ID], cancellation))
-            .Where(task => task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }).Select(task => task.NodeID)
-            .Except(verdict.Problems.SelectMany(problem => problem.Nodes));
-        return await PublicPorts.FindClosedAsync(spec, status.Nodes.IntersectBy(ids, node => node.ID).Select(NodeFacts.From), cancellation);
-    }
-
-    /// <param name="closed">Such a port may be meant, so it is a problem only if a fault of its host explains it.</param>
     private static async Task<StatusResult> ExplainAsync(
         OperationContext context, ClusterHosts hosts, StatusResult result, IReadOnlyList<Problem> closed, CancellationToken cancellation)
     {
@@ -142,15 +130,13 @@ public static class StatusOperation
                 result = own with { Failure = new($"no manager in cluster.yaml answers and has a leader. Yours: {own.Failure.Message}") };
             }
         }
-        var verdict = VerdictOf(result) is { } known ? known with { Problems = [.. known.Problems, .. closed] } : null;
+        var verdict = VerdictOf(result);
         var status = (result as StatusResult.Current)?.Status;
         var reports = await inspection.ReportsAsync(
-            verdict?.Problems ?? [], [.. status?.Nodes.Select(NodeFacts.From) ?? []], status?.DataPort, cancellation);
-        var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? []);
-        bool IsUnexplainedPort(Problem problem) => closed.Any(port => port.Subject == problem.Subject);
-        foreach (var port in diagnosis.Others.Where(IsUnexplainedPort))
+            [.. verdict?.Problems ?? [], .. closed], [.. status?.Nodes.Select(NodeFacts.From) ?? []], status?.DataPort, cancellation);
+        var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? [], closed);
+        foreach (var port in diagnosis.ClosedPorts)
             context.Warn($"{port.Summary} {port.Remedy}");
-        diagnosis = diagnosis with { Others = [.. diagnosis.Others.Where(problem => !IsUnexplainedPort(problem))] };
         if (status?.Overview is { } overview)
             status.Overview = diagnosis.ApplyTo(overview);
         return result is StatusResult.Unavailable unavailable ? unavailable with { Problems = diagnosis.Problems } : result;
