@@ -104,7 +104,8 @@ public static class ClusterPlan
             HostChange.UpgradeSkepd upgrade => (upgrade.Node, false),
             HostChange.UpgradeEngine upgrade => (upgrade.Node, false),
             HostChange.ChangeEngineTls tls => (tls.Node, false),
-            HostChange.Configure { Phase: Phase.Manager } configure => (nodes.FirstOrDefault(node => node.Host == configure.Host.Target.ToString()), false),
+            HostChange.Configure { Phase: Phase.Manager } or HostChange.RejoinEngine =>
+                (nodes.FirstOrDefault(node => node.Host == change.Host.Target.ToString()), false),
             _ => (null, false),
         };
         if (node is not { Role: HostRole.Manager })
@@ -243,6 +244,11 @@ public static class ClusterPlan
                     ? "its engine is a node, but has not reconnected yet. Try again. If it stays so, run on the host: systemctl restart docker"
                     : "its engine is still trying to join a swarm. Try again. If its node was removed, run on the host: docker swarm leave --force",
                     Phase.JoinWorker);
+                yield break;
+            }
+            if (facts is { Engine.State: "inactive", Skepd.IsManager: true } && facts.Skepd.ClusterId == seen.ClusterId)
+            {
+                yield return new HostChange.RejoinEngine(host);
                 yield break;
             }
             // The first manager of a new cluster does not join it.

@@ -174,6 +174,12 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public override string Text => Host.Role == HostRole.Manager ? "join as a manager" : "join as a worker";
     }
 
+    /// <summary>skepd is still a manager, but the engine beside it has left. skepd joins its engine when it starts.</summary>
+    public sealed record RejoinEngine(HostSpec Host) : HostChange(Phase.JoinManager, Host)
+    {
+        public override string Text => "restart skepd, so that its engine joins again as a new node";
+    }
+
     /// <param name="Labels">The labels to set; null removes one.</param>
     /// <param name="Availability">Null when it is right.</param>
     public sealed record UpdateNode(HostSpec Host, NodeFacts Node, IReadOnlyDictionary<string, string?> Labels, string? Availability) : HostChange(Phase.Node, Host)

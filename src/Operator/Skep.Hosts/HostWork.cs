@@ -64,6 +64,7 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
         HostChange.Init init => InitAsync(change.Host, facts!, init.Mtu, cancellation),
         HostChange.Join => JoinAsync(change.Host, spec.ManagerSocket, HostRole.Manager, facts!, managers!, managerAddresses, cancellation),
+        HostChange.RejoinEngine => RejoinEngineAsync(change, facts!, managers!, cancellation),
         HostChange.UpdateNode update => NodeUpdate.ApplyAsync(update, managers!.Api, Drain!, cancellation),
         HostChange.ChangeRole { Phase: Phase.Promotion } promotion => PromoteAsync(promotion, facts!, managers!, managerAddresses, cancellation),
         HostChange.ChangeRole demotion => ChangeRoleAsync(demotion, managers!, cancellation),
@@ -191,6 +192,15 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
             JoinToken = await managers.TokenAsync(role, cancellation),
         }, cancellation);
         return SwarmPart.From((await api.InfoAsync(cancellation)).Swarm);
+    }
+
+    private async Task RejoinEngineAsync(HostChange change, HostFacts facts, ManagerLink managers, CancellationToken cancellation)
+    {
+        await RunAsync(change, "systemctl restart skepd", [], cancellation);
+        await HostLoop.UntilAsync(clock, "timed out waiting for the engine to join. See: journalctl -u skepd", async () =>
+            (await managers.NodesAsync(cancellation)).Any(node =>
+                node is { IsReady: true, Reachability: "reachable" } && node.Hostname == facts.Hostname && node.Id != facts.Skepd.NodeId),
+            cancellation);
     }
 
     private async Task PromoteAsync(HostChange.ChangeRole promotion, HostFacts facts, ManagerLink managers, IReadOnlyList<string> managerAddresses, CancellationToken cancellation)

@@ -39,7 +39,7 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         [
             .. disks,
             OfTunnel(),
-            IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? OfNetwork(),
+            IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? LostMembership.Of(report, state) ?? OfNetwork(),
             IsExplained(_skepd, Effects.Manager) ? null : OfSkepd(),
         ];
     }
@@ -107,21 +107,9 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         : state.Engine.State == UnitState.Stopped ? null
         : OfUnit(Cause.RuntimeDown, Effects.Node, "containerd", "containerd", state.Runtime);
 
-    private HostFault? OfEngine() => state.Engine switch
-    {
-        { State: UnitState.Running, Swarm: "inactive" } when state.NewDataRoot is { } root => Suspect(Cause.EngineDown, Effects.Node,
-            $"Docker's data-root on {_name} was changed to {root}, but only /var/lib/docker has a node's state.",
-            Remedy.Of($"if the data was never moved, remove data-root from /etc/docker/daemon.json, "
-                    + $"and then {On("systemctl restart docker")}")
-                .Then($"If it was, /var/lib/docker is outdated: check that {root} is mounted and complete")),
-        { State: UnitState.Running, Swarm: "inactive" } => Suspect(Cause.EngineDown, Effects.Node,
-            $"The engine of {_name} has left the cluster.",
-            Remedy.Of($"if Docker's data directory was moved or is not mounted, correct that and restart Docker")
-                .Then($"Otherwise {Run.AsAdmin("skep apply")} joins it again, as a new node")) with
-        { Explains = problem => problem.Cause == Cause.TwoManagers && report.Host.Role == HostRole.Manager },
-        { State: UnitState.Unknown or UnitState.Running } => null,
-        _ => OfUnit(Cause.EngineDown, Effects.Node, "Docker Engine", "docker", state.Engine),
-    };
+    private HostFault? OfEngine() => state.Engine.State is UnitState.Unknown or UnitState.Running
+        ? null
+        : OfUnit(Cause.EngineDown, Effects.Node, "Docker Engine", "docker", state.Engine);
 
     private HostFault? OfSession() => state.Engine is not { State: UnitState.Running, Swarm: "error" or "pending", Error: [_, ..] error }
         ? null

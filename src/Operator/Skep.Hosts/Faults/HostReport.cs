@@ -8,6 +8,9 @@ namespace Skep.Hosts.Faults;
 /// <param name="State">Null if the host has not answered.</param>
 public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
 {
+    /// <summary>A node of this host that is down, although the host's engine is another node now.</summary>
+    public string? FormerNodeId { get; init; }
+
     /// <summary>Why it has not answered.</summary>
     public string Silence { get; init; } = "";
 
@@ -32,9 +35,11 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
     /// <param name="dataPort">Null or 0 for the default.</param>
     public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes, uint? dataPort)
     {
-        var id = state?.NodeId ?? nodes.FirstOrDefault(node => node.Host == host.Target.ToString())?.Id;
+        var labelled = nodes.Where(node => node.Host == host.Target.ToString()).ToList();
+        var id = state?.NodeId ?? labelled.FirstOrDefault()?.Id;
         return new(host, id, state)
         {
+            FormerNodeId = labelled.Find(node => node.Id != id && !node.IsReady)?.Id,
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
             IsInMesh = spec?.Mesh is not null,
             DataPort = dataPort is > 0 and var port ? port : Observation.DefaultDataPort,

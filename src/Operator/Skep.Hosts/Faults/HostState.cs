@@ -137,7 +137,7 @@ public sealed record HostState
         echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
         echo "skepd.folder=$data"
         disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"; disk run /run
-        [ -s "$root/swarm/docker-state.json" ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
+        [ "$root" -ef /var/lib/docker ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
         case $flags in *--containerd*) unit runtime containerd && answers runtime containerd ctr version ;; esac
         if unit engine docker && answers engine docker docker -H unix://$engine version; then
             swarm engine $engine
@@ -195,7 +195,7 @@ public sealed record HostState
     /// <summary>That of /run, which has the state of running containers.</summary>
     public HostDisk? RunDisk { get; init; }
 
-    /// <summary>The engine's data-root, if the node's state is not there but in the default one.</summary>
+    /// <summary>The engine's data-root, if it is not the default one, and that still has a node's state.</summary>
     public string? NewDataRoot { get; init; }
 
     public HostDisk? SkepdDisk { get; init; }

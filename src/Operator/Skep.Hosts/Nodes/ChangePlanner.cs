@@ -38,7 +38,8 @@ internal sealed class ChangePlanner(NodeGuard guard)
         var draft = Open(ClusterPlan.Changes(spec, seen, scope).Concat(Later()));
         // A host that rejoins has the data of its former node.
         var known = seen.Nodes.Select(node => node.Host).ToHashSet();
-        _joining.UnionWith(draft.Where(change => change is HostChange.Join or HostChange.Init).Select(change => change.Host.Target)
+        _joining.UnionWith(draft.Where(change => change is HostChange.Join or HostChange.RejoinEngine or HostChange.Init)
+            .Select(change => change.Host.Target)
             .Where(host => !known.Contains(host.ToString())));
         if (api is not null)
             seen = await AssessAsync(api, seen, draft, cancellation);

@@ -59,6 +59,19 @@ public sealed class ClusterPlanTests
     }
 
     [Fact]
+    public void A_manager_whose_engine_has_left_is_restarted_only_while_the_others_have_a_quorum()
+    {
+        var spec = Spec("m1", "m2", "m3");
+        var (seen, manager) = (Cluster(spec), spec.Hosts[2].Target);
+        var hosts = seen.Hosts.ToDictionary();
+        hosts[manager] = hosts[manager] with { Engine = SwarmPart.None with { State = "inactive" } };
+        var change = Assert.IsType<HostChange.RejoinEngine>(Assert.Single(ClusterPlan.Changes(spec, seen with { Hosts = hosts })));
+        Assert.Null(ClusterPlan.Danger(spec, change, seen.Nodes));
+        var unreachable = seen.Nodes[1] with { Reachability = "unreachable" };
+        Assert.NotNull(ClusterPlan.Danger(spec, change, [seen.Nodes[0], unreachable, seen.Nodes[2]]));
+    }
+
+    [Fact]
     public void A_node_whose_engine_is_reconnecting_does_not_join_again()
     {
         var spec = Spec("m1", "w1");

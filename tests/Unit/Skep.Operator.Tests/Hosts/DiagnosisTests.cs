@@ -130,6 +130,19 @@ public sealed class DiagnosisTests
         Assert.Equal([Condition.Unknown], applications.Select(application => application.Health).Distinct());
     }
 
+    [Theory]
+    [InlineData("", "The engine of h3 has joined again", "skep apply")]
+    [InlineData("engine.moved=/srv", "Docker's data-root on h3 was changed", "ssh root@192.0.2.3 systemctl restart docker skepd")]
+    public void An_engine_that_is_a_new_node_explains_why_the_former_one_is_gone(string lines, string text, string command)
+    {
+        var cluster = Unreachable();
+        var state = HostState.Parse($"host.name=h3\nengine.unit={Running}\nengine.swarm=active\n{lines}");
+        var report = Report("new", state) with { FormerNodeId = cluster.Nodes[2].Id };
+        var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [report], []).Problems);
+        Assert.StartsWith(text, problem.Text, StringComparison.Ordinal);
+        Assert.Equal(command, problem.Remedy.Commands.First().Line);
+    }
+
     [Fact]
     public void An_edited_tunnel_does_not_explain_a_peer_that_is_off()
     {
