@@ -59,11 +59,18 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         // Without a leader, there are no symptoms of single nodes.
         var shown = faults.Where(fault => !fault.NeedsSymptom || symptoms.Contains(fault)
             || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).ToList();
+        var settings = OddSettings.Of(hosts).OrderByDescending(odd => suspects.Contains(odd.Host.NodeId ?? ""))
+            .Select(odd => odd.Text).ToList();
+        Problem WithClues(Problem problem) =>
+            AddClues(problem, containers.SelectMany(one => one.CluesFor(problem)).Concat(IsNetworkSymptom(problem) ? settings : []));
         return new(
-            [.. shown.Select(fault => Absorb(fault, [.. symptoms[fault]])).OrderByDescending(fault => fault.Problem.Severity)],
-            [.. symptoms[null].Except(closedPorts).Select(problem => AddEvidence(AddClues(problem, containers), hosts, shown))])
+            [
+                .. shown.Select(fault => Absorb(fault with { Problem = WithClues(fault.Problem) }, [.. symptoms[fault]]))
+                    .OrderByDescending(fault => fault.Problem.Severity),
+            ],
+            [.. symptoms[null].Except(closedPorts).Select(problem => AddEvidence(WithClues(problem), hosts, shown))])
         {
-            ClosedPorts = [.. symptoms[null].Intersect(closedPorts)],
+            ClosedPorts = [.. symptoms[null].Intersect(closedPorts).Select(WithClues)],
         };
     }
 
@@ -90,10 +97,12 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
         return (causes.Contains(null) ? null : causes.FirstOrDefault()) ?? faults.Find(fault => fault.Explains(problem));
     }
 
-    private static Problem AddClues(Problem problem, List<ContainerFaults> containers) => problem with
-    {
-        Text = string.Join("\n  ", containers.SelectMany(one => one.CluesFor(problem)).Distinct().Take(MaxClues).Prepend(problem.Text)),
-    };
+    private static Problem AddClues(Problem problem, IEnumerable<string> clues) =>
+        problem with { Text = string.Join("\n  ", clues.Distinct().Take(MaxClues).Prepend(problem.Text)) };
+
+    /// <summary>Whether it says that connections fail, and not why.</summary>
+    private static bool IsNetworkSymptom(Problem problem) =>
+        problem.Cause == Cause.HostCutOff || (ExplainedBy(problem) & (Effects.Connections | Effects.Pulls)) != Effects.None;
 
     /// <summary>A symptom stays visible, without its advice.</summary>
     private static HostFault Absorb(HostFault fault, List<Problem> symptoms) => fault with

@@ -24,6 +24,7 @@ public sealed record HostPaths
         tc qdisc show | grep -E '^qdisc (netem|tbf) ' | list shapers
         echo "policy.output=$(iptables -w 2 -S OUTPUT | sed -n 's/^-P OUTPUT //p')"
         {{PacketRule.Script}}
+        {{OddSettings.Script}}
         """;
 
     public IReadOnlyList<HostDevice> Devices { get; init; } = [];
@@ -34,6 +35,9 @@ public sealed record HostPaths
     public IReadOnlyList<TrafficShaper> Shapers { get; init; } = [];
 
     public IReadOnlyList<PacketRule> Rules { get; init; } = [];
+
+    /// <summary>For <see cref="OddSettings"/>.</summary>
+    public IReadOnlyList<(string Name, string Value)> Settings { get; init; } = [];
 
     /// <summary>Whether the policy of iptables' OUTPUT chain is DROP.</summary>
     public bool DeniesOutgoing { get; init; }
@@ -47,6 +51,7 @@ public sealed record HostPaths
         Routes = [.. output.List("routes").Select(ParseRoute).OfType<KernelRoute>()],
         Shapers = [.. output.List("shapers").Select(line => new TrafficShaper(After("dev", line) ?? "", line))],
         Rules = [.. PacketRule.Parse(output)],
+        Settings = [.. output.List("settings").Select(line => line.Split('=', 2)).Select(parts => (parts[0], parts[^1]))],
         DeniesOutgoing = output["policy.output"] == "DROP",
         Firewall = HostFirewall.Parse(key => output[key]),
     };

@@ -136,7 +136,7 @@ public static class StatusOperation
             [.. verdict?.Problems ?? [], .. closed], [.. status?.Nodes.Select(NodeFacts.From) ?? []], status?.DataPort, cancellation);
         var diagnosis = Diagnosis.Of(verdict, reports, status?.ServiceObjects ?? [], closed);
         foreach (var port in diagnosis.ClosedPorts)
-            context.Warn($"{port.Summary} {port.Remedy}");
+            context.Warn($"{port.Text} {port.Remedy}");
         if (status?.Overview is { } overview)
             status.Overview = diagnosis.ApplyTo(overview);
         return result is StatusResult.Unavailable unavailable ? unavailable with { Problems = diagnosis.Problems } : result;

@@ -76,6 +76,17 @@ public sealed class HostEvidenceTests
         Assert.Single(Diagnose(BlockedOverlay(), $"{Input} -p udp --dport {blocked} -j DROP", dataPort: 7789)).Cause);
 
     [Fact]
+    public void A_setting_in_which_only_one_host_differs_is_a_detail_of_network_problems()
+    {
+        const string Odd = "settings.001=ARP entries=192.0.2.1";
+        Assert.Equal(
+            Diagnose(BlockedOverlay(), "")[0].Text + "\n  Only h3 has this setting: ARP entries = 192.0.2.1. The other hosts have: none.",
+            Assert.Single(Diagnose(BlockedOverlay(), Odd)).Text);
+        Assert.DoesNotContain("rules =", Diagnose(BlockedOverlay(), Odd)[0].Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("ARP", Diagnose(FailingRequests(), Odd)[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_rule_against_a_peer_explains_a_problem_that_names_only_the_peer()
     {
         var cluster = new SampleCluster().Node("h1", "unreachable").Node("h2", "reachable").Node("h3", "leader");
@@ -146,7 +157,8 @@ public sealed class HostEvidenceTests
         var hosts =
             from node in cluster.Nodes
             let address = $"192.0.2.{node.Name[1..]}"
-            let state = HostState.Parse($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}\ndevices.001=eth0 {address} 1500")
+            let state = HostState.Parse($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}\ndevices.001=eth0 {address} 1500"
+                + $"\nsettings.001=ARP entries=none\nsettings.002=rules=from {address}")
             select new HostReport(new(SshTarget.Parse($"root@{address}"), HostRole.Manager), node.Id, state)
             {
                 DataPort = dataPort,
