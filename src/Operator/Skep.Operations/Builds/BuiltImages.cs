@@ -70,7 +70,7 @@ internal sealed class BuiltImages : IPreparation, IDisposable
                 continue;
             }
             Use(build, group, Stored(build.Key).ReferenceOf(record));
-            _lines.Add($"keep    {record.Name}  (not built: its sources are unchanged. For newer base images: --rebuild)");
+            _lines.Add($"keep    {record.Name}  (already built from these sources. For newer base images: --rebuild)");
         }
         var commit = await Commit.OfAsync(_compose.Sources.Folder, cancellation);
         await foreach (var (build, image) in builder.BuildAsync(needed, rebuilds, cancellation))
