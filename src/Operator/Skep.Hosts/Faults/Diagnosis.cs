@@ -93,8 +93,11 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
     /// <summary>A problem of several nodes is explained only if each of them has a fault.</summary>
     private static HostFault? CauseOf(Problem problem, List<HostFault> faults)
     {
-        var causes = problem.Nodes.Select(node => faults.Find(fault => fault.Affects(node, ExplainedBy(problem)))).ToList();
-        return (causes.Contains(null) ? null : causes.FirstOrDefault()) ?? faults.Find(fault => fault.Explains(problem));
+        HostFault? FaultOf(string? node) => node is null ? null : faults.Find(fault => fault.Affects(node, ExplainedBy(problem)));
+        var causes = problem.Nodes.Select(FaultOf).ToList();
+        return (causes.Contains(null) ? null : causes.FirstOrDefault())
+            ?? faults.Find(fault => fault.Explains(problem))
+            ?? FaultOf(problem.Peer);
     }
 
     private static Problem AddClues(Problem problem, IEnumerable<string> clues) =>

@@ -121,7 +121,13 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
 
     private Problem About(
         Cause cause, string node, List<LinkFailure> links, string text, Remedy remedy, Severity severity = Severity.Critical) =>
-        new(cause, severity, new(SubjectKind.Link, node, NameOf(node)), text, remedy, links.Min(link => link.Since));
+        new(cause, severity, new(SubjectKind.Link, node, NameOf(node)), text, remedy, links.Min(link => link.Since))
+        {
+            Peer = OtherEnds(node, links) is [var only] ? only : null,
+        };
+
+    private static List<string> OtherEnds(string node, List<LinkFailure> links) =>
+        [.. links.Select(link => link.From == node ? link.To : link.From).Distinct()];
 
     private string? ContainerOn(string node) => facts.RunningTasks(edge).Find(task => task.NodeId == node)?.ContainerId;
 
@@ -130,6 +136,5 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
     private string NameOf(string node) => facts.NodesById.GetValueOrDefault(node)?.Name ?? "the proxy's controller";
 
     private string PeersOf(string node, List<LinkFailure> links) =>
-        ServiceProblems.Names(
-            [.. links.Select(link => NameOf(link.From == node ? link.To : link.From)).Distinct().Order(StringComparer.Ordinal)]);
+        ServiceProblems.Names([.. OtherEnds(node, links).Select(NameOf).Distinct().Order(StringComparer.Ordinal)]);
 }

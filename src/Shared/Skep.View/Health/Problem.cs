@@ -45,6 +45,9 @@ public sealed record Problem(
         init;
     }
 
+    /// <summary>For a failure between only two nodes, the ID of the other one. Either may be at fault.</summary>
+    public string? Peer { get; init; }
+
     /// <summary>The kinds of conditions that it is a cause of.</summary>
     public IReadOnlyList<string> Conditions { get; init; } = [];
 

@@ -86,6 +86,18 @@ public sealed class HostEvidenceTests
         Assert.DoesNotContain("ARP", Diagnose(FailingRequests(), Odd)[0].Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, 2, true)]
+    [InlineData(2, 1, true)]
+    [InlineData(0, 1, false)]
+    public void A_rule_at_either_end_explains_a_single_failing_link(int from, int to, bool isBlamed)
+    {
+        var cluster = Scenes.Applications();
+        cluster.Probes = cluster.Probes with { Links = [new(cluster.Nodes[from].Id, cluster.Nodes[to].Id, LinkFailure.Mtu, s_since)] };
+        var problem = Assert.Single(Diagnose(cluster, $"{Input} -i eth0 ! -p tcp -m length --length 1400:65535 -j DROP"));
+        Assert.Equal(isBlamed ? Cause.FirewallBlocks : Cause.MtuTooSmall, problem.Cause);
+    }
+
     [Fact]
     public void A_rule_against_a_peer_explains_a_problem_that_names_only_the_peer()
     {
