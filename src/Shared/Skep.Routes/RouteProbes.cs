@@ -10,6 +10,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
     private const string VersionLabel = "skep.edge.probed";
     private const string TimeLabelName = "skep.edge.probed-at";
     private const string OldestLabel = "skep.edge.probed-since";
+    private const string EdgesLabel = "skep.edge.probed-edges";
     private const string FailurePrefix = "skep.edge.unreachable.";
     private const string LinkPrefix = "skep.edge.link.";
     private const string RequestsPrefix = "skep.edge.failing.";
@@ -21,6 +22,9 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
 
     /// <summary>Every route has been probed since then.</summary>
     public DateTimeOffset? OldestProbe { get; init; }
+
+    /// <summary>How many edges ran when the last round began. Nothing is known of newer ones. Null before 0.4.0.</summary>
+    public long? Edges { get; init; }
 
     public IReadOnlyList<LinkFailure> Links { get; init; } = [];
 
@@ -59,6 +63,7 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
         {
             At = TimeLabel.Read(labels, TimeLabelName),
             OldestProbe = TimeLabel.Read(labels, OldestLabel),
+            Edges = labels.TryGetValue(EdgesLabel, out var edges) ? Number(edges) : null,
             Links = links,
             Requests = requests,
             Routes = routes,
@@ -77,6 +82,8 @@ public sealed record RouteProbes(ulong Version, IReadOnlyList<ProbeFailure> Fail
             labels[$"{RequestsPrefix}{failure.Service}"] = $"{failure.Counts} {TimeLabel.Write(failure.Since)} {failure.Traits.Status} {failure.Traits.Source}".TrimEnd();
         foreach (var route in Routes)
             labels[RoutePrefix + route.Key] = $"{route.Status} {TimeLabel.Write(route.Since)} {route.Evidence}";
+        if (Edges is { } edges)
+            labels[EdgesLabel] = edges.ToString(CultureInfo.InvariantCulture);
         if (At is { } at)
             labels[TimeLabelName] = TimeLabel.Write(at);
         if (OldestProbe is { } oldest)

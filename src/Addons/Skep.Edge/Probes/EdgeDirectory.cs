@@ -19,6 +19,8 @@ internal sealed class EdgeDirectory(DockerApi api, TimeProvider time)
     /// <summary>The ID of the controller's node, once the edges were read.</summary>
     public string OwnNode { get; private set; } = "";
 
+    public int Count => _edges.Count;
+
     /// <summary>Of all nodes, by ID.</summary>
     public IReadOnlyDictionary<string, string> NodeAddresses { get; private set; } = new Dictionary<string, string>();
 

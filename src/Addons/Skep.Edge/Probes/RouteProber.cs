@@ -88,6 +88,7 @@ internal sealed class RouteProber(DockerApi api, string token, TimeProvider time
     private RouteProbes Results() => new(_confirmed, [.. _routes.Failures.Take(MaxStoredFailures)])
     {
         OldestProbe = _routes.OldestProbe,
+        Edges = _edges.Count,
         Links = [.. _links.Failures],
         Requests = [.. _failingRequests, .. _requests.Doubts.Take(MaxStoredFailures)],
         Routes = [.. Answers.Failures.Take(MaxStoredFailures)],

@@ -32,7 +32,7 @@ public static partial class PermissionTable
         // The proxy's certificates, orders and probes.
         (Impact.AllProjects, "skep.edge.", "host from until by issuer renewal-id stands-in letter root-changed"),
         (Impact.AllProjects, "skep.edge.", "order tries since next failure forced"),
-        (Impact.AllProjects, "skep.edge.", "probed probed-at probed-since unreachable.* link.* closed.*"),
+        (Impact.AllProjects, "skep.edge.", "probed probed-at probed-edges probed-since unreachable.* link.* closed.*"),
         (Impact.AllProjects, "skep.edge.", "failing.* failing-route.* traffic.*"),
 
         (Impact.None, "io.skep.", "data-release data-rollback"),

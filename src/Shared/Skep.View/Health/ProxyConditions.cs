@@ -57,7 +57,7 @@ internal sealed class ProxyConditions
 
         var stale = IsFresh ? null : probes?.At is { } at ? $"The proxy's controller last reported {facts.Ago(at)}."
             : $"The proxy's controller has not reported yet. One of an older version never does: `{start.Line}` upgrades it.";
-        Doubt = stale ?? DoubtOf(edge, affected, total, probes!.Links);
+        Doubt = stale ?? DoubtOf(edge, affected, total, probes!);
         var proxy = Condition.Of("proxy", edge.Name, "", own, stale, $"It runs on {edge.Running} of {edge.Wanted} nodes.", probes?.At);
         _silence = probes?.At is { } last && !IsFresh ? SilenceOf(space, last, start) : [];
         Conditions =
@@ -117,7 +117,7 @@ internal sealed class ProxyConditions
     /// <summary>Nobody here knows whether DNS sends clients to the nodes that fail.</summary>
     /// <param name="affected">The IDs of the nodes that are lost, or have a network fault.</param>
     /// <param name="total">How many nodes should have an edge.</param>
-    private string? DoubtOf(ServiceRow edge, List<string> affected, long total, IReadOnlyList<LinkFailure> links)
+    private string? DoubtOf(ServiceRow edge, List<string> affected, long total, RouteProbes probes)
     {
         bool IsNotable(long nodes) => nodes > 0 && nodes >= NotableShare * total;
         var missing = Math.Max(edge.Wanted - edge.Running, _facts.Causes[edge.Id].Count());
@@ -125,7 +125,9 @@ internal sealed class ProxyConditions
             return $"Requests that arrive at {ServiceProblems.Names(affected.ConvertAll(_facts.NodeName))} may fail.";
         if (IsNotable(missing))
             return _facts.Causes[edge.Id].FirstOrDefault()?.Summary ?? $"The proxy runs on {edge.Running} of {total} nodes.";
-        return IsNotable(links.Count) ? $"A connection to {_facts.NodeName(links[0].To)} has just failed." : null;
+        if (IsNotable(edge.Running - probes.Edges ?? 0))
+            return "The proxy has just started on a node, and is not checked there yet.";
+        return IsNotable(probes.Links.Count) ? $"A connection to {_facts.NodeName(probes.Links[0].To)} has just failed." : null;
     }
 
     /// <summary>Clients still try the address of a node that had an edge, unless it was drained on purpose.</summary>

@@ -172,6 +172,18 @@ public sealed class HealthReportTests
 
     public static TheoryData<string> Faults => [.. s_faults.Keys];
 
+    [Theory]
+    [InlineData(2, Condition.Unknown)]
+    [InlineData(3, Condition.Good)]
+    [InlineData(null, Condition.Good)]
+    public void A_proxy_that_has_started_since_the_last_round_is_not_known_to_work(int? probed, string health)
+    {
+        var cluster = Scenes.Applications();
+        Report(cluster, RouteProbes.Read(new RouteProbes(1, []) { Edges = probed }.ToLabels())!);
+        Assert.Equal(health, cluster.Overview.Health);
+        Assert.Empty(cluster.Overview.Problems);
+    }
+
     [Fact]
     public void A_healthy_cluster_has_fresh_evidence_for_all_that_was_asked()
     {
