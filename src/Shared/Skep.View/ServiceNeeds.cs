@@ -20,6 +20,9 @@ public sealed record ServiceNeeds
     /// <summary>The command that says whether a task is well; empty if the service has none of its own.</summary>
     public string HealthCheck { get; init; } = "";
 
+    /// <summary>The names of the service labels that the last update has added.</summary>
+    public IEnumerable<string> AddedLabels { get; init; } = [];
+
     /// <summary>The image before the last update; empty if there was none.</summary>
     public string PreviousImage { get; init; } = "";
 

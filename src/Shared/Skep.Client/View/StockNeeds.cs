@@ -18,6 +18,7 @@ internal static class StockNeeds
             HealthCheck = string.Join(' ', container?.Healthcheck?.Test?.Skip(1) ?? []),
             Constraints = task.Placement?.Constraints ?? [],
             PreviousImage = service.PreviousSpec?.TaskTemplate.ContainerSpec?.Image.Split('@')[0] ?? "",
+            AddedLabels = (service.Spec.Labels ?? []).Keys.Except((service.PreviousSpec?.Labels ?? []).Keys),
             HasPrevious = service.PreviousSpec is not null,
             LastChanges = () => ServiceVersion.Of(service, id => networks.FirstOrDefault(one => one.Id == id)?.Name ?? id).Changes,
             // Whether they still exist shows only when an engine misses one.

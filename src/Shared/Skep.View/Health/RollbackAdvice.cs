@@ -44,7 +44,15 @@ internal static class RollbackAdvice
             && !releases.Skip(1).Any(earlier => earlier.EndedAt >= service.UpdatedAt);
         if (isUpdatedByLatest && latest is { Outcome: ReleaseRecords.Succeeded, Action: "deploy", Labels.Previous: > 0 })
             return Run.RollBackProject(project).In(suffix);
-        // Somebody has changed the service by hand since then.
-        return service.UpdatedAt > latest.EndedAt ? Run.RollBackProject(project, current.Number).In(suffix) : null;
+        var isChangedByHand = service.UpdatedAt > latest.EndedAt;
+        if (!isChangedByHand)
+            return null;
+        return about.Needs().AddedLabels.Any(IsKeptRouteSetting)
+            ? Run.RollBack(service.Name)
+            : Run.RollBackProject(project, current.Number).In(suffix);
     }
+
+    /// <summary>Releases keep the skep.* labels that were added by hand, such as a login, so skep rollback would change nothing.</summary>
+    private static bool IsKeptRouteSetting(string label) =>
+        label.StartsWith("skep.", StringComparison.Ordinal) && Routes.RouteLabels.Matter(label);
 }

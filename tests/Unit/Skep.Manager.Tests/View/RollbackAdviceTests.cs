@@ -19,6 +19,10 @@ public sealed class RollbackAdviceTests
     [InlineData(5, "completed", "deploy/succeeded/900 deploy/failed/600", "skep rollback shop --to 1")]
     [InlineData(5, "completed", "deploy/succeeded/900 deploy/succeeded/600 rollback/succeeded/300", "skep rollback shop --to 3")]
     [InlineData(3600, "paused", "deploy/succeeded/9000", "skep rollback shop --to 1")]
+    // Releases keep a route setting that was added by hand.
+    [InlineData(5, "completed", "deploy/succeeded/600", "docker service rollback shop_web", "skep.edge.login")]
+    [InlineData(5, "completed", "deploy/succeeded/600", "skep rollback shop --to 1", "traefik.enable")]
+    [InlineData(5, "completed", "deploy/succeeded/900 deploy/succeeded/1", "skep rollback shop", "skep.edge.login")]
     // The update had worked.
     [InlineData(300, "completed", "", null)]
     [InlineData(300, "completed", "deploy/succeeded/900 deploy/succeeded/295", null)]
@@ -32,7 +36,7 @@ public sealed class RollbackAdviceTests
     [InlineData(5, "updating", "deploy/succeeded/900 deploy/deploying/10", null)]
     [InlineData(50, "completed", "deploy/succeeded/900 deploy/succeeded/45 deploy/succeeded/1", null)]
     public void A_rollback_is_advised_only_for_the_update_that_began_the_failure(
-        int updated, string update, string releases, string? command)
+        int updated, string update, string releases, string? command, string addedLabel = "team")
     {
         ServiceRow service = new("s", "shop_web", "web:2", "replicated", "shop", 0, 1, [], update, "", 0, s_failure.AddSeconds(-updated));
         TaskRow task = new("t", "shop_web.1", "s", "shop_web", "n", "w1", "web:2", "failed", "shutdown", s_failure.AddSeconds(20),
@@ -40,7 +44,7 @@ public sealed class RollbackAdviceTests
         { Created = s_failure.AddSeconds(15) };
         var about = new ServiceCase(service, [new("failed", task.Error, 3, task, s_failure, Places: 1, Repeats: 3)], task.Since)
         {
-            Needs = () => new() { HasPrevious = true },
+            Needs = () => new() { HasPrevious = true, AddedLabels = [addedLabel] },
             Releases = () => releases.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ReleaseOf).Reverse(),
         };
 

@@ -19,6 +19,7 @@ internal static class StateNeeds
             ContainerHash = container is null ? "" : Docker.ContainerHash.Of(container.Image, container.Command, container.Args, container.Env),
             Constraints = [.. task?.Placement?.Constraints ?? []],
             PreviousImage = service.PreviousSpec?.Task?.Container?.Image.Split('@')[0] ?? "",
+            AddedLabels = service.Spec.Annotations.Labels.Keys.Except(service.PreviousSpec?.Annotations?.Labels.Keys ?? []),
             HasPrevious = service.PreviousSpec is { } previous && !IsRestartOf(previous, service.Spec) && !HasFailed(state, service, previous.Task),
             LastChanges = () => ServiceVersion.Of(
                 new() { Spec = service.Spec.ToApi(), PreviousSpec = service.PreviousSpec?.ToApi() },
