@@ -32,7 +32,9 @@ internal static class NetworkChecks
             var parts = port.Key.Port.Split('/');
             yield return new Finding(Severity.Problem, port.First().To.Name,
                 $"port {port.Key.Port} is unreachable from {Checks.Some(shut)}. "
-                + $"{(port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager" : parts[1] == "udp" ? "It carries overlay network traffic between hosts" : "Hosts need it for container network discovery")}",
+                + (port.Key.Port == ClusterPort ? "Nodes need it to connect to this manager"
+                    : parts[1] == "udp" ? "It carries overlay network traffic between hosts"
+                    : "Hosts need it for container network discovery"),
                 Routing(seen, port.First(connection => connection.Time is null)) + Opening(seen, port.First().To, parts[1], parts[0]));
         }
         var complaining = seen.Hosts.Where(host => host.Signs.Complaints > 0).ToList();

@@ -39,7 +39,8 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         [
             .. disks,
             OfTunnel(),
-            IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? LostMembership.Of(report, state) ?? OfNetwork(),
+            IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? OfNetwork(),
+            LostMembership.Of(report, state),
             IsExplained(_skepd, Effects.Manager) ? null : OfSkepd(),
         ];
     }

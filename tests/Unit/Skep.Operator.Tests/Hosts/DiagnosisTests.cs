@@ -141,6 +141,8 @@ public sealed class DiagnosisTests
         var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [report], []).Problems);
         Assert.StartsWith(text, problem.Text, StringComparison.Ordinal);
         Assert.Equal(command, problem.Remedy.Commands.First().Line);
+        var both = Diagnosis.Of(cluster.Overview, [report with { State = state with { LacksForwarding = true } }], []);
+        Assert.Equal([Cause.ForwardingOff, Cause.EngineDown], both.Problems.Select(one => one.Cause));
     }
 
     [Fact]
