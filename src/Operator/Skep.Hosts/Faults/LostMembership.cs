@@ -29,7 +29,8 @@ internal static class LostMembership
         var text = Describe(report, root, "has joined again as a new node");
         return HostFault.Suspected(report, Cause.EngineDown, Effects.None, text, remedy) with
         {
-            Explains = problem => problem.Nodes.SequenceEqual([former]) && problem.DataNode is null,
+            Explains = problem => problem.Nodes.SequenceEqual([former])
+                && (problem.Cause == Cause.NodeDown || problem.Cause == Cause.ManagerUnreachable),
         };
     }
 

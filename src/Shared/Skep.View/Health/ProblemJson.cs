@@ -4,7 +4,7 @@ using Skep.Docker.Access;
 
 namespace Skep.View.Health;
 
-/// <summary>A <see cref="Problem"/> in the API. Managers of 0.3.0 do not send its cause, steps and nodes.</summary>
+/// <summary>A <see cref="Problem"/> in the API. Managers of 0.3.0 do not send its cause, steps, nodes and peer.</summary>
 /// <param name="Remedy">The steps as one text.</param>
 public sealed record ProblemJson(
     string Severity, string Kind, string Id, string Name, string Text, string? Remedy, string? LogOf, DateTimeOffset? Since,
@@ -15,7 +15,8 @@ public sealed record ProblemJson(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsAboutData,
     string? Cause,
     IReadOnlyList<RemedyStepJson>? Steps,
-    IReadOnlyList<string>? Nodes);
+    IReadOnlyList<string>? Nodes,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Peer);
 
 public sealed record RemedyStepJson(string Text, IReadOnlyList<RemedyCommandJson> Commands);
 
@@ -49,6 +50,7 @@ public sealed class ProblemConverter : JsonConverter<Problem>
             Conditions = json.Conditions ?? [],
             IsAboutData = json.IsAboutData,
             Nodes = json.Nodes ?? [],
+            Peer = json.Peer,
         };
     }
 
@@ -57,7 +59,7 @@ public sealed class ProblemConverter : JsonConverter<Problem>
         var json = new ProblemJson(
             value.Severity.Name(), value.Subject.Kind.Name(), value.Subject.Id, value.Subject.Name, value.Text, value.Remedy.Text,
             value.LogOf, value.Since, value.Earlier, value.LastWords, value.Applications, value.Conditions, value.IsAboutData,
-            value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)], value.Nodes);
+            value.Cause.Name, [.. value.Remedy.Steps.Select(JsonOf)], value.Nodes, value.Peer);
         JsonSerializer.Serialize(writer, json, ViewJson.Default.ProblemJson);
     }
 

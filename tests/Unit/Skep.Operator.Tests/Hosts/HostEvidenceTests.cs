@@ -1,10 +1,12 @@
 using System.Net;
+using System.Text.Json;
 using Skep.Client;
 using Skep.Docker;
 using Skep.Hosts;
 using Skep.Hosts.Faults;
 using Skep.Routes;
 using Skep.Sample;
+using Skep.View;
 using Skep.View.Health;
 using Xunit;
 
@@ -186,6 +188,8 @@ public sealed class HostEvidenceTests
                 TaskTemplate = new() { Networks = [new() { Target = "n" }] },
             },
         });
-        return Diagnosis.Of(cluster.Overview, [.. hosts], [.. services]).Problems;
+        // The diagnosis knows only what the API sends.
+        var json = JsonSerializer.Serialize(cluster.Overview, ViewJson.Default.Overview);
+        return Diagnosis.Of(JsonSerializer.Deserialize(json, ViewJson.Default.Overview), [.. hosts], [.. services]).Problems;
     }
 }
