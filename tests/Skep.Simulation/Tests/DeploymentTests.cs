@@ -66,6 +66,9 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     public void A_rollback_gets_no_data_of_the_releases_that_it_has_undone() => Hold(23444, 1, () => new DataMutant());
 
     [Fact]
+    public void A_rollback_gets_no_data_of_a_later_release_that_the_history_has_lost() => Hold(38662, 1, () => new DataMutant());
+
+    [Fact]
     public void A_few_lives_of_a_cluster_hold() => Hold(1, 6, () => new LifecycleMutant());
 
     [Fact]

@@ -71,13 +71,16 @@ public sealed class DataRollback(VolumeContext context, string project, DeployOp
     {
         var later = history.All.Where(other => other.Number > release.Number).ToList();
         var end = later.Find(other => other.Outcome == Release.Succeeded) ?? later.Find(other => other.Action == Release.Deploy);
-        // A rollback follows the releases that it has undone, and may not read their data.
-        bool IsUndone(Snapshot snapshot) =>
-            ReleaseTag.Find(snapshot, history) is { } source && history.OriginOf(source) > history.OriginOf(release);
+        var origin = history.OriginOf(release);
+        var deployed = (history.All.FirstOrDefault(other => other.Number == origin) ?? release).Time;
+        // A rollback follows the releases that it has undone, and may not read their data. So it counts as the release that it
+        // restored, also against one that the history has lost in a restore of the cluster's state.
+        bool IsEarlier(Snapshot snapshot, ReleaseTag tag) => ReleaseTag.Find(snapshot, history) is { } source
+            ? source.Number <= release.Number && history.OriginOf(source) <= origin
+            : tag.Number <= origin && tag.Time <= deployed.ToUnixTimeSeconds();
         return new(Until: end?.Time ?? now)
         {
-            Accepts = snapshot => snapshot.Tags.Release is not { } tag || tag.Project != release.Project
-                || (tag.Number <= release.Number && tag.Time <= release.Time.ToUnixTimeSeconds() && !IsUndone(snapshot)),
+            Accepts = snapshot => snapshot.Tags.Release is not { } tag || tag.Project != release.Project || IsEarlier(snapshot, tag),
         };
     }
 
