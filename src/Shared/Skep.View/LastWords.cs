@@ -13,7 +13,9 @@ namespace Skep.View;
 public sealed partial class LastWords(Func<string, CancellationToken, Task<IReadOnlyList<string>>> read, TimeProvider time)
 {
     /// <summary>So many lines are read of a task.</summary>
-    public const int Lines = 4;
+    public const int Lines = 50;
+
+    private const int ShownLines = 4;
 
     private const int LongestLine = 400;
 
@@ -65,9 +67,13 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
         var lines = await read(problem.LogOf!, limit.Token);
         var before = _heard.GetValueOrDefault(KeyOf(problem))?.Lines ?? [];
         _heard[KeyOf(problem)] = new Heard(problem.LogOf!, problem.Since, time.GetTimestamp(), lines.Count > 0
-            ? [.. lines.TakeLast(Lines).Select(Plain)]
+            ? WithoutRepeats(lines)
             : before);
     });
+
+    /// <summary>Lines that differ only in numbers count once, so that an access log does not crowd out an error.</summary>
+    private static List<string> WithoutRepeats(IEnumerable<string> lines) =>
+        [.. lines.Reverse().Select(Plain).DistinctBy(SharedCause.WithoutNumbers).Take(ShownLines).Reverse()];
 
     /// <summary>The text without colours and other orders to a terminal.</summary>
     public static string Plain(string line)

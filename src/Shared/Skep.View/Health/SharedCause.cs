@@ -14,8 +14,11 @@ public sealed partial record SharedCause(string Key, string Subject, RemedyComma
     internal static SharedCause Of(string error, string subject, RemedyCommand? retry, params IEnumerable<string?> names)
     {
         var own = names.Prepend(subject).Where(name => !string.IsNullOrEmpty(name));
-        return new(Numbers().Replace(own.Aggregate(error, (text, name) => text.Replace(name!, "", StringComparison.OrdinalIgnoreCase)), ""), subject, retry);
+        var common = own.Aggregate(error, (text, name) => text.Replace(name!, "", StringComparison.OrdinalIgnoreCase));
+        return new(WithoutNumbers(common), subject, retry);
     }
+
+    internal static string WithoutNumbers(string text) => Numbers().Replace(text, "");
 
     /// <summary>Makes one entry of those with the same key.</summary>
     internal static IEnumerable<Problem> Merge(IEnumerable<Problem> problems) =>

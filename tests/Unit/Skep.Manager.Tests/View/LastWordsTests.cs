@@ -46,6 +46,13 @@ public sealed class LastWordsTests
     }
 
     [Fact]
+    public async Task An_access_log_does_not_crowd_out_an_error()
+    {
+        _logs["t1"] = ["a", "b", "c", "disk full", .. Enumerable.Range(1, 20).Select(host => $"10.0.0.{host} GET / 500")];
+        Assert.Equal(["b", "c", "disk full", "10.0.0.20 GET / 500"], await HearAsync(new(ReadAsync, _time), "t1"));
+    }
+
+    [Fact]
     public async Task Nobody_waits_for_an_engine_that_does_not_answer()
     {
         var never = new TaskCompletionSource<IReadOnlyList<string>>();
