@@ -66,7 +66,7 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
         : About(Cause.OverlayBlocked, node, links,
             $"Containers on {NameOf(node)} cannot reach those on {PeersOf(node, links)}, over the overlay network.",
             Remedy.Of($"{Run.Doctor} finds a blocked port or a wrong MTU")
-                .Then($"Nodes need 4789/udp and 7946 between them, and the addresses with which they joined")
+                .Then($"Nodes need VXLAN (4789/udp by default) and 7946 between them, and the addresses with which they joined")
                 .Then($"If they have those, restart Docker on {NameOf(node)}, which sets up its overlay networks again"));
 
     private Problem OfLoss(string node, List<LinkFailure> links) => About(Cause.PacketLoss, node, links,

@@ -61,7 +61,8 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             (FailureTraits.Edge, 404) =>
                 $"unless this is meant, correct the hostname, path or rule of its route{FormerHosts()}: {routes}",
             (FailureTraits.Edge, >= 400 and < 500) => $"unless this is meant, correct the allow list, login or rule of its route",
-            (FailureTraits.Edge, >= 500) => $"check the route, and any authentication service that it asks: {routes}",
+            (FailureTraits.Edge, >= 500) => Remedy.Of($"the proxy reaches no task, or no authentication service of the route: {routes}")
+                .Then($"After the restart of a node, wait a minute").Then($"Otherwise {Run.Doctor} checks the network"),
             _ when counts.Missing > counts.Errors => $"check its files, data and settings, and the logs: {Logs}",
             _ => Remedy.Of($"check the logs, and what it depends on: {Logs}")
                 .Then($"If they show nothing, it may be out of disk space, memory, processes or connections: {Restart} restarts it")
