@@ -16,6 +16,8 @@ public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts
     /// <summary>That of VXLAN.</summary>
     public uint DataPort { get; init; } = DefaultDataPort;
 
+    internal static uint DataPortOrDefault(uint? reported) => reported is > 0 and var port ? port : DefaultDataPort;
+
     /// <summary>The cluster's node on a host; null if the host has none.</summary>
     public NodeFacts? NodeOf(SshTarget host) =>
         !Hosts.TryGetValue(host, out var facts) ? _byHost.GetValueOrDefault(host.ToString()) : facts.Engine.IsActive ? _byId.GetValueOrDefault(facts.Engine.NodeId) : null;

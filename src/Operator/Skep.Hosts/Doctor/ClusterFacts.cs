@@ -79,7 +79,7 @@ public sealed record ClusterFacts
             Data = services is null || tasks is null ? null : data,
             Networks = [.. (networks ?? []).Where(network => network is { Driver: "overlay", Scope: "swarm" })],
             EncryptsOverlays = swarm?.Spec.Labels?.GetValueOrDefault(DockerLabels.NetworkEncrypted) == "true",
-            DataPort = swarm?.DataPathPort is > 0 and var port ? port : Observation.DefaultDataPort,
+            DataPort = Observation.DataPortOrDefault(swarm?.DataPathPort),
             OldSnapshots = (int)(swarm?.Spec.Raft.KeepOldSnapshots ?? 0),
             RootEnd = swarm?.TLSInfo.TrustRoot is { Length: > 0 } root ? CertificateLife.FromPem(root).End : DateTimeOffset.MaxValue,
         };

@@ -42,7 +42,7 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
             FormerNodeId = labelled.Find(node => node.Id != id && !node.IsReady)?.Id,
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
             IsInMesh = spec?.Mesh is not null,
-            DataPort = dataPort is > 0 and var port ? port : Observation.DefaultDataPort,
+            DataPort = Observation.DataPortOrDefault(dataPort),
             NodeAddress = AddressIn(nodes.FirstOrDefault(node => node.Id == id)?.Address),
         };
     }

@@ -47,7 +47,7 @@ public sealed partial record PacketRule(string Table, string Chain, string Text)
         Word().Matches(Handle is null ? $"iptables -t {Table} -D {Chain} {Text}" : $"nft delete rule {Table} {Chain} handle {Handle}")
             .Select(word => ShellWord.Quote(Escape().Replace(word.Groups["word"].Value, "$1"))));
 
-    private string Matches => Comment().Replace(Text, "");
+    private string Matches { get; } = Comment().Replace(Text, "");
 
     public bool HasPort(long port) => PortList().Matches(Matches).SelectMany(ItemsOf).Select(range => range.Split(':', '-'))
         .Any(ends => HostOutput.Number(ends[0]) <= port && port <= HostOutput.Number(ends[^1]));
