@@ -9,14 +9,9 @@ namespace Skep.View;
 /// What failing tasks printed last. Often that is the answer, so it stands beside each problem, and stays there until the
 /// next task that failed has been heard.
 /// </summary>
-/// <param name="read">Reads the last lines of a task, the oldest first; none if its log cannot be had.</param>
+/// <param name="read">Reads the <see cref="LogExcerpt"/> of a task; empty if its log cannot be had.</param>
 public sealed partial class LastWords(Func<string, CancellationToken, Task<IReadOnlyList<string>>> read, TimeProvider time)
 {
-    /// <summary>So many lines are read of a task.</summary>
-    public const int Lines = 50;
-
-    private const int ShownLines = 4;
-
     private const int LongestLine = 400;
 
     /// <summary>Each costs a question to an engine.</summary>
@@ -65,15 +60,9 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     {
         using var limit = new CancellationTokenSource(Limit, time);
         var lines = await read(problem.LogOf!, limit.Token);
-        var before = _heard.GetValueOrDefault(KeyOf(problem))?.Lines ?? [];
-        _heard[KeyOf(problem)] = new Heard(problem.LogOf!, problem.Since, time.GetTimestamp(), lines.Count > 0
-            ? WithoutRepeats(lines)
-            : before);
+        var before = _heard.TryGetValue(KeyOf(problem), out var heard) && heard.Since == problem.Since ? heard.Lines : [];
+        _heard[KeyOf(problem)] = new Heard(problem.LogOf!, problem.Since, time.GetTimestamp(), lines.Count > 0 ? lines : before);
     });
-
-    /// <summary>Lines that differ only in numbers count once, so that an access log does not crowd out an error.</summary>
-    private static List<string> WithoutRepeats(IEnumerable<string> lines) =>
-        [.. lines.Reverse().Select(Plain).DistinctBy(SharedCause.WithoutNumbers).Take(ShownLines).Reverse()];
 
     /// <summary>The text without colours and other orders to a terminal.</summary>
     public static string Plain(string line)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Skep.Client.Objects;
 using Skep.View;
 using Skep.View.Health;
@@ -73,14 +74,16 @@ public sealed class StockView : IClusterView, IDisposable
         var lines = new List<LogLine>();
         try
         {
-            await foreach (var line in await _api.Logs.OpenAsync(LogRequest.OfTask(task) with { Tail = LastWords.Lines }, cancellation))
+            await foreach (var line in await _api.Logs.OpenAsync(LogRequest.OfTask(task) with { Tail = LogExcerpt.Tail }, cancellation))
                 lines.Add(line);
         }
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
         {
             // Its node may be gone, and its log with it.
         }
-        return [.. lines.OrderBy(line => line.Time, StringComparer.Ordinal).Select(line => Encoding.UTF8.GetString(line.Text.Span))];
+        return LogExcerpt.Of(lines.Select(line => (
+            DateTimeOffset.TryParse(line.Time, CultureInfo.InvariantCulture, out var at) ? at : default,
+            Encoding.UTF8.GetString(line.Text.Span))));
     }
 
     private Task<ClusterPicture> LookAsync(CancellationToken cancellation) => _pictures.GetAsync(cancellation);

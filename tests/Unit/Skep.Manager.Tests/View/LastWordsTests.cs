@@ -46,10 +46,14 @@ public sealed class LastWordsTests
     }
 
     [Fact]
-    public async Task An_access_log_does_not_crowd_out_an_error()
+    public async Task A_silent_task_does_not_inherit_the_lines_of_a_former_problem()
     {
-        _logs["t1"] = ["a", "b", "c", "disk full", .. Enumerable.Range(1, 20).Select(host => $"10.0.0.{host} GET / 500")];
-        Assert.Equal(["b", "c", "disk full", "10.0.0.20 GET / 500"], await HearAsync(new(ReadAsync, _time), "t1"));
+        var words = new LastWords(ReadAsync, _time);
+        _logs["t1"] = ["unknown host db"];
+        Assert.Equal(_logs["t1"], await HearAsync(words, "t1"));
+        _time.Advance(TimeSpan.FromMinutes(3));
+        var problems = await words.AddToAsync([Failure("t2") with { Since = _time.GetUtcNow() }], Patience, CancellationToken.None);
+        Assert.Equal([], problems[0].LastWords);
     }
 
     [Fact]

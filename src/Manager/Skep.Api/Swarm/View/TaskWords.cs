@@ -15,14 +15,13 @@ public static class TaskWords
         var lines = new List<(DateTimeOffset At, string Text)>();
         try
         {
-            await foreach (var message in (logs?.ReadAsync(new ServiceLogQuery { TaskIds = [task], Tail = LastWords.Lines, Stdout = true, Stderr = true }, cancellation) ?? AsyncEnumerable.Empty<ServiceLogMessage>()).ConfigureAwait(false))
+            await foreach (var message in (logs?.ReadAsync(new ServiceLogQuery { TaskIds = [task], Tail = LogExcerpt.Tail, Stdout = true, Stderr = true }, cancellation) ?? AsyncEnumerable.Empty<ServiceLogMessage>()).ConfigureAwait(false))
                 lines.Add((message.Timestamp?.ToDateTimeOffset() ?? default, Encoding.UTF8.GetString(message.Data.Span)));
         }
         catch (Exception e) when (e is ApiException or OperationCanceledException)
         {
             // Its node may be gone, and its log with it.
         }
-        // Engines send the two streams one after the other.
-        return [.. lines.OrderBy(line => line.At).Select(line => line.Text)];
+        return LogExcerpt.Of(lines);
     }
 }

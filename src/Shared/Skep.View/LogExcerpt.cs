@@ -1,0 +1,34 @@
+using System.Text.RegularExpressions;
+using Skep.View.Health;
+
+namespace Skep.View;
+
+/// <summary>Chooses the lines of a failing task's log that are shown beside its problem. Pure.</summary>
+public static partial class LogExcerpt
+{
+    /// <summary>How many lines to choose from.</summary>
+    public const int Tail = 50;
+
+    private const int LastLines = 4;
+    private const int EarlierErrors = 2;
+
+    /// <summary>Lines that are further from the end of the log may be about a former problem.</summary>
+    private static readonly TimeSpan s_window = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// The last lines, and the errors just before them, which a stack trace or a shutdown would hide. Lines that differ only
+    /// in numbers, as in an access log, count once.
+    /// </summary>
+    /// <param name="log">In any order, because engines send stdout and stderr one after the other.</param>
+    public static IReadOnlyList<string> Of(IEnumerable<(DateTimeOffset At, string Text)> log)
+    {
+        var newestFirst = log.OrderBy(line => line.At).Reverse().ToList();
+        var lines = newestFirst.Where((line, index) => index < LastLines || newestFirst[0].At - line.At <= s_window)
+            .Select(line => LastWords.Plain(line.Text)).DistinctBy(SharedCause.WithoutNumbers).ToList();
+        var errors = lines.Skip(LastLines).Where(line => Error().IsMatch(line)).Take(EarlierErrors);
+        return [.. lines.Take(LastLines).Concat(errors).Reverse()];
+    }
+
+    [GeneratedRegex(@"(panic|fatal|emerg|critical|error|exception)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Error();
+}
