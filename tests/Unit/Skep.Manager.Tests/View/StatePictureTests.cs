@@ -12,6 +12,20 @@ public sealed class StatePictureTests
 {
     private static readonly DateTimeOffset Start = new(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(300, false)]
+    public void A_version_whose_task_outlived_its_failures_may_be_rolled_back_to(int secondsLater, bool hasFailed)
+    {
+        static Mutation End(string task, Wire.TaskState state) =>
+            new() { SetTaskStatus = new() { TaskId = task, Status = new() { State = state } } };
+        using var store = new StateStore();
+        store.Apply(Batches.Of(Start, Batches.Service("web", "box:1", 3), Batches.Tasks("web", 1, 2, 3)));
+        store.Apply(Batches.Of(Start, End("web-1", Wire.TaskState.Failed), End("web-2", Wire.TaskState.Rejected)));
+        store.Apply(Batches.Of(Start.AddSeconds(secondsLater), End("web-3", Wire.TaskState.Shutdown)));
+        Assert.Equal(hasFailed, store.Read(state => StateNeeds.EndsWithFailures([.. state.Tasks.OfService("web")])));
+    }
+
     [Fact]
     public void Tasks_are_sorted_by_any_column_and_then_by_name()
     {

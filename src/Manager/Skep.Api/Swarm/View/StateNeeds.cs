@@ -56,8 +56,18 @@ internal static class StateNeeds
         if (spec is null || spec.Equals(service.Spec.Task))
             return false;
         var versions = state.Tasks.OfService(service.Id).GroupBy(task => task.Spec).Where(version => version.Key.Spec.Equals(spec));
-        var tasks = versions.SelectMany(version => version).ToList();
-        return tasks.Count(task => task.State is Wire.TaskState.Failed or Wire.TaskState.Rejected) > 1 && tasks.TrueForAll(task => task.State != Wire.TaskState.Running);
+        return EndsWithFailures([.. versions.SelectMany(version => version)]);
+    }
+
+    /// <summary>Failures are over if a task runs, or has outlived them by a minute until it was replaced.</summary>
+    internal static bool EndsWithFailures(List<TaskRecord> tasks)
+    {
+        var failures = tasks.FindAll(task => task.State is Wire.TaskState.Failed or Wire.TaskState.Rejected);
+        if (failures.Count < 2)
+            return false;
+        var recovered = failures.Max(task => task.UpdatedAt) + TimeSpan.FromMinutes(1);
+        return !tasks.Exists(task =>
+            task.State == Wire.TaskState.Running || (task.State == Wire.TaskState.Shutdown && task.UpdatedAt > recovered));
     }
 
     private static StoredFile FileOf(string kind, string id, string name, Wire.FileTarget? file, bool exists, bool isReplaced) =>
