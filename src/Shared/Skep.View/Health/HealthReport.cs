@@ -21,10 +21,16 @@ public sealed class HealthReport
                 ],
                 Conditions = [.. cause.Select(condition => condition.Kind).Distinct()],
             });
+        var problems = SharedCause.Merge(causes).ToList();
+        var failing = problems.Where(problem => problem.Severity == Severity.Critical).SelectMany(problem => problem.Applications)
+            .ToHashSet();
         Problems =
         [
-            .. SharedCause.Merge(causes).OrderByDescending(problem => problem.Severity == Severity.Critical)
-                .ThenByDescending(problem => s_mistakes.Contains(problem.Cause)),
+            .. from problem in problems
+               let isMistake = s_mistakes.Contains(problem.Cause)
+               let isUrgent = problem.Severity == Severity.Critical || (isMistake && failing.Overlaps(problem.Applications))
+               orderby isUrgent descending, isMistake descending
+               select problem,
         ];
     }
 

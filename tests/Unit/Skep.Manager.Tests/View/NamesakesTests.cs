@@ -23,6 +23,21 @@ public sealed class NamesakesTests
         Assert.Contains("to shop_api instead", Assert.Single(Of(s_web, s_routedWeb, s_api, s_stack)).Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("wiki", true)]
+    [InlineData("shop", false)]
+    public void A_collision_comes_before_the_outage_of_its_own_application(string failing, bool isFirst)
+    {
+        Problem outage = new(Cause.RequestsFail, Severity.Critical, Subject.Service("9", "web"), "Requests fail.", Remedy.None);
+        Condition bad = new("", "", Condition.Bad, "", At: null);
+        var report = new HealthReport(
+        [
+            bad with { Application = failing, Causes = [outage] },
+            bad with { Application = "wiki", Causes = [.. Of(s_web, s_routedWeb, s_api, s_standalone)] },
+        ]);
+        Assert.Equal(isFirst ? Cause.NameCollision : Cause.RequestsFail, report.Problems[0].Cause);
+    }
+
     [Fact]
     public void Names_that_cannot_be_mixed_up_are_not()
     {
