@@ -57,6 +57,9 @@ public enum TaskError
 
     /// <summary>The host lacks a program of the container runtime. The detail is its name.</summary>
     MissingRuntime,
+
+    /// <summary>Files of an image's layer are gone from the engine's data.</summary>
+    DamagedImage,
 }
 
 /// <summary>All that a task's error says, as types.</summary>
@@ -105,6 +108,7 @@ public static partial class TaskErrors
         (TaskError.DiskFull, DiskFull()),
         (TaskError.MissingAttachment, MissingAttachment()),
         (TaskError.NoSuchContainer, NoSuchContainer()),
+        (TaskError.DamagedImage, DamagedImage()),
     ];
 
     public static TaskError Error(this Types.Task task) => Classify(task.Status.Err);
@@ -178,6 +182,9 @@ public static partial class TaskErrors
 
     [GeneratedRegex("unable to retrieve OCI runtime error .*: exec: \"(?<detail>[^\"]+)\"|binary not installed \"(?<detail>[^\"]+)\"")]
     private static partial Regex MissingRuntime();
+
+    [GeneratedRegex(@"(?:/overlay2/|overlayfs/snapshots/)\S*: no such file or directory|layer does not exist")]
+    private static partial Regex DamagedImage();
 
     [GeneratedRegex("^No such container")]
     private static partial Regex NoSuchContainer();

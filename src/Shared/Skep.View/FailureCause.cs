@@ -43,6 +43,11 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
                 + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
             TaskError.MissingRuntime => new(Cause.RuntimeDown, $"{node} lacks {error.Detail}, which Docker needs to start containers",
                 $"on {node}, reinstall the package that has it: runc, containerd or containerd.io"),
+            TaskError.DamagedImage => new(Cause.TaskFailed,
+                $"layers of its image are missing from Docker's data on {node} ({ErrorText.Short(task.Error)})",
+                Remedy.Of($"on {node}, remove that image and its stopped containers, so that it is pulled again")
+                    .Then($"Other images with the same layers must go too")
+                    .Then($"Look for a cleanup job that deletes files in Docker's data")),
             TaskError.NoSuchContainer => new(Cause.TaskFailed, $"its container was removed from {node}",
                 $"look for a job on {node} that removes containers, such as docker system prune"),
             _ => new(Cause.TaskFailed, task.Error.Length > 0 ? ErrorText.Short(task.Error) : "no error was reported",

@@ -185,6 +185,11 @@ public sealed class ServiceProblemsTests
         + "(open /run/containerd/log.json: no such file or directory): exec: \"runc\": executable file not found in $PATH: unknown",
         "w1 lacks runc, which Docker needs to start containers",
         "on w1, reinstall the package that has it: runc, containerd or containerd.io")]
+    [InlineData("error creating overlay mount to /d/overlay2/a-init/merged: no such file or directory",
+        "layers of its image are missing from Docker's data on w1 "
+            + "(error creating overlay mount to /d/overlay2/a-init/merged: no such file or directory)",
+        "on w1, remove that image and its stopped containers, so that it is pulled again. Other images with the same layers must go too. "
+            + "Look for a cleanup job that deletes files in Docker's data")]
     public void An_error_is_put_into_words(string error, string why, string remedy)
     {
         var about = Case(Group("failed", error, 4)) with
