@@ -468,20 +468,20 @@ internal sealed class SwarmLifecycle : ISwarmLifecycle, IAsyncDisposable
     }
 
     /// <summary>
-    /// Lets the engine join after a start, if it has lost its part in the cluster (its data was wiped) or was not up yet. When this manager came back from a
-    /// backup, the engine may be a node of the cluster already.
+    /// Lets the engine join after a start, if it has lost its part in the cluster (its data was wiped) or was not up yet.
+    /// Otherwise this manager becomes the node that its engine is, as after a restore of either one's data.
     /// </summary>
     private Task KeepEngineJoinedAsync(CancellationToken closing) => _engine.UntilItAnswersAsync(async () =>
     {
         var engine = await _engine.AskAsync(closing).ConfigureAwait(false);
         if (Running is not { } running)
             return;
-        var isNode = _life.Notes!.Present.NodeId.Length > 0;
+        var own = _life.Notes!.Present.NodeId;
         if (engine.IsInactive)
             await JoinEngineAsync(Wire.NodeSpec.Types.Availability.Active, closing).ConfigureAwait(false);
-        else if (!isNode && running.Member.Store.Read(state => state.Nodes.ContainsKey(engine.NodeId)))
+        else if (own != engine.NodeId && running.Member.Store.Read(state => state.Nodes.ContainsKey(engine.NodeId)))
             await BecomeNodeAsync(engine.NodeId, closing).ConfigureAwait(false);
-        else if (!isNode)
+        else if (own.Length == 0)
             _logger.EngineElsewhere(engine.State);
     }, _time, _logger, closing);
 
