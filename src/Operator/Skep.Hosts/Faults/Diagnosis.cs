@@ -6,7 +6,7 @@ namespace Skep.Hosts.Faults;
 /// <summary>The faults of hosts, each with the problems that follow from it, and the problems that remain. Pure.</summary>
 public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Problem> Others)
 {
-    private const int MaxClues = 3;
+    private const int MaxClues = 4;
 
     /// <summary>What must fail on a problem's nodes to explain it. A crash or an error page is the application's own.</summary>
     private static readonly Dictionary<Cause, Effects> s_explainedBy = new()
@@ -61,8 +61,8 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
             || (!hasLeader && (fault.Effects & (Effects.Manager | Effects.Heartbeats)) != Effects.None)).ToList();
         var settings = OddSettings.Of(hosts).OrderByDescending(odd => suspects.Contains(odd.Host.NodeId ?? ""))
             .Select(odd => odd.Text).ToList();
-        Problem WithClues(Problem problem) =>
-            AddClues(problem, containers.SelectMany(one => one.CluesFor(problem)).Concat(IsNetworkSymptom(problem) ? settings : []));
+        Problem WithClues(Problem problem) => AddClues(problem, containers.SelectMany(one => one.CluesFor(problem))
+            .Concat(ChangesFor(problem, hosts)).Concat(IsNetworkSymptom(problem) ? settings : []));
         return new(
             [
                 .. shown.Select(fault => Absorb(fault with { Problem = WithClues(fault.Problem) }, [.. symptoms[fault]]))
@@ -102,6 +102,13 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
 
     private static Problem AddClues(Problem problem, IEnumerable<string> clues) =>
         problem with { Text = string.Join("\n  ", clues.Distinct().Take(MaxClues).Prepend(problem.Text)) };
+
+    private static IEnumerable<string> ChangesFor(Problem problem, IEnumerable<HostReport> hosts) =>
+        from host in hosts
+        where problem.Nodes.Contains(host.NodeId) && (problem.Subject.Kind == SubjectKind.Node || ExplainedBy(problem) != Effects.None)
+        let changes = host.State?.Changes
+        where changes is not null
+        select changes.Describe(host.Name);
 
     /// <summary>Whether it says that connections fail, and not why.</summary>
     private static bool IsNetworkSymptom(Problem problem) =>

@@ -39,9 +39,10 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         [
             .. disks,
             OfTunnel(),
-            IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? OfNetwork(),
+            IsExplained(state.Engine, Effects.Tasks) ? null
+                : OfPackage(Cause.EngineDown, Effects.Node, "Docker Engine", state.Engine) ?? OfRuntime() ?? OfEngine() ?? OfNetwork(),
             LostMembership.Of(report, state),
-            IsExplained(_skepd, Effects.Manager) ? null : OfSkepd(),
+            IsExplained(_skepd, Effects.Manager) ? null : OfPackage(Cause.SkepdDown, Effects.Manager, "skepd", _skepd) ?? OfSkepd(),
         ];
     }
 
@@ -102,6 +103,9 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         };
         return Suspect(Cause.HostCutOff, Effects.Manager | Effects.Node, $"{_name} runs, but reaches no other manager. {why}", remedy);
     }
+
+    private HostFault? OfPackage(Cause cause, Effects effects, string program, HostUnit unit) => !unit.IsMissing ? null
+        : Suspect(cause, effects, $"{program} is no longer installed on {_name}.", $"{Run.AsAdmin("skep apply")} installs it again");
 
     private HostFault? OfRuntime() => state.Runtime.State is UnitState.Unknown or UnitState.Running ? null
         // A stopped engine starts it.

@@ -4,7 +4,10 @@ using Skep.Hosts.Network;
 namespace Skep.Hosts.Faults;
 
 /// <summary>A network interface with one of its IPv4 addresses.</summary>
-public sealed record HostDevice(string Name, IPAddress Address, long Mtu);
+public sealed record HostDevice(string Name, IPAddress Address, long Mtu, string? Mac);
+
+/// <summary>An entry of the ARP table.</summary>
+public sealed record Neighbour(string Address, string Device, string Mac, bool IsStatic);
 
 /// <param name="Text">As ip prints it.</param>
 /// <param name="Device">Null for a route that discards packets.</param>
@@ -18,9 +21,12 @@ public sealed record HostPaths
 {
     internal const string Script = $$"""
         ip -o -4 address show scope global | while read -r _ device _ address _; do
-            read -r mtu <"/sys/class/net/$device/mtu" && echo "$device ${address%/*} $mtu"
+            read -r mac <"/sys/class/net/$device/address"
+            read -r mtu <"/sys/class/net/$device/mtu" && echo "$device ${address%/*} $mtu $mac"
         done | list devices
         ip -4 route show | list routes
+        ip -4 neighbour show | list neighbours
+        ip -o link show | sed -nE '/ master /d; s/^[0-9]+: (veth[0-9a-f]{7})@.* link-netns.*/\1/p' | list detached
         tc qdisc show | grep -E '^qdisc (netem|tbf) ' | list shapers
         echo "policy.output=$(iptables -w 2 -S OUTPUT | sed -n 's/^-P OUTPUT //p')"
         {{PacketRule.Script}}
@@ -31,6 +37,11 @@ public sealed record HostPaths
 
     /// <summary>Those of the main table, without the default route.</summary>
     public IReadOnlyList<KernelRoute> Routes { get; init; } = [];
+
+    public IReadOnlyList<Neighbour> Neighbours { get; init; } = [];
+
+    /// <summary>The host's ends of containers' interfaces that are in no bridge.</summary>
+    public IReadOnlyList<string> Detached { get; init; } = [];
 
     public IReadOnlyList<TrafficShaper> Shapers { get; init; } = [];
 
@@ -49,6 +60,8 @@ public sealed record HostPaths
     {
         Devices = [.. output.List("devices").Select(ParseDevice).OfType<HostDevice>()],
         Routes = [.. output.List("routes").Select(ParseRoute).OfType<KernelRoute>()],
+        Neighbours = [.. output.List("neighbours").Select(ParseNeighbour).OfType<Neighbour>()],
+        Detached = [.. output.List("detached")],
         Shapers = [.. output.List("shapers").Select(line => new TrafficShaper(After("dev", line) ?? "", line))],
         Rules = [.. PacketRule.Parse(output)],
         Settings = [.. output.List("settings").Select(line => line.Split('=', 2)).Select(parts => (parts[0], parts[^1]))],
@@ -61,8 +74,13 @@ public sealed record HostPaths
         IPNetwork.TryParse(text, out var range) ? range : IPAddress.TryParse(text, out var address) ? PortRule.RangeOf(address) : null;
 
     private static HostDevice? ParseDevice(string line) =>
-        line.Split(' ') is [var name, var text, var mtu] && IPAddress.TryParse(text, out var address)
-            ? new(name, address, HostOutput.Number(mtu))
+        line.Split(' ') is [var name, var text, var mtu, .. var mac] && IPAddress.TryParse(text, out var address)
+            ? new(name, address, HostOutput.Number(mtu), mac.FirstOrDefault())
+            : null;
+
+    private static Neighbour? ParseNeighbour(string line) =>
+        line.Split(' ') is [var address, "dev", var device, "lladdr", var mac, .. var flags]
+            ? new(address, device, mac, flags.Contains("PERMANENT"))
             : null;
 
     private static KernelRoute? ParseRoute(string line) =>

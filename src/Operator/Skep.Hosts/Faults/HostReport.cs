@@ -11,6 +11,9 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
     /// <summary>A node of this host that is down, although the host's engine is another node now.</summary>
     public string? FormerNodeId { get; init; }
 
+    /// <summary>Whether its engine has a certificate of this cluster, for a node that no longer exists.</summary>
+    public bool WasRemoved { get; init; }
+
     /// <summary>Why it has not answered.</summary>
     public string Silence { get; init; } = "";
 
@@ -36,10 +39,12 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
     public static HostReport Of(ClusterSpec? spec, HostSpec host, HostState? state, IReadOnlyList<NodeFacts> nodes, uint? dataPort)
     {
         var labelled = nodes.Where(node => node.Host == host.Target.ToString()).ToList();
-        var id = state?.NodeId ?? labelled.FirstOrDefault()?.Id;
+        var id = state?.Certificate?.NodeId ?? labelled.FirstOrDefault()?.Id;
         return new(host, id, state)
         {
             FormerNodeId = labelled.Find(node => node.Id != id && !node.IsReady)?.Id,
+            WasRemoved = state?.Certificate is { } own && own.ClusterId == spec?.ClusterId
+                && nodes.Count > 0 && nodes.All(node => node.Id != own.NodeId),
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
             IsInMesh = spec?.Mesh is not null,
             DataPort = Observation.DataPortOrDefault(dataPort),

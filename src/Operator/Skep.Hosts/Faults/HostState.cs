@@ -3,56 +3,6 @@ using static Skep.Hosts.Faults.HostOutput;
 
 namespace Skep.Hosts.Faults;
 
-public enum UnitState
-{
-    /// <summary>It is not installed, is starting or stopping, or the host has no systemd.</summary>
-    Unknown,
-
-    Running,
-
-    /// <summary>It runs, and does not answer.</summary>
-    Hung,
-
-    Stopped,
-
-    /// <summary>It has crashed, or refuses to start.</summary>
-    Failed,
-}
-
-/// <summary>A systemd unit.</summary>
-/// <param name="Error">What it said last before it failed or hung; empty for nothing.</param>
-public sealed record HostUnit(UnitState State, string Error = "")
-{
-    public static readonly HostUnit Unknown = new(UnitState.Unknown);
-
-    /// <summary>See <see cref="SkepdStatus.DamagedState"/>.</summary>
-    public bool HasDamagedState { get; init; }
-
-    /// <summary>The path of its program, if that cannot even print its version.</summary>
-    public string? BrokenProgram { get; init; }
-
-    /// <summary>Whether systemctl mask keeps it from starting.</summary>
-    public bool IsMasked { get; init; }
-
-    /// <summary>Whether a signal has stopped its main process.</summary>
-    public bool IsSuspended { get; init; }
-
-    /// <summary>The limits on its resources that an admin has set, such as MemoryMax=20M; empty for none.</summary>
-    public string Limits { get; init; } = "";
-
-    /// <summary>The last error in its log, if it runs and that is recent; empty otherwise.</summary>
-    public string RecentError { get; init; } = "";
-
-    /// <summary>Its LocalNodeState, such as active or locked; empty if it is not known. <see cref="Error"/> explains "error".</summary>
-    public string Swarm { get; init; } = "";
-
-    /// <summary>Lines for a problem, with its limits and one of its errors.</summary>
-    internal string Details(string program, string error) =>
-        (Limits.Length > 0 ? $"\n  Its systemd unit limits {program} to {Limits}." : "")
-        + (error.Length == 0 ? ""
-            : error.StartsWith($"{program}: ", StringComparison.Ordinal) ? $"\n  {error}" : $"\n  {program}: {error}");
-}
-
 /// <summary>The file system of a folder.</summary>
 /// <param name="Size">In KiB, like <paramref name="Free"/>.</param>
 public sealed record HostDisk(string Mount, long Size, long Free)
@@ -83,15 +33,19 @@ public sealed record HostState
         properties() { systemctl show -p LoadState,ActiveState,SubState,Result,ExecMainCode,StatusErrno "$1" | tr '\n' ' '; }
         log() { timeout 3 journalctl -q --no-pager -o cat -b -n 100 "_SYSTEMD_UNIT=$1.service" $2; }
         last_line() { log "$1" | tail -n 1; }
+        limits='(Memory(Max|High|Limit)|CPUQuota|TasksMax|Limit[A-Z]*)=[0-9]|User=|MountFlags=|NoNewPrivileges=|DevicePolicy='
+        limits=$limits'|IPAddress|SocketBind|Restrict|Protect|Private|ReadOnly|Inaccessible|NoExec|CapabilityBounding|SystemCall'
         unit() {
             state=$(properties "$2")
             # Between two attempts, a unit still has the result of the last one.
             case $state in *SubState=start*) sleep 1; state=$(properties "$2") ;; esac
             echo "$1.unit=$state"
-            echo "$1.limits="$(grep -hE '^(Memory(Max|High|Limit)|CPUQuota|TasksMax|LimitNOFILE)=[0-9]' \
+            echo "$1.limits="$(grep -hE "^($limits)" \
                 /etc/systemd/system*/"$2".service.d/*.conf /run/systemd/system*/"$2".service.d/*.conf)
             case $state in
-                *ActiveState=active*) echo "$1.recent=$(log "$2" --since=-1min | grep -E 'level=error| ERR ' | tail -n 1)"; return 0 ;;
+                *ActiveState=active*)
+                    echo "$1.recent=$(log "$2" --since=-1min | grep -E 'level=error| ERR ' | grep -vE 'Handler for|resolver' | tail -n 1)"
+                    return 0 ;;
             esac
             program=$(systemctl show -p ExecStart --value "$2" | sed -nE 's/^. path=([^ ]*(skepd|dockerd|containerd)) .*/\1/p')
             [ -z "$program" ] || { timeout 3 "$program" --version; [ $? != 124 ] || echo slow; } | grep -q . || echo "$1.broken=$program"
@@ -133,14 +87,10 @@ public sealed record HostState
         root=$(setting data-root /etc/docker/daemon.json /var/lib/docker)
         data=$(setting data-dir /etc/skep/skepd.json /var/lib/skep)
         flags=$(systemctl show -p ExecStart --value docker 2>/dev/null; cat /etc/docker/daemon.json 2>/dev/null)
-        echo "host.name=$(uname -n)"
-        echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
-        echo "skepd.folder=$data"
-        disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"; disk run /run
-        [ "$root" -ef /var/lib/docker ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
         case $flags in *--containerd*) unit runtime containerd && answers runtime containerd ctr version ;; esac
         if unit engine docker && answers engine docker docker -H unix://$engine version; then
             swarm engine $engine
+            root=$(info $engine '{{.DockerRootDir}}' | grep ^/ || echo "$root")
             containers | list containers
             ! command -v bash >/dev/null || manager=$(cut_off)
             [ -z "$manager" ] || echo "network.route=$manager $(ip -o route get "$manager" | sed -n 's/.* dev \([^ ]*\).*/\1/p')"
@@ -152,6 +102,17 @@ public sealed record HostState
                 done
             fi
         fi
+        echo "host.name=$(uname -n)"
+        echo "host.certificate=$(base64 "$root/swarm/certificates/swarm-node.crt" 2>/dev/null | tr -d '\n')"
+        for file in swarm-node.crt swarm-node.key swarm-root-ca.crt; do
+            grep -qe '^-----END' "$root/swarm/certificates/$file" || echo "engine.identity=damaged"
+        done
+        for program in dockerd skepd; do { command -v $program || pidof $program; } >/dev/null || echo "$program.missing=true"; done
+        echo "engine.socket=$engine"
+        {{{{ChangedFiles.Script}}}}
+        echo "skepd.folder=$data"
+        disk engine "$root"; disk runtime /var/lib/containerd; disk skepd "$data"; disk run /run
+        [ "$root" -ef /var/lib/docker ] || [ ! -s /var/lib/docker/swarm/docker-state.json ] || echo "engine.moved=$root"
         ! pidof dockerd >/dev/null || [ "$(cat /proc/sys/net/ipv4/ip_forward)" != 0 ] || echo "network.forwarding=off"
         {{{{HostPaths.Script}}}}
         socket={{{{HostFacts.SkepSocket}}}}
@@ -169,8 +130,15 @@ public sealed record HostState
 
     public string Hostname { get; init; } = "";
 
-    /// <summary>From the engine's certificate; null without one.</summary>
-    public string? NodeId { get; init; }
+    /// <summary>The engine's; null without one.</summary>
+    public NodeCertificate? Certificate { get; init; }
+
+    /// <summary>Whether the engine's certificate, key or CA is missing or cut short.</summary>
+    public bool HasDamagedIdentity { get; init; }
+
+    public string EngineSocket { get; init; } = HostFacts.EngineSocket;
+
+    public ChangedFiles? Changes { get; init; }
 
     /// <summary>containerd, if the engine uses the system's.</summary>
     public HostUnit Runtime { get; init; } = HostUnit.Unknown;
@@ -220,10 +188,13 @@ public sealed record HostState
         return new()
         {
             Hostname = values["host.name"] ?? "",
-            NodeId = values["host.certificate"] is { } certificate ? NodeCertificate.Parse(certificate)?.NodeId : null,
+            Certificate = values["host.certificate"] is { } certificate ? NodeCertificate.Parse(certificate) : null,
+            HasDamagedIdentity = values.Has("engine.identity"),
+            EngineSocket = values["engine.socket"] ?? HostFacts.EngineSocket,
+            Changes = ChangedFiles.Parse(values),
             Runtime = ParseUnit(values, "runtime"),
-            Engine = ParseUnit(values, "engine"),
-            Skepd = ParseUnit(values, "skepd"),
+            Engine = ParseUnit(values, "engine") with { IsMissing = values.Has("dockerd.missing") },
+            Skepd = ParseUnit(values, "skepd") with { IsMissing = values.Has("skepd.missing") },
             DeadTunnel = values.Has("tunnel.down") ? ParseUnit(values, "tunnel") : null,
             HasEditedTunnel = values.Has("tunnel.edited"),
             Paths = HostPaths.Parse(values),

@@ -9,7 +9,8 @@ internal sealed class PathFaults(HostReport report, HostPaths paths, IReadOnlyLi
     public const string Bridge = "docker_gwbridge";
 
     /// <summary>The strongest evidence first.</summary>
-    public IEnumerable<HostFault> All() => [.. OfRoutesToPeers(), .. OfRoutesToContainers(), .. OfShapers(), .. OfMtus()];
+    public IEnumerable<HostFault> All() =>
+        [.. OfRoutesToPeers(), .. OfRoutesToContainers(), .. OfNeighbours(), .. OfDetached(), .. OfShapers(), .. OfMtus()];
 
     private IEnumerable<HostDevice> ClusterDevices() =>
         paths.Devices.Where(device => device.Name == Mesh.Device || report.Addresses.Contains(device.Address));
@@ -42,6 +43,32 @@ internal sealed class PathFaults(HostReport report, HostPaths paths, IReadOnlyLi
         $"A route on {report.Name} {(route.Device is null ? "discards" : "diverts")} the packets for {destination}.\n  {route.Text}",
         Remedy.Of($"if the route is a mistake, {report.Command($"ip route del {route.Range}")} deletes it")
             .Then($"Also remove it from whatever sets it, such as a VPN"));
+
+    /// <summary>Some providers answer ARP for all hosts themselves. Then no entry has the peer's own MAC address.</summary>
+    private IEnumerable<HostFault> OfNeighbours()
+    {
+        var entries = (
+            from peer in peers
+            from device in peer.State?.Paths.Devices ?? []
+            where peer.Addresses.Contains(device.Address)
+            join entry in paths.Neighbours on device.Address.ToString() equals entry.Address
+            select (Peer: peer, Entry: entry, IsRight: peer.State!.Paths.Devices.Any(own => own.Mac == entry.Mac))).ToList();
+        return entries.Where(one => !one.IsRight && (one.Entry.IsStatic || entries.Exists(other => other.IsRight)))
+            .Select(one => OfNeighbour(one.Entry, one.Peer.Name) with { Peers = [one.Peer] });
+    }
+
+    private HostFault OfNeighbour(Neighbour entry, string peer) => HostFault.Suspected(report, Cause.WrongRoute, Effects.Connections,
+        $"{(entry.IsStatic ? "A static" : "An")} ARP entry on {report.Name} sends the packets for {peer} to {entry.Mac}, "
+            + $"which is no MAC address of {peer}.",
+        Remedy.Of($"{report.Command($"ip neighbour del {entry.Address} dev {ShellWord.Quote(entry.Device)}")} deletes it")
+            .Then(Remedy.If(!entry.IsStatic, $"If it returns, another machine uses {entry.Address} too")));
+
+    private IEnumerable<HostFault> OfDetached() =>
+        from device in paths.Detached.Take(1)
+        select HostFault.Suspected(report, Cause.ContainerCutOff, Effects.Ports,
+            $"Network interfaces of containers on {report.Name}, such as {device}, were detached from Docker's bridge.",
+            Remedy.Of($"{report.Command("systemctl restart docker")} restores them, and restarts the containers of {report.Name}")
+                .Then($"NetworkManager and systemd-networkd must leave veth interfaces unmanaged"));
 
     private IEnumerable<HostFault> OfShapers() =>
         from shaper in paths.Shapers

@@ -30,11 +30,15 @@ public static class StatusOperation
         var result = await ReadAsync(api, cancellation);
         if (result is StatusResult.OfProject || FindFile(context, VerdictOf(result)?.Cluster) is not var (file, spec))
             return result;
+        // A namespace sees only some of the nodes.
+        if (result is StatusResult.Current && await api.NamespaceAsync(cancellation) is [_, ..])
+            return result;
         var closed = result is StatusResult.Current { Status: { Overview: { } verdict } status }
             ? await PublicPorts.FindClosedAsync(
                 api, spec, verdict, status.Nodes.Select(NodeFacts.From), status.ServiceObjects, cancellation)
             : [];
-        if (closed.Count == 0 && result is StatusResult.Current { Status.Overview: null or { Problems: [] } })
+        if (closed.Count == 0 && result is StatusResult.Current { Status: { Overview: null or { Problems: [] }, Nodes: var nodes } }
+            && nodes.Count >= spec.Hosts.Count)
             return result;
         using var hosts = await OpenHostsAsync(context, spec, file, cancellation);
         if (hosts is null)

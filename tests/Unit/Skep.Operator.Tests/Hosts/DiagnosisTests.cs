@@ -27,6 +27,7 @@ public sealed class DiagnosisTests
     [InlineData($"skepd.unit=LoadState=masked {Stopped}", "skepd-down", "its unit is masked", "systemctl unmask skepd")]
     [InlineData($"skepd.unit={Looping}\nskepd.limits=MemoryMax=20M", "skepd-down", "limits skepd to MemoryMax=20M", "start skepd")]
     [InlineData($"skepd.unit={Looping}\nskepd.broken=/usr/bin/skepd", "skepd-down", "/usr/bin/skepd is missing, damaged", "`skep apply`")]
+    [InlineData($"skepd.unit=LoadState=masked {Stopped}\nskepd.missing=true", "skepd-down", "no longer installed", "`skep apply`")]
     [InlineData("network.route=198.18.0.1 tun0", "host-cut-off", "uses tun0 instead of the WireGuard tunnel", "dev tun0")]
     [InlineData("network.route=198.18.0.1 skep0", "host-cut-off", "probably blocks 51377/udp", "`skep apply`")]
     [InlineData("network.route=198.18.0.1 ", "host-cut-off", "no route to 198.18.0.1", "ip route`")]
@@ -112,6 +113,17 @@ public sealed class DiagnosisTests
         var problem = Assert.Single(Diagnose(Scenes.Applications().Lost("h3"), lines).Problems);
         Assert.Contains("data-root on h3 was changed to /srv/docker", problem.Summary, StringComparison.Ordinal);
         Assert.EndsWith("restart docker", Assert.Single(problem.Remedy.Commands).Line, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("engine.identity=damaged", true)]
+    [InlineData("", false)]
+    public void An_engine_is_told_to_leave_only_if_its_identity_is_lost(string evidence, bool leaves)
+    {
+        var lines = $"engine.unit={Running}\nengine.swarm=error invalid key\n{evidence}";
+        var problem = Assert.Single(Diagnose(Scenes.Applications().Lost("h3"), lines).Problems);
+        Assert.Contains("Docker Engine: invalid key", problem.Text, StringComparison.Ordinal);
+        Assert.Equal(leaves, problem.Remedy.Text.Contains("swarm leave", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -16,6 +16,7 @@ namespace Skep.UnitTests.Hosts;
 public sealed class HostEvidenceTests
 {
     private const string Input = "iptables.002=filter [9:540] -A INPUT";
+    private const string WrongMac = "neighbours.001=192.0.2.1 dev eth0 lladdr other";
     private const string Subnet = "routes.001=192.0.2.0/24 dev eth0 proto kernel scope link\nroutes.002";
 
     private static readonly DateTimeOffset s_since = SampleCluster.Morning.AddMinutes(-1);
@@ -31,6 +32,8 @@ public sealed class HostEvidenceTests
     [InlineData("shapers.001=qdisc netem 8001: dev eth0 root refcnt 2 limit 1000 loss 30%", "tc qdisc del dev eth0 root")]
     [InlineData("policy.output=DROP", "iptables -P OUTPUT ACCEPT")]
     [InlineData("devices.001=eth0 192.0.2.3 1200", "ip link set eth0 mtu 1500")]
+    [InlineData($"{WrongMac} PERMANENT", "ip neighbour del 192.0.2.1 dev eth0")]
+    [InlineData($"{WrongMac} STALE\nneighbours.002=192.0.2.2 dev eth0 lladdr mac-h2 STALE", "ip neighbour del 192.0.2.1 dev eth0")]
     public void A_setting_that_blocks_the_overlay_is_named_only_while_that_fails(string lines, string command)
     {
         var problem = Assert.Single(Diagnose(BlockedOverlay(), lines));
@@ -56,6 +59,9 @@ public sealed class HostEvidenceTests
     [InlineData($"{Subnet}=blackhole 192.0.0.0/16")]
     [InlineData("shapers.001=qdisc tbf 8001: dev veth1 root rate 1Mbit")]
     [InlineData("host-firewall=ufw\nlive-rules=allow 22/tcp;allow from 192.0.2.0/24")]
+    [InlineData($"{WrongMac} STALE\nneighbours.002=192.0.2.2 dev eth0 lladdr other STALE")]
+    [InlineData("neighbours.001=192.0.2.1 dev eth0 lladdr mac-h1 PERMANENT")]
+    [InlineData("detached.001=veth0123456")]
     public void A_setting_for_other_traffic_is_not_blamed(string lines) =>
         Assert.Equal(Cause.OverlayBlocked, Assert.Single(Diagnose(BlockedOverlay(), lines)).Cause);
 
@@ -86,6 +92,15 @@ public sealed class HostEvidenceTests
             Assert.Single(Diagnose(BlockedOverlay(), Odd)).Text);
         Assert.DoesNotContain("rules =", Diagnose(BlockedOverlay(), Odd)[0].Text, StringComparison.Ordinal);
         Assert.DoesNotContain("ARP", Diagnose(FailingRequests(), Odd)[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_files_changed_last_are_a_detail_of_the_problems_of_their_host()
+    {
+        const string Changes = "changes.001=300 /etc/a b\nchanges.002=310 /etc/c\nchanges.003=900 /etc/d";
+        Assert.EndsWith("\n  Changed on h3 5 min ago: /etc/a b, /etc/c.", Diagnose(BlockedOverlay(), Changes)[0].Text,
+            StringComparison.Ordinal);
+        Assert.DoesNotContain("/etc", Diagnose(FailingRequests(), Changes)[0].Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -171,8 +186,8 @@ public sealed class HostEvidenceTests
         var hosts =
             from node in cluster.Nodes
             let address = $"192.0.2.{node.Name[1..]}"
-            let state = HostState.Parse($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}\ndevices.001=eth0 {address} 1500"
-                + $"\nsettings.001=ARP entries=none\nsettings.002=rules=from {address}")
+            let state = HostState.Parse($"{(node.Name == "h3" ? lines : "")}\nhost.name={node.Name}"
+                + $"\ndevices.001=eth0 {address} 1500 mac-{node.Name}\nsettings.001=ARP entries=none\nsettings.002=rules=from {address}")
             select new HostReport(new(SshTarget.Parse($"root@{address}"), HostRole.Manager), node.Id, state)
             {
                 DataPort = dataPort,
