@@ -6,7 +6,10 @@ namespace Skep.Sample;
 /// <summary>Answers for one cluster that never changes.</summary>
 public sealed class SampleView(ClusterPicture picture) : IClusterView
 {
-    private readonly LastWords _words = new((task, _) => Task.FromResult(SampleApi.LastWordsOf(picture, task)), TimeProvider.System);
+    private readonly LastWords _words = new(
+        (task, _) => Task.FromResult<IReadOnlyList<TimedLine>>(
+            [.. SampleApi.LastWordsOf(picture, task).Select(text => new TimedLine(DateTimeOffset.MaxValue, text))]),
+        TimeProvider.System);
 
     public async Task<Overview> OverviewAsync(string? after, CancellationToken cancellation)
     {

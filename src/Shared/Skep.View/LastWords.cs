@@ -9,8 +9,8 @@ namespace Skep.View;
 /// What failing tasks printed last. Often that is the answer, so it stands beside each problem, and stays there until the
 /// next task that failed has been heard.
 /// </summary>
-/// <param name="read">Reads the <see cref="LogExcerpt"/> of a task; empty if its log cannot be had.</param>
-public sealed partial class LastWords(Func<string, CancellationToken, Task<IReadOnlyList<string>>> read, TimeProvider time)
+/// <param name="read">Reads the last lines of a task; none if its log cannot be had.</param>
+public sealed partial class LastWords(Func<string, CancellationToken, Task<IReadOnlyList<TimedLine>>> read, TimeProvider time)
 {
     private const int LongestLine = 400;
 
@@ -59,7 +59,7 @@ public sealed partial class LastWords(Func<string, CancellationToken, Task<IRead
     private Task ListenAsync(IReadOnlyList<Problem> problems) => Parallel.ForEachAsync(problems, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (problem, _) =>
     {
         using var limit = new CancellationTokenSource(Limit, time);
-        var lines = await read(problem.LogOf!, limit.Token);
+        var lines = LogExcerpt.Of(problem, await read(problem.LogOf!, limit.Token));
         var before = _heard.TryGetValue(KeyOf(problem), out var heard) && heard.Since == problem.Since ? heard.Lines : [];
         _heard[KeyOf(problem)] = new Heard(problem.LogOf!, problem.Since, time.GetTimestamp(), lines.Count > 0 ? lines : before);
     });

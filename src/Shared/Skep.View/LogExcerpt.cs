@@ -3,6 +3,8 @@ using Skep.View.Health;
 
 namespace Skep.View;
 
+public readonly record struct TimedLine(DateTimeOffset At, string Text);
+
 /// <summary>Chooses the lines of a failing task's log that are shown beside its problem. Pure.</summary>
 public static partial class LogExcerpt
 {
@@ -12,17 +14,19 @@ public static partial class LogExcerpt
     private const int LastLines = 4;
     private const int EarlierErrors = 2;
 
-    /// <summary>Lines that are further from the end of the log may be about a former problem.</summary>
-    private static readonly TimeSpan s_window = TimeSpan.FromSeconds(10);
+    /// <summary>Lines that are so much older may be about a former problem.</summary>
+    private static readonly TimeSpan s_window = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// The last lines, and the errors just before them, which a stack trace or a shutdown would hide. Lines that differ only
     /// in numbers, as in an access log, count once.
     /// </summary>
     /// <param name="log">In any order, because engines send stdout and stderr one after the other.</param>
-    public static IReadOnlyList<string> Of(IEnumerable<(DateTimeOffset At, string Text)> log)
+    public static IReadOnlyList<string> Of(Problem problem, IEnumerable<TimedLine> log)
     {
-        var newestFirst = log.OrderBy(line => line.At).Reverse().ToList();
+        // A task that fails its requests may have run for weeks, and may log nothing about them.
+        var start = problem.Cause == Cause.RequestsFail ? problem.Since - s_window : null;
+        var newestFirst = log.Where(line => !(line.At < start)).OrderBy(line => line.At).Reverse().ToList();
         var lines = newestFirst.Where((line, index) => index < LastLines || newestFirst[0].At - line.At <= s_window)
             .Select(line => LastWords.Plain(line.Text)).DistinctBy(SharedCause.WithoutNumbers).ToList();
         var errors = lines.Skip(LastLines).Where(line => Error().IsMatch(line)).Take(EarlierErrors);

@@ -69,7 +69,7 @@ public sealed class StockView : IClusterView, IDisposable
 
     public void Dispose() => _pictures.Dispose();
 
-    private async Task<IReadOnlyList<string>> ReadLastLinesAsync(string task, CancellationToken cancellation)
+    private async Task<IReadOnlyList<TimedLine>> ReadLastLinesAsync(string task, CancellationToken cancellation)
     {
         var lines = new List<LogLine>();
         try
@@ -81,9 +81,9 @@ public sealed class StockView : IClusterView, IDisposable
         {
             // Its node may be gone, and its log with it.
         }
-        return LogExcerpt.Of(lines.Select(line => (
+        return lines.ConvertAll(line => new TimedLine(
             DateTimeOffset.TryParse(line.Time, CultureInfo.InvariantCulture, out var at) ? at : default,
-            Encoding.UTF8.GetString(line.Text.Span))));
+            Encoding.UTF8.GetString(line.Text.Span)));
     }
 
     private Task<ClusterPicture> LookAsync(CancellationToken cancellation) => _pictures.GetAsync(cancellation);

@@ -59,7 +59,7 @@ public sealed class LastWordsTests
     [Fact]
     public async Task Nobody_waits_for_an_engine_that_does_not_answer()
     {
-        var never = new TaskCompletionSource<IReadOnlyList<string>>();
+        var never = new TaskCompletionSource<IReadOnlyList<TimedLine>>();
         var answer = new LastWords((_, _) => never.Task, _time).AddToAsync([Failure("t1")], Patience, CancellationToken.None);
         Assert.False(answer.IsCompleted);
         _time.Advance(Patience);
@@ -70,10 +70,11 @@ public sealed class LastWordsTests
     public void Colours_and_other_orders_to_a_terminal_are_left_out() =>
         Assert.Equal("FATAL: no disk", LastWords.Plain("\e[1;31mFATAL:\e[0m no\t\e]0;title\adisk\r\n"));
 
-    private Task<IReadOnlyList<string>> ReadAsync(string task, CancellationToken cancellation)
+    private Task<IReadOnlyList<TimedLine>> ReadAsync(string task, CancellationToken cancellation)
     {
         _asked.Add(task);
-        return Task.FromResult(_logs.GetValueOrDefault(task) ?? []);
+        return Task.FromResult<IReadOnlyList<TimedLine>>(
+            [.. (_logs.GetValueOrDefault(task) ?? []).Select(text => new TimedLine(_time.GetUtcNow(), text))]);
     }
 
     private static async Task<IReadOnlyList<string>?> HearAsync(LastWords words, string task) =>
