@@ -64,6 +64,9 @@ public sealed class ClusterMember : IDisposable
     public IReadOnlyList<SwarmPeer> Others => Store.Read(state =>
         state.Managers.Values.Where(manager => manager.IsMember && manager.Id != _notes.Present.ManagerId).Select(manager => new SwarmPeer(manager.RaftId, manager.Addr)).ToList());
 
+    /// <summary>Whether the state records this run of skepd.</summary>
+    public bool HasReported => Self?.Run == Service.Self.Run;
+
     /// <summary>Begins to lead or follow in the Raft group. The log must be open, and <see cref="Store"/> must hold what is in it.</summary>
     public void TakePart(IReplica replica)
     {
@@ -162,7 +165,7 @@ public sealed class ClusterMember : IDisposable
                 _logger.NotReported(e.Message);
             }
             // During an upgrade, a leader of the older version records the run but not the format. The report is repeated until a newer leader records both.
-            await Pause.ForAsync(Self?.Run == Service.Self.Run ? FormatReportInterval : ReportRetry, _world.Time, ending);
+            await Pause.ForAsync(HasReported ? FormatReportInterval : ReportRetry, _world.Time, ending);
         }
     }
 }

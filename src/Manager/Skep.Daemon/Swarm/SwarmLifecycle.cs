@@ -473,6 +473,9 @@ internal sealed class SwarmLifecycle : ISwarmLifecycle, IAsyncDisposable
     /// </summary>
     private Task KeepEngineJoinedAsync(CancellationToken closing) => _engine.UntilItAnswersAsync(async () =>
     {
+        // The first report of this run names the former node, and must not arrive last.
+        while (Running is { Member.HasReported: false })
+            await Task.Delay(TimeSpan.FromMilliseconds(100), _time, closing).ConfigureAwait(false);
         var engine = await _engine.AskAsync(closing).ConfigureAwait(false);
         if (Running is not { } running)
             return;
