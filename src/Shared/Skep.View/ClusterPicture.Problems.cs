@@ -74,7 +74,9 @@ public abstract partial class ClusterPicture
             .. task.Length > 0 ? [] : OutcomesOf(service),
             .. FullNetworks.Of(Networks, about.Groups.Select(group => (service, group)), UsersOf)
             .Where(problem => about.Groups.Any(group => group.FullNetwork == problem.Subject.Name)),
-            .. task.Length > 0 ? [] : Data.TwoWriters(serviceId, all).Concat(Data.Of(serviceId)),
+            .. task.Length > 0 ? []
+                : new[] { Data.SharedByReplicas(serviceId, all), Data.SharedInUpdates(serviceId) }.OfType<Problem>()
+                    .Concat(Data.Of(serviceId)),
         ];
     }
 

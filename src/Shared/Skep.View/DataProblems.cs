@@ -78,29 +78,30 @@ public sealed class DataProblems(IEnumerable<DataService> services, IReadOnlyDic
                 ? paused with { Since = service.UpdatedAt }
                 : null);
 
-    /// <summary>Not for the first screen, because replicas may share a folder of uploads on purpose.</summary>
     /// <param name="tasks">Those of the service.</param>
-    internal IEnumerable<Problem> TwoWriters(string serviceId, IEnumerable<TaskRow> tasks)
+    /// <returns>Null unless several of them write to one volume. They may share a folder of uploads on purpose.</returns>
+    internal Problem? SharedByReplicas(string serviceId, IEnumerable<TaskRow> tasks)
     {
-        const string Risk = "That corrupts a database.";
-        if (_services.GetValueOrDefault(serviceId) is not { } service || !service.Written.Any())
-            yield break;
-        var (name, volumes) = (service.Name, ServiceProblems.Names([.. service.Written.Distinct()]));
+        if (WriterOf(serviceId) is not var (service, volumes))
+            return null;
         var crowded = tasks.Where(task => task is { State: "running", DesiredState: "running" })
             .GroupBy(task => task.NodeId).Where(onNode => onNode.Count() > 1).Select(onNode => onNode.First().Node).ToList();
-        if (crowded.Count > 0)
-        {
-            yield return About(service, Cause.TwoWriters, Severity.Warning,
-                $"Several tasks of {name} write to {volumes} on {ServiceProblems.Names(crowded)}. {Risk}",
-                $"unless they can share files, {Run.Scale(name, 1)}");
-        }
-        if (service.StartsFirst)
-        {
-            yield return About(service, Cause.TwoWriters, Severity.Warning,
-                $"{name} is updated start-first, so its old and new task write to {volumes} at the same time. {Risk}",
-                $"unless they can share files, {Run.Update(name, "--update-order stop-first")}");
-        }
+        return crowded.Count == 0 ? null : TwoWriters(service,
+            $"Several tasks of {service.Name} write to {volumes} on {ServiceProblems.Names(crowded)}.", Run.Scale(service.Name, 1));
     }
+
+    /// <returns>Null unless the old and the new task of an update write to one volume.</returns>
+    internal Problem? SharedInUpdates(string serviceId) => WriterOf(serviceId) is not ({ StartsFirst: true } service, var volumes) ? null
+        : TwoWriters(service, $"{service.Name} is updated start-first, so its old and new task write to {volumes} at the same time.",
+            Run.Update(service.Name, "--update-order stop-first"));
+
+    private (DataService Service, string Volumes)? WriterOf(string serviceId) =>
+        _services.GetValueOrDefault(serviceId) is { } service && service.Written.Any()
+            ? (service, ServiceProblems.Names([.. service.Written.Distinct()]))
+            : null;
+
+    private static Problem TwoWriters(DataService service, string text, RemedyCommand fix) =>
+        About(service, Cause.TwoWriters, Severity.Warning, $"{text} That corrupts a database.", $"unless they can share files, {fix}");
 
     /// <returns>Null unless the service is tied to a node that is down or was removed.</returns>
     public Problem? LostNode(string serviceId)

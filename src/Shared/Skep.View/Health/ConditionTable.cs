@@ -19,6 +19,7 @@ internal static class ConditionTable
         GitOpsConditions.Judge,
         StoppedServices.Judge,
         StoppedServices.OfRegistry,
+        ScaledDatabases.Judge,
         Namesakes.Judge,
         UnlessDrill(LeftBehindData.Judge),
     ];

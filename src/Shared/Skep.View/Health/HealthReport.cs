@@ -4,7 +4,7 @@ namespace Skep.View.Health;
 public sealed class HealthReport
 {
     /// <summary>Mistakes in specs, which make other services fail too.</summary>
-    private static readonly Cause[] s_mistakes = [Cause.RouteShadowed, Cause.NameCollision, Cause.ReleaseDrift];
+    private static readonly Cause[] s_mistakes = [Cause.RouteShadowed, Cause.NameCollision, Cause.ReleaseDrift, Cause.TwoWriters];
 
     public HealthReport(IReadOnlyList<Condition> conditions)
     {

@@ -91,7 +91,18 @@ public sealed class StockPictureTests
             problem.Text.StartsWith("Several tasks of web write to data on w1", StringComparison.Ordinal));
     }
 
-    private static StockPicture Picture(string[] tasks, string nodeState = "ready", string silence = "", string mounts = "") => new(
+    [Theory]
+    [InlineData("web:1", "good")]
+    [InlineData("registry.example.com:5000/postgres:17", "warning")]
+    public void Only_a_database_with_two_writers_is_unhealthy(string image, string health)
+    {
+        var picture = Picture(tasks: [Task("1", 1), Task("2", 2)], mounts: """{"Type":"volume","Source":"data"}""", image: image);
+        Assert.Equal(health, picture.Overview.Health);
+        Assert.Single(picture.Why("s"), problem => problem.Cause.Name == "two-writers");
+    }
+
+    private static StockPicture Picture(
+        string[] tasks, string nodeState = "ready", string silence = "", string mounts = "", string image = "web:1") => new(
         new StockLists(
             DockerObject.Parse<Info>("""{"NodeID":"m","ControlAvailable":true,"Cluster":{"ID":"c"},"RemoteManagers":[{"NodeID":"m","Addr":"10.0.0.1:2377"}]}"""),
             DockerObject.List<Node>($$$"""
@@ -99,7 +110,7 @@ public sealed class StockPictureTests
                  {"ID":"w","Version":{"Index":6},"Spec":{"Availability":"active","Labels":{"site":"b"}},"Description":{"Hostname":"w1"},"Status":{"State":"{{{nodeState}}}","Addr":"10.0.0.2"}}]
                 """),
             DockerObject.List<Service>($$$$"""
-                [{"ID":"s","Version":{"Index":9},"UpdatedAt":"2026-12-01T08:00:00.123456789Z","Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web:1@sha256:0","Mounts":[{{{{mounts}}}}]},"Networks":[{"Target":"net"}]},"Mode":{"Replicated":{"Replicas":2}}},
+                [{"ID":"s","Version":{"Index":9},"UpdatedAt":"2026-12-01T08:00:00.123456789Z","Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"{{{{image}}}}@sha256:0","Mounts":[{{{{mounts}}}}]},"Networks":[{"Target":"net"}]},"Mode":{"Replicated":{"Replicas":2}}},
                   "Endpoint":{"VirtualIPs":[{"NetworkID":"net","Addr":"10.0.1.2/28"}]}}]
                 """),
             DockerObject.List<Docker.Types.Task>($"[{string.Join(',', tasks)}]"),
