@@ -167,10 +167,12 @@ public sealed partial class SampleCluster
         return Change(EdgeNames.Edge, edge => edge with { Running = edge.Running - 1, Wanted = edge.Wanted - 1 });
     }
 
-    public SampleCluster Restarted(string service, DateTimeOffset at)
+    public SampleCluster Restarted(string service, DateTimeOffset at) => ChangeTasks(service, task => task with { Since = at });
+
+    public SampleCluster ChangeTasks(string service, Func<TaskRow, TaskRow> change)
     {
         var id = _services.Single(row => row.Name == service).Id;
-        _tasks[id] = [.. _tasks[id].Select(task => task with { Since = at })];
+        _tasks[id] = [.. _tasks[id].Select(change)];
         return this;
     }
 

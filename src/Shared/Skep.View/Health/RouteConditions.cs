@@ -267,7 +267,8 @@ internal sealed class RouteConditions(
             : source == FailureTraits.Edge && requests.Traits.Status is > 0 and not FailureTraits.FailedHandshake ? " The proxy gave that response itself." : "";
         var advice = new ServiceAdvice(facts, service, requests.Since);
         return About(service, Cause.RequestsFail, 2 * counts.Failed >= counts.Total ? Severity.Critical : Severity.Warning,
-            $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.Update(mayDepend: source != FailureTraits.Edge)}",
+            $"Requests to {service.Name} fail: {Describe(requests)}.{which}{advice.EndedTask()}"
+                + advice.Update(mayDepend: source != FailureTraits.Edge),
             advice.ForRequests(requests, only), requests.Since) with
         { LogOf = source == FailureTraits.Edge ? null : (tasks.Find(task => task.Id == source) ?? tasks.FirstOrDefault())?.Id };
     }

@@ -92,6 +92,14 @@ internal sealed class ServiceAdvice(HealthFacts facts, ServiceRow service, DateT
             ? LastUpdate.Describe(updated)
             : "";
 
+    /// <returns>A line of detail with a task of the application that ended for good just before the failure; empty if none did.</returns>
+    public string EndedTask() => (
+        from other in facts.Applications[service.Application]
+        where other is { Running: 0, IsScheduled: false, Application.Length: > 0 }
+        from task in facts.TasksOfService(other.Id)
+        where task.State == "complete" && task.Since <= since && since - task.Since < s_atOnce
+        select $"\n  It began when {other.Name} exited on {task.Node}. Its restart policy does not start it again.").FirstOrDefault("");
+
     private ServiceRow LastUpdated(bool mayDepend) => facts.Applications[service.Application]
         .Where(other =>
         other.Id == service.Id || (mayDepend && other is { IsJob: false, Update: "completed", Application.Length: > 0 }))

@@ -73,6 +73,10 @@ public sealed class HealthReportTests
                 Links = [Link(cluster, 0, 2, LinkFailure.Mtu), Link(cluster, 2, 1, LinkFailure.Mtu), Link(cluster, 1, 2, LinkFailure.Silent)],
             }),
             "shop", "Large packets are lost between containers on h3 and those on h1, h2", "`skep doctor`"),
+        ["a database that has exited, and is not restarted"] = (
+            cluster => Report(cluster.Change("shop_db", db => db with { Mode = "replicated-job", Running = 0, Wanted = 0 })
+                .ChangeTasks("shop_db", task => task with { State = "complete", Since = s_since }), new(1, []) { Requests = [s_errors] }),
+            "shop", "It began when shop_db exited on h", "`skep logs --tail 20 shop`"),
         ["a stopped database"] = (
             cluster => Report(cluster.Change("shop_db", db => db with { Running = 0, Wanted = 0 }), new(1, []) { Requests = [s_errors] }),
             "shop", "shop_db is scaled to 0, and requests to shop_web fail", "`docker service scale shop_db=1`"),
