@@ -131,10 +131,19 @@ public sealed record Diagnosis(IReadOnlyList<HostFault> Faults, IReadOnlyList<Pr
     private static Problem AddEvidence(Problem problem, IReadOnlyList<HostReport> hosts, List<HostFault> faults)
     {
         var own = hosts.Where(host => host.NodeId is not null && problem.Nodes.Contains(host.NodeId)).ToList();
-        if (ExplainedBy(problem) is not (Effects.Manager or Effects.Heartbeats) || own.Count == 0)
+        if (own.Count == 0)
             return problem;
         var text = problem.Text + string.Concat(own.Where(host => host.State is null)
             .Select(host => $"\n  {host.Name} does not answer over SSH either: {host.Silence.TrimEnd('.')}."));
+        if (ExplainedBy(problem) is not (Effects.Manager or Effects.Heartbeats))
+        {
+            return !IsNetworkSymptom(problem) || own.Exists(host => host.State is not null) ? problem : problem with
+            {
+                Text = text,
+                Remedy = Remedy.Of($"check the host's connection and load first, such as for a bandwidth limit")
+                    .Then($"Otherwise {problem.Remedy}"),
+            };
+        }
         if (own.Count < problem.Nodes.Count || own.Exists(host => host.State is null))
             return problem with { Text = text };
         var unexplained = own.Where(host => !faults.Exists(fault => fault.Report == host));

@@ -34,15 +34,15 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         var disks = state.EngineDisks.Append(report.NeedsSkepd ? state.SkepdDisk : null).Append(state.RunDisk).OfType<HostDisk>()
             .Where(disk => disk.IsFull || disk.IsReadOnly).DistinctBy(disk => disk.Mount).Select(OfDisk).ToList();
         bool IsExplained(HostUnit unit, Effects effect) =>
-            unit.State == UnitState.Failed && disks.Exists(disk => disk.Effects.HasFlag(effect));
+            unit.IsMissing || (unit.State == UnitState.Failed && disks.Exists(disk => disk.Effects.HasFlag(effect)));
         return
         [
             .. disks,
             OfTunnel(),
-            IsExplained(state.Engine, Effects.Tasks) ? null
-                : OfPackage(Cause.EngineDown, Effects.Node, "Docker Engine", state.Engine) ?? OfRuntime() ?? OfEngine() ?? OfNetwork(),
+            OfPackages(),
+            IsExplained(state.Engine, Effects.Tasks) ? null : OfRuntime() ?? OfEngine() ?? OfNetwork(),
             LostMembership.Of(report, state),
-            IsExplained(_skepd, Effects.Manager) ? null : OfPackage(Cause.SkepdDown, Effects.Manager, "skepd", _skepd) ?? OfSkepd(),
+            IsExplained(_skepd, Effects.Manager) ? null : OfSkepd(),
         ];
     }
 
@@ -104,8 +104,15 @@ internal sealed class HostFaults(HostReport report, HostState state, bool hasLea
         return Suspect(Cause.HostCutOff, Effects.Manager | Effects.Node, $"{_name} runs, but reaches no other manager. {why}", remedy);
     }
 
-    private HostFault? OfPackage(Cause cause, Effects effects, string program, HostUnit unit) => !unit.IsMissing ? null
-        : Suspect(cause, effects, $"{program} is no longer installed on {_name}.", $"{Run.AsAdmin("skep apply")} installs it again");
+    /// <summary>The removal of the engine's package takes skepd with it.</summary>
+    private HostFault? OfPackages()
+    {
+        var manager = _skepd.IsMissing ? Effects.Manager : Effects.None;
+        var remedy = Remedy.Of($"{Run.AsAdmin("skep apply")} installs it again");
+        if (state.Engine.IsMissing)
+            return Suspect(Cause.EngineDown, Effects.Node | manager, $"Docker Engine is not installed on {_name}.", remedy);
+        return _skepd.IsMissing ? Suspect(Cause.SkepdDown, manager, $"skepd is not installed on {_name}.", remedy) : null;
+    }
 
     private HostFault? OfRuntime() => state.Runtime.State is UnitState.Unknown or UnitState.Running ? null
         // A stopped engine starts it.

@@ -11,7 +11,7 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
     /// <summary>A node of this host that is down, although the host's engine is another node now.</summary>
     public string? FormerNodeId { get; init; }
 
-    /// <summary>Whether its engine has a certificate of this cluster, for a node that no longer exists.</summary>
+    /// <summary>Whether its engine has a certificate of this cluster, although the host has no node any more.</summary>
     public bool WasRemoved { get; init; }
 
     /// <summary>Why it has not answered.</summary>
@@ -44,7 +44,7 @@ public sealed record HostReport(HostSpec Host, string? NodeId, HostState? State)
         {
             FormerNodeId = labelled.Find(node => node.Id != id && !node.IsReady)?.Id,
             WasRemoved = state?.Certificate is { } own && own.ClusterId == spec?.ClusterId
-                && nodes.Count > 0 && nodes.All(node => node.Id != own.NodeId),
+                && labelled.Count == 0 && nodes.Count > 0 && nodes.All(node => node.Id != own.NodeId),
             NeedsSkepd = host.Role == HostRole.Manager && spec?.HasStockManagers != true,
             IsInMesh = spec?.Mesh is not null,
             DataPort = Observation.DataPortOrDefault(dataPort),

@@ -107,7 +107,8 @@ public sealed record HostState
         for file in swarm-node.crt swarm-node.key swarm-root-ca.crt; do
             grep -qe '^-----END' "$root/swarm/certificates/$file" || echo "engine.identity=damaged"
         done
-        for program in dockerd skepd; do { command -v $program || pidof $program; } >/dev/null || echo "$program.missing=true"; done
+        { command -v dockerd || pidof dockerd; } >/dev/null || echo "engine.missing=true"
+        { command -v skepd || systemctl is-active skepd; } >/dev/null || echo "skepd.missing=true"
         echo "engine.socket=$engine"
         {{{{ChangedFiles.Script}}}}
         echo "skepd.folder=$data"
@@ -193,8 +194,8 @@ public sealed record HostState
             EngineSocket = values["engine.socket"] ?? HostFacts.EngineSocket,
             Changes = ChangedFiles.Parse(values),
             Runtime = ParseUnit(values, "runtime"),
-            Engine = ParseUnit(values, "engine") with { IsMissing = values.Has("dockerd.missing") },
-            Skepd = ParseUnit(values, "skepd") with { IsMissing = values.Has("skepd.missing") },
+            Engine = ParseUnit(values, "engine"),
+            Skepd = ParseUnit(values, "skepd"),
             DeadTunnel = values.Has("tunnel.down") ? ParseUnit(values, "tunnel") : null,
             HasEditedTunnel = values.Has("tunnel.edited"),
             Paths = HostPaths.Parse(values),
@@ -232,6 +233,7 @@ public sealed record HostState
         {
             HasDamagedState = state == UnitState.Failed && Number(Property("StatusErrno")) == SkepdStatus.DamagedState,
             BrokenProgram = values[$"{name}.broken"],
+            IsMissing = values.Has($"{name}.missing"),
             IsMasked = Property("LoadState") == "masked",
             IsSuspended = values[$"{name}.process"] == "T",
             Limits = Shorten(values[$"{name}.limits"] ?? ""),

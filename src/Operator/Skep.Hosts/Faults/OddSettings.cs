@@ -16,7 +16,8 @@ internal static class OddSettings
             ip -o link show lo | sed 's/.*,UP.*/up/; t; s/.*/down/' | show 'loopback interface (ip link)'
             tc qdisc show | awk '$2 == "ingress" || $2 == "clsact" { print $5 }' | show 'interfaces with traffic filters (tc filter)'
             iptables -w 2 -t nat -S POSTROUTING | grep -c 'docker_gwbridge.*MASQUERADE' | show 'MASQUERADE rules for docker_gwbridge'
-            iptables -w 2 -S DOCKER | sed -n '/ACCEPT/{ s/.*/present/p; q; }' | show 'rules for published ports (iptables -S DOCKER)'
+            ! iptables -w 2 -t nat -S DOCKER | grep -q DNAT ||
+                iptables -w 2 -S DOCKER | sed -n '/ACCEPT/{ s/.*/present/p; q; }' | show 'rules for published ports (iptables -S DOCKER)'
             iptables --version | grep -oE 'legacy|nf_tables' | show 'backend of iptables'
             iptables-legacy-save | grep -E -m 1 'DROP|REJECT' | sed 's/ \[.*//' | show 'first blocking rule of iptables-legacy'
             ip xfrm policy | grep -c 'action block' | show 'blocking IPsec policies (ip xfrm policy)'

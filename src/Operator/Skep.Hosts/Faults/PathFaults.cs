@@ -10,10 +10,27 @@ internal sealed class PathFaults(HostReport report, HostPaths paths, IReadOnlyLi
 
     /// <summary>The strongest evidence first.</summary>
     public IEnumerable<HostFault> All() =>
-        [.. OfRoutesToPeers(), .. OfRoutesToContainers(), .. OfNeighbours(), .. OfDetached(), .. OfShapers(), .. OfMtus()];
+    [
+        .. OfTakenAddresses(), .. OfRoutesToPeers(), .. OfRoutesToContainers(), .. OfNeighbours(), .. OfDetached(),
+        .. OfShapers(), .. OfMtus(),
+    ];
 
     private IEnumerable<HostDevice> ClusterDevices() =>
         paths.Devices.Where(device => device.Name == Mesh.Device || report.Addresses.Contains(device.Address));
+
+    private IEnumerable<HostFault> OfTakenAddresses() =>
+        from device in paths.Devices
+        from peer in peers
+        where peer.Addresses.Contains(device.Address) && !report.Addresses.Contains(device.Address)
+            // Otherwise it may be the host's only address, or SSH may have reached the wrong one of the two.
+            && ClusterDevices().Any(own => own.Name != Mesh.Device) && peer.Name != report.Name
+        let delete = report.Command($"ip address flush dev {ShellWord.Quote(device.Name)} to {device.Address}/32")
+        select HostFault.Suspected(report, Cause.WrongRoute, Effects.Connections,
+            $"{report.Name} has the address {device.Address} on {device.Name}, which belongs to {peer.Name}.",
+            Remedy.Of($"if that is a mistake, {delete} removes it").Then($"Also remove it from the host's network configuration")) with
+        {
+            Peers = [peer],
+        };
 
     /// <summary>A route is suspect if it discards packets, or overrides the direct one.</summary>
     private IEnumerable<HostFault> OfRoutesToPeers() =>

@@ -67,7 +67,8 @@ internal sealed class LinkProblems(ServiceRow edge, HealthFacts facts)
             $"Containers on {NameOf(node)} cannot reach those on {PeersOf(node, links)}, over the overlay network.",
             Remedy.Of($"{Run.Doctor} finds a blocked port or a wrong MTU")
                 .Then($"Nodes need VXLAN (4789/udp by default) and 7946 between them, and the addresses with which they joined")
-                .Then($"If they have those, restart Docker on {NameOf(node)}, which sets up its overlay networks again"));
+                .Then($"Only if all ports are reachable, restart Docker on {NameOf(node)}. "
+                    + $"That sets up its overlay networks again, and restarts its containers"));
 
     private Problem OfLoss(string node, List<LinkFailure> links) => About(Cause.PacketLoss, node, links,
         $"Packets between {NameOf(node)} and {PeersOf(node, links)} are lost or much delayed, so requests are slow or fail.",

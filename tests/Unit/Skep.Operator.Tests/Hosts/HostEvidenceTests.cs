@@ -34,6 +34,7 @@ public sealed class HostEvidenceTests
     [InlineData("devices.001=eth0 192.0.2.3 1200", "ip link set eth0 mtu 1500")]
     [InlineData($"{WrongMac} PERMANENT", "ip neighbour del 192.0.2.1 dev eth0")]
     [InlineData($"{WrongMac} STALE\nneighbours.002=192.0.2.2 dev eth0 lladdr mac-h2 STALE", "ip neighbour del 192.0.2.1 dev eth0")]
+    [InlineData("devices.002=eth0 192.0.2.1 1500", "ip address flush dev eth0 to 192.0.2.1/32")]
     public void A_setting_that_blocks_the_overlay_is_named_only_while_that_fails(string lines, string command)
     {
         var problem = Assert.Single(Diagnose(BlockedOverlay(), lines));
@@ -92,6 +93,16 @@ public sealed class HostEvidenceTests
             Assert.Single(Diagnose(BlockedOverlay(), Odd)).Text);
         Assert.DoesNotContain("rules =", Diagnose(BlockedOverlay(), Odd)[0].Text, StringComparison.Ordinal);
         Assert.DoesNotContain("ARP", Diagnose(FailingRequests(), Odd)[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_network_problem_says_that_its_host_could_not_be_asked()
+    {
+        var cluster = BlockedOverlay();
+        HostReport silent = new(new(SshTarget.Parse("h3"), HostRole.Manager), cluster.Nodes[2].Id, State: null) { Silence = "timeout" };
+        var problem = Assert.Single(Diagnosis.Of(cluster.Overview, [silent], []).Problems);
+        Assert.EndsWith("h3 does not answer over SSH either: timeout.", problem.Text, StringComparison.Ordinal);
+        Assert.StartsWith("check the host's connection", problem.Remedy.Text, StringComparison.Ordinal);
     }
 
     [Fact]
