@@ -6,7 +6,7 @@ namespace Skep.Hosts.Faults;
 /// <param name="Paths">The newest first.</param>
 public sealed record ChangedFiles(TimeSpan Age, IReadOnlyList<string> Paths)
 {
-    /// <summary>Prints the age in seconds and the path of files changed within an hour. It reads none, because they may be secret.</summary>
+    /// <summary>Prints the age in seconds and the path of files changed within an hour. Their content may be secret.</summary>
     internal const string Script = """
         timeout 2 find /etc /usr/bin /usr/sbin /usr/local/bin -xdev ! -type d -cmin -60 ! -name '.*' ! -name '*.cache' -printf '%Cs %p\n' |
             sort -rn | head -n 100 | awk -v now="$(date +%s)" '{ $1 = now - $1; print }' | list changes
@@ -19,7 +19,8 @@ public sealed record ChangedFiles(TimeSpan Age, IReadOnlyList<string> Paths)
     internal static ChangedFiles? Parse(HostOutput output)
     {
         var files = output.List("changes").Select(line => line.Split(' ', 2))
-            .Select(parts => (Age: HostOutput.Number(parts[0]), Path: parts[^1])).Where(file => file.Age is >= 0 and < int.MaxValue).ToList();
+            .Select(parts => (Age: HostOutput.Number(parts[0]), Path: parts[^1]))
+            .Where(file => file.Age is >= 0 and < int.MaxValue).ToList();
         return files is [var (newest, _), ..]
             ? new(TimeSpan.FromSeconds(newest), [.. files.Where(file => file.Age - newest <= TogetherSeconds).Select(file => file.Path)])
             : null;

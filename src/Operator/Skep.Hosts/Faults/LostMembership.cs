@@ -9,14 +9,16 @@ internal static class LostMembership
     {
         "inactive" => Left(report, state.NewDataRoot),
         _ when report.WasRemoved => Removed(report),
-        "error" when state.HasDamagedIdentity => Damaged(report, state),
+        // A stock manager that leaves deletes its Raft log.
+        "error" when state.HasDamagedIdentity && (report.NeedsSkepd || report.Host.Role != HostRole.Manager) => Damaged(report, state),
         "active" when report.FormerNodeId is { } former => Rejoined(report, state.NewDataRoot, former),
         _ => null,
     };
 
     private static HostFault Left(HostReport report, string? root)
     {
-        var remedy = Recover(root, report.Command("systemctl restart docker"), $"{Run.AsAdmin("skep apply")} joins it again, as a new node");
+        var remedy = Recover(
+            root, report.Command("systemctl restart docker"), $"{Run.AsAdmin("skep apply")} joins it again, as a new node");
         return Absent(HostFault.Suspected(report, Cause.EngineDown, Effects.Node, Describe(report, root, "has left the cluster"), remedy));
     }
 

@@ -125,6 +125,9 @@ public sealed class DiagnosisTests
         var problem = Assert.Single(Diagnose(Scenes.Applications().Lost("h3"), lines).Problems);
         Assert.Contains("Docker Engine: invalid key", problem.Text, StringComparison.Ordinal);
         Assert.Equal(leaves, problem.Remedy.Text.Contains("swarm leave", StringComparison.Ordinal));
+        var cluster = Scenes.Applications().Lost("h3");
+        var stock = Report(cluster.Nodes[2].Id, HostState.Parse(lines)) with { NeedsSkepd = false };
+        Assert.DoesNotContain("leave", Diagnosis.Of(cluster.Overview, [stock], []).Problems[0].Remedy.Text, StringComparison.Ordinal);
     }
 
     [Fact]
