@@ -72,7 +72,7 @@ public sealed class NodeRecovery(VolumeContext context)
         ArgumentNullException.ThrowIfNull(recovery);
         ArgumentNullException.ThrowIfNull(plan);
         if (plan.Sources.Count == 0)
-            return (plan, await new VolumeRestore(context).RunAsync([plan], cancellation));
+            return (plan, await UseCopyAsync(plan, cancellation));
         RestoreResult? result = null;
         await recovery.Places.PlaceAsync(context, plan.Place, async (place, isLast) =>
         {
@@ -80,6 +80,21 @@ public sealed class NodeRecovery(VolumeContext context)
             result = await new VolumeRestore(context) { Replaces = replaces, NeedsImages = !isLast }.RunAsync([plan], cancellation);
         }, cancellation);
         return (plan, result!);
+    }
+
+    private async Task<RestoreResult> UseCopyAsync(RestorePlan plan, CancellationToken cancellation)
+    {
+        var restore = new VolumeRestore(context);
+        try
+        {
+            return await restore.RunAsync([plan], cancellation);
+        }
+        catch (CommandException) when (!restore.HasReplaced && !plan.Place.Stays)
+        {
+            if (!await RejoinedHost.HasAsync(context, plan.Place.To, [.. plan.Place.Names], cancellation))
+                throw;
+            return new(TimeSpan.Zero, new Dictionary<string, string>(), Warning: null);
+        }
     }
 
     internal static string WhoWaits(MovePlan place) =>

@@ -27,6 +27,11 @@ public static class VolumeRestores
     public static async Task RecoverNodeAsync(VolumeSession session, string node, string? to, bool replaces,
         CancellationToken cancellation)
     {
+        if (to is null && await RejoinedHost.IsRecoveredAsync(session.Context, node, cancellation))
+        {
+            session.Report($"{node} is ready, and its services run with their data: nothing to do");
+            return;
+        }
         var recovery = new NodeRecovery(session.Context);
         var all = await recovery.PlanAsync(node, to, cancellation);
         var name = all.Places.Node.Description.Hostname;

@@ -1,0 +1,42 @@
+using Skep.Volumes.Helpers;
+using Skep.Volumes.Moving;
+
+namespace Skep.Volumes.Restoring;
+
+/// <summary>Managers return the volumes to a rejoined host by themselves, possibly before or during skep node recover.</summary>
+public static class RejoinedHost
+{
+    /// <summary>Whether a recovery of the host is done already.</summary>
+    public static async Task<bool> IsRecoveredAsync(VolumeContext context, string hostname, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        var volumes = NodePlan.UsesIn(map, withRecords: true).Select(use => use.Volume).Distinct()
+            .Where(volume => map.Records.GetValueOrDefault(volume)?.Hostname == hostname).ToList();
+        return map.Nodes.Where(node => node.Description.Hostname == hostname).ToList() is [var only]
+            && await HasAsync(context, only, volumes, cancellation);
+    }
+
+    /// <summary>Whether the node has inherited these volumes, and answers. It waits until their services run.</summary>
+    internal static async Task<bool> HasAsync(
+        VolumeContext context, Types.Node node, List<string> volumes, CancellationToken cancellation)
+    {
+        var map = await VolumeMap.ReadAsync(context.Api, cancellation);
+        bool IsThere(string volume) => map.Records.GetValueOrDefault(volume) is { BlocksTasks: false } record && record.NodeId == node.ID;
+        if (!node.TakesTasks() || !volumes.TrueForAll(IsThere))
+            return false;
+        var places = volumes.ConvertAll(volume => map.Plan(volume, to: null, isSaved: true));
+        if (!places.Exists(place => place.Users.Any(user => user.CreatedAt < node.CreatedAt)))
+            return false;
+        // A node that has just died still counts as ready.
+        await Helper.InspectAsync(context, node, places[0].Volumes, cancellation);
+        var services = places.SelectMany(place => place.Services).Where(service => service.Replicas > 0).ToList();
+        for (var poller = new Poller(context.Clock, context.Timeout); !poller.HasTimedOut; await poller.NextAsync(cancellation))
+        {
+            if (services.Count == 0 || await new ServicePlaces(context).AreRunningAsync(services, cancellation))
+                return true;
+            context.Show($"waiting for the services on {node.Description.Hostname}");
+        }
+        throw new CommandException($"{node.Description.Hostname} has its data, but its services do not run. See: skep status");
+    }
+}
