@@ -70,7 +70,8 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                     await _store.NeedBoxAsync(cancellation);
                 hasBox = true;
                 var all = await api.Services.ListAsync(cancellation);
-                var services = all.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels)).OfType<RoutedService>()
+                var services = all.Select(service => service.Spec)
+                    .Select(spec => RoutedService.Of(spec.Name, spec.Labels, spec.Mode.Replicated?.Replicas == 0)).OfType<RoutedService>()
                     .OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
                 var routed = services.Select(service => service.Name).ToHashSet();
                 _stored = await _store.ReadAsync(cancellation);

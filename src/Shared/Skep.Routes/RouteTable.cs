@@ -21,14 +21,16 @@ public sealed class RouteTable
     public RouteTable(IEnumerable<RoutedService> services)
     {
         var notes = new List<(string, string)>();
-        (var routes, var faults, Links) = RouteLabels.Of(
-            [.. services.OrderBy(service => service.Name, StringComparer.Ordinal)], (service, note) => notes.Add((service, note)));
+        var sorted = services.OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
+        (var routes, var faults, Links) = RouteLabels.Of(sorted, (service, note) => notes.Add((service, note)));
         Notes = [.. notes.Distinct()];
         var all = routes.OrderByDescending(route => route.Priority).ToList();
         Routes = [.. all.Where(route => !route.IsClosed)];
         Faults = faults;
         SecureHosts = [.. all.Where(route => route is { IsHttps: true, IsGuessed: false }).SelectMany(route => route.Rule.Hosts).Select(host => host.ToLowerInvariant()).Distinct()];
         AsksDetails = all.Any(route => route.Rule.AsksDetails);
+        var stopped = sorted.Where(service => service.IsStopped).Select(service => service.Name).ToHashSet();
+        all = all.ConvertAll(route => StandbyOf(route, all, stopped) ?? route);
         _others = [.. all.Where(route => !route.Rule.IsForHosts)];
         _byHost = all.Where(route => route.Rule.IsForHosts).SelectMany(route => route.Rule.Hosts.Select(host => (Host: host, Route: route))).GroupBy(one => one.Host, one => one.Route, StringComparer.OrdinalIgnoreCase)
             .ToFrozenDictionary(host => host.Key, host => host.Concat(_others).OrderByDescending(route => route.Priority).ToArray(), StringComparer.OrdinalIgnoreCase);
@@ -83,6 +85,17 @@ public sealed class RouteTable
     private static bool Precedes(Route implied, Route other) =>
         implied.IsGuarded != other.IsGuarded ? implied.IsGuarded : implied.Port > 0 && implied.Priority > other.Priority;
 
+    /// <summary>
+    /// While a service is scaled to 0, another one with the same rule answers, such as a maintenance page. A login or an
+    /// allow list is never bypassed, and a broader route does not count.
+    /// </summary>
+    private static Route? StandbyOf(Route route, List<Route> all, HashSet<string> stopped) =>
+        stopped.Contains(route.Service) && route is { Port: > 0, IsGuarded: false } && route.Pool?.All(stopped.Contains) != false
+        && all.Find(other => !stopped.Contains(other.Service) && other.Port > 0
+            && (other.Rule.Text, other.IsHttp, other.IsHttps) == (route.Rule.Text, route.IsHttp, route.IsHttps)) is { } standby
+            ? standby with { Priority = route.Priority }
+            : null;
+
     private Route? Match(in RequestHead head) => head.IsHttps ? MatchHttps(head) : MatchHttp(head);
 
     private Route? MatchHttps(in RequestHead head)
@@ -125,10 +138,13 @@ public sealed record RouteFault(string Service, string Text)
 /// <summary>A service with those of its labels that are about routes.</summary>
 public sealed record RoutedService(string Name, Dictionary<string, string> Labels)
 {
+    /// <summary>Whether it wants no tasks.</summary>
+    public bool IsStopped { get; init; }
+
     /// <returns>Null if it has no such labels, or has the full name of a service in a namespace, which has its own edges.</returns>
-    public static RoutedService? Of(string name, IReadOnlyDictionary<string, string>? labels)
+    public static RoutedService? Of(string name, IReadOnlyDictionary<string, string>? labels, bool isStopped = false)
     {
         var own = (labels ?? new Dictionary<string, string>()).Where(label => RouteLabels.Matter(label.Key)).ToDictionary(StringComparer.Ordinal);
-        return own.Count > 0 && !name.Contains('@', StringComparison.Ordinal) ? new(name, own) : null;
+        return own.Count > 0 && !name.Contains('@', StringComparison.Ordinal) ? new(name, own) { IsStopped = isStopped } : null;
     }
 }
