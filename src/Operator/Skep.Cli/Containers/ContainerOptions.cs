@@ -42,11 +42,13 @@ internal sealed class ContainerOptions(bool hasVerbose = true)
     public ContainerFinder Finder(ParseResult arguments) =>
         new(ContextOf(arguments), Project.Of(arguments), arguments.GetValue(_node));
 
+    public async Task<TaskContainer> FindAsync(ParseResult arguments, string name, CancellationToken cancellation, bool needsHost = false) =>
+        Announce(arguments, await Finder(arguments).FindAsync(name, needsHost, onlyExecs: false, cancellation), isInteractive: false);
+
     /// <param name="isInteractive">True when somebody will type into the container, and so should know which of several tasks it is.</param>
-    public async Task<TaskContainer> FindAsync(
-        ParseResult arguments, string name, bool isInteractive, CancellationToken cancellation, bool needsHost = false, bool onlyExecs = false)
+    public TaskContainer Announce(ParseResult arguments, (TaskContainer, int) choice, bool isInteractive)
     {
-        var (container, running) = await Finder(arguments).FindAsync(name, needsHost, onlyExecs, cancellation);
+        var (container, running) = choice;
         if ((hasVerbose && arguments.GetValue(_verbose)) || (isInteractive && running > 1))
             ContextOf(arguments).Report($"skep: using {container.Title}{(running > 1 ? $", one of {running} running tasks" : "")}");
         return container;

@@ -35,7 +35,7 @@ internal static class CopyCommand
                 throw new CommandException(
                     "exactly one of SOURCE and DESTINATION must be in a container, such as web:/etc/hosts");
             var name = await container.Finder(arguments).ExpandAsync(from.Task ?? to.Task!, cancellation);
-            using var found = await container.FindAsync(arguments, name, isInteractive: false, cancellation);
+            using var found = await container.FindAsync(arguments, name, cancellation);
             string Place((string? Task, string Path) side) => side.Task is null ? side.Path : $"{found.Id}:{side.Path}";
             return await NodeDocker.RunAsync(found, ["cp", .. arguments.GetValue(archive) ? ["--archive"] : Array.Empty<string>(), .. arguments.GetValue(follow) ? ["--follow-link"] : Array.Empty<string>(), "--", Place(from), Place(to)], cancellation);
         }));

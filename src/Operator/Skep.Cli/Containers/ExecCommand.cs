@@ -61,10 +61,13 @@ internal static class ExecCommand
         container.AddTo(command);
         command.SetAction((arguments, cancellation) => CommandException.GuardAsync(async () =>
         {
-            var name = await container.Finder(arguments).ExpandAsync(arguments.GetValue(task)!, cancellation);
-            var flags = FlagsOf(arguments, isShortName: name != arguments.GetValue(task), IsTerminal);
-            using var found = await container.FindAsync(
-                arguments, InSlot(name, arguments.GetValue(index)), isInteractive: flags.Contains("--tty"), cancellation, onlyExecs: true);
+            var (name, flags) = (arguments.GetValue(task)!, new List<string>());
+            var choice = await container.Finder(arguments).FindAsync(name, needsHost: false, onlyExecs: true, cancellation, full =>
+            {
+                flags = FlagsOf(arguments, isShortName: full != name, IsTerminal);
+                return InSlot(full, arguments.GetValue(index));
+            });
+            using var found = container.Announce(arguments, choice, isInteractive: flags.Contains("--tty"));
             return await NodeDocker.RunAsync(found, ForDocker(arguments, found.Id, flags), cancellation);
         }));
         return command;

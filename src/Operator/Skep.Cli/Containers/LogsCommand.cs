@@ -32,21 +32,26 @@ internal static class LogsCommand
             HelpName = "time",
         };
         var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show timestamps" };
+        var all = new Option<bool>("--all", "-a") { Description = "Show old tasks too, and full names (default without a terminal)" };
         var command = new Command("logs", """
             Show the logs of a service, task or project. Lines are sorted by time, and prefixed with task and node
             unless you name one task. A replaced task also shows the start of its ID: web.2.k3x9f.
+            On a terminal, tasks that the last deployment has replaced are left out, unless you give --since or --all.
 
             Examples:
               skep logs                      the project in this directory
               skep logs -f --tail 10 web db
               skep logs --since 10m web.2
               skep logs shop                 all services of the project shop
-            """) { task, more, follow, tail, since, timestamps };
+            """) { task, more, follow, tail, since, timestamps, all };
         project.AddTo(command);
         return command.Does(async (arguments, cancellation) =>
         {
             var start = arguments.GetValue(since) is { } from ? UnixTime(from, DateTimeOffset.UtcNow) : null;
-            var query = new LogQuery(arguments.GetValue(follow), arguments.GetValue(tail), start, arguments.GetValue(timestamps));
+            var query = new LogQuery(arguments.GetValue(follow), arguments.GetValue(tail), start, arguments.GetValue(timestamps))
+            {
+                IsBrief = !arguments.GetValue(all) && !Console.IsOutputRedirected,
+            };
             try
             {
                 using var api = DockerApi.Connect(arguments.GetValue(host));

@@ -33,7 +33,7 @@ internal static class PortForwardCommand
         {
             var pairs = arguments.GetValue(ports)!.Select(Parse).ToList();
             var name = await container.Finder(arguments).ExpandAsync(arguments.GetValue(task)!, cancellation);
-            using var found = await container.FindAsync(arguments, name, isInteractive: false, cancellation, needsHost: true);
+            using var found = await container.FindAsync(arguments, name, cancellation, needsHost: true);
             await PortForwarding.RunAsync(arguments.Context(), found, pairs, cancellation);
         });
     }

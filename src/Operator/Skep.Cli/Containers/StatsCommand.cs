@@ -28,7 +28,7 @@ internal static class StatsCommand
             var tasks = await container.Finder(arguments).RunningAsync(service, cancellation);
             await Parallel.ForEachAsync(tasks, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, async (name, stop) =>
             {
-                using var found = await container.FindAsync(arguments, name, isInteractive: false, stop);
+                using var found = await container.FindAsync(arguments, name, stop);
                 rows.Add(ContainerStats.From(found.Title, await found.StatsAsync(stop)));
             });
             var sorted = rows.OrderBy(row => row.Title, StringComparer.Ordinal).ToList();

@@ -19,15 +19,18 @@ public sealed class ContainerFinder(OperationContext context, ProjectChoice proj
     /// <param name="name">A service or a task.</param>
     /// <param name="needsHost">True if the engine's API is not enough.</param>
     /// <param name="onlyExecs">True if docker exec is enough.</param>
+    /// <param name="expanded">If given, it gets the full name and returns the one to find. This saves a second connection.</param>
     /// <returns>The container, and how many tasks it was chosen from.</returns>
     /// <exception cref="CommandException">No such task runs, or its node cannot be reached.</exception>
     public async Task<(TaskContainer Container, int Running)> FindAsync(
-        string name, bool needsHost, bool onlyExecs, CancellationToken cancellation)
+        string name, bool needsHost, bool onlyExecs, CancellationToken cancellation, Func<string, string>? expanded = null)
     {
         var ssh = context.Ssh.Open();
         try
         {
             using var api = DockerApi.Connect(context.Host, ssh);
+            name = expanded?.Invoke(await new ServiceNames(context, api, project).ExpandAsync(name, allowsProject: false, cancellation))
+                ?? name;
             var choice = await TaskChoice.FindAsync(api, name, cancellation);
             var container = needsHost || node is not null
                 ? null

@@ -11,6 +11,11 @@ public sealed record ServiceTask(string Id, string Name, string NodeId, string S
 {
     public bool IsRunning => State == "running" && ContainerId is not null;
 
+    public bool HasEnded { get; init; }
+
+    /// <summary>Null unless it has failed.</summary>
+    public DateTimeOffset? Failed { get; init; }
+
     /// <param name="service">The name of its service.</param>
     public static ServiceTask From(Types.Task task, string service) => new(
         task.ID,
@@ -19,7 +24,11 @@ public sealed record ServiceTask(string Id, string Name, string NodeId, string S
         task.Status.State.Name(),
         task.Status.ContainerStatus?.ContainerID is { Length: > 0 } container ? container : null,
         task.Status.Err,
-        task.CreatedAt?.ToDateTimeOffset() ?? default);
+        task.CreatedAt?.ToDateTimeOffset() ?? default)
+    {
+        HasEnded = task.HasEnded(),
+        Failed = task.HasFailed() ? task.Status.Timestamp?.ToDateTimeOffset() : null,
+    };
 
     /// <summary>Whether a name means this task: web.2, or the container's own name, web.2.ID. Ids may be shortened.</summary>
     public bool IsCalled(string name)

@@ -5,6 +5,10 @@ using Skep.Client;
 using Skep.Client.Objects;
 using Skep.Operations.Projects;
 using Skep.Operations.Sources;
+using Skep.Planning.Projects;
+using Skep.Planning.Releases;
+using Skep.Planning.Specs;
+using Skep.Stacks.Records;
 
 namespace Skep.Operations.Containers;
 
@@ -12,6 +16,9 @@ namespace Skep.Operations.Containers;
 /// <param name="Since">In seconds since 1970; null for the beginning.</param>
 public sealed record LogQuery(bool Follows, uint? Tail, string? Since, bool ShowsTimes)
 {
+    /// <summary>Whether old tasks are left out, and names are short. See <see cref="RecentTasks"/>.</summary>
+    public bool IsBrief { get; init; }
+
     internal LogRequest For(LogRequest request) => request with { Follows = Follows, Tail = Tail, Since = Since };
 }
 
@@ -22,6 +29,8 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
     private const int MostWaiting = 1000;
 
     private static readonly TimeSpan InterruptLimit = TimeSpan.FromMilliseconds(300);
+
+    private readonly ConcurrentDictionary<string, Task<ReleaseHistory>> _releases = new();
 
     /// <param name="names">Services, one task, or a project; none for the chosen project.</param>
     public async Task RunAsync(ProjectChoice project, string[] names, CancellationToken cancellation)
@@ -65,10 +74,10 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
     private async Task CopyAsync(TaskChoice choice, CancellationToken cancellation)
     {
         var request = query.For(choice.IsService ? LogRequest.OfService(choice.ServiceId) : LogRequest.OfTask(choice.Started().Id));
-        var hasTerminal = (await api.Services.GetAsync(choice.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true;
+        var service = await api.Services.GetAsync(choice.ServiceId, cancellation);
         try
         {
-            if (hasTerminal)
+            if (service.Spec.TaskTemplate.ContainerSpec?.TTY == true)
             {
                 await using var log = await api.Logs.OpenTtyAsync(request, query.ShowsTimes, cancellation);
                 var buffer = new byte[16 << 10];
@@ -76,8 +85,8 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
                     await output.WriteAsync(buffer.AsMemory(0, read), cancellation);
                 return;
             }
-            await WriteAsync(Sorted(await api.Logs.OpenAsync(request, cancellation), cancellation),
-                choice.IsService ? new TaskNames(api, choice).OfAsync : null, cancellation);
+            await WriteAsync(Sorted(await OpenAsync(request, choice, service, cancellation), cancellation),
+                choice.IsService ? NamesOf(choice, service).OfAsync : null, cancellation);
         }
         catch (IOException)
         {
@@ -112,20 +121,37 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
 
         async Task ReadAsync(TaskChoice service)
         {
-            if ((await api.Services.GetAsync(service.ServiceId, cancellation)).Spec.TaskTemplate.ContainerSpec?.TTY == true)
+            var details = await api.Services.GetAsync(service.ServiceId, cancellation);
+            if (details.Spec.TaskTemplate.ContainerSpec?.TTY == true)
             {
                 await context.Errors.WriteLineAsync(
                     $"skep: {service.ServiceName} uses a TTY, so its logs are not included. To see them: skep logs "
                     + $"{service.ServiceName}");
                 return;
             }
-            var own = new TaskNames(api, service);
-            await foreach (var line in await api.Logs.OpenAsync(query.For(LogRequest.OfService(service.ServiceId)), cancellation))
+            var own = NamesOf(service, details);
+            await foreach (var line in await OpenAsync(query.For(LogRequest.OfService(service.ServiceId)), service, details, cancellation))
             {
                 names.TryAdd(line.TaskId, own);
                 await lines.Writer.WriteAsync(line, cancellation);
             }
         }
+    }
+
+    private TaskNames NamesOf(TaskChoice choice, Types.Service service) =>
+        new(api, choice, query.IsBrief ? ProjectServices.ShortName(service.Spec.Stack() ?? "", choice.ServiceName) : null);
+
+    private async Task<IAsyncEnumerable<LogLine>> OpenAsync(
+        LogRequest request, TaskChoice choice, Types.Service service, CancellationToken cancellation)
+    {
+        var lines = await api.Logs.OpenAsync(request, cancellation);
+        if (!query.IsBrief || query.Since is not null || !choice.IsService || !choice.Tasks.Any(task => task.HasEnded))
+            return lines;
+        var deployed = service.Spec.Stack() is { } project
+            ? (await _releases.GetOrAdd(project, _ => new ReleaseStore(api).ReadAsync(project, cancellation))).Latest?.Time
+            : null;
+        var hidden = RecentTasks.Hidden(choice.Tasks, deployed ?? service.UpdateStatus?.StartedAt?.ToDateTimeOffset() ?? default);
+        return lines.Where(line => !hidden.Contains(line.TaskId));
     }
 
     /// <param name="names">Gives the names to print before the lines; null when all lines are of one task.</param>

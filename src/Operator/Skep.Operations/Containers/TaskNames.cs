@@ -13,15 +13,17 @@ public sealed class TaskNames
 
     private readonly DockerApi _api;
     private readonly TaskChoice _service;
+    private readonly string? _shortName;
     private readonly HashSet<string> _taken = [];
     private readonly Dictionary<string, string> _tasks = [];
     private readonly Dictionary<string, string> _nodes = [];
 
     /// <param name="service">Its tasks, newest first.</param>
-    public TaskNames(DockerApi api, TaskChoice service)
+    /// <param name="shortName">The service's name in its project; null for full names.</param>
+    public TaskNames(DockerApi api, TaskChoice service, string? shortName = null)
     {
-        (_api, _service) = (api, service);
-        foreach (var task in service.Tasks)
+        (_api, _service, _shortName) = (api, service, shortName);
+        foreach (var task in service.Tasks.OrderByDescending(task => shortName is not null && task.IsRunning))
             _tasks[task.Id] = Name(task.Name, task.Id);
     }
 
@@ -40,7 +42,12 @@ public sealed class TaskNames
         return $"{task}@{node}";
     }
 
-    private string Name(string ofSlot, string id) => _taken.Add(ofSlot) ? ofSlot : $"{ofSlot}.{id[..Math.Min(ShownOfId, id.Length)]}";
+    private string Name(string ofSlot, string id)
+    {
+        // Jobs and global services have a node's ID in the place of a slot.
+        var name = _shortName is null ? ofSlot : int.TryParse(ofSlot.Split('.')[^1], out var slot) ? $"{_shortName}.{slot}" : _shortName;
+        return _taken.Add(ofSlot) ? name : $"{name}.{id[..Math.Min(ShownOfId, id.Length)]}";
+    }
 
     private static async Task<T?> TryAsync<T>(Task<T> request)
         where T : class
