@@ -3,6 +3,9 @@ namespace Skep.Planning;
 /// <summary>Creates services before those that are placed by them, because a manager knows only the services that exist.</summary>
 internal static class AffinityOrder
 {
+    public static bool Concerns(ServiceStep step) =>
+        step.Node?.Labels?.ContainsKey(AffinityRule.SiteLabel) == true || AffinityRule.Of(step.Spec.Labels).Any();
+
     public static List<ServiceStep> Of(List<ServiceStep> steps, string project, ClusterFacts cluster)
     {
         var hasSites = steps.Exists(step => step.Node?.Labels?.ContainsKey(AffinityRule.SiteLabel) == true);

@@ -43,6 +43,9 @@ public sealed record DeployPlan
     /// <summary>Notes and refusals, with those of the translation.</summary>
     public IReadOnlyList<Finding> Findings { get; init; } = [];
 
+    /// <inheritdoc cref="Releases.Release.Notes"/>
+    public IReadOnlyList<string> KnownNotes { get; init; } = [];
+
     /// <summary>The project has the cluster's first route.</summary>
     public bool StartsEdges { get; init; }
 

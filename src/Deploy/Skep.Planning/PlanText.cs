@@ -1,10 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.RegularExpressions;
 using Skep.Planning.Specs;
 using Skep.Planning.Volumes;
 
 namespace Skep.Planning;
 
 /// <summary>A deployment's plan for people.</summary>
-public static class PlanText
+public static partial class PlanText
 {
     private const string Indent = "          ";
     private const int DigestLength = 12;
@@ -12,8 +14,8 @@ public static class PlanText
     public static IEnumerable<string> Lines(DeployPlan plan)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        foreach (var finding in plan.Findings.Where(finding => !finding.IsRefusal))
-            yield return $"note: {finding.Place}: {finding.Text}";
+        foreach (var note in PlanNotes.Lines(plan))
+            yield return note;
         if (plan.Refusals.Any())
             yield break;
         if (string.Join(", ", plan.Managers.Select(manager => manager.Hostname)) is { Length: > 0 } managers)
@@ -30,7 +32,7 @@ public static class PlanText
         foreach (var volume in plan.Volumes.Where(volume => volume.State != VolumeState.Existing && !plan.IsEmpty))
             yield return $"volume  {volume.Name}  {TextOf(volume)}";
         if (plan.IsEmpty)
-            yield return WhyNotRunning(plan) is null ? $"{plan.Project} is up to date: nothing to do" : $"{plan.Project} has no changes";
+            yield return WhyNotRunning(plan) is null ? UpToDate(plan) : $"{plan.Project} has no changes";
     }
 
     /// <returns>Null unless services wait for a lost node.</returns>
@@ -43,13 +45,23 @@ public static class PlanText
         return string.Join(". ", reasons) is { Length: > 0 } text ? text : null;
     }
 
-    internal static string Of(FieldChange change) => $"{(change.IsImage ? change with { Old = Short(change.Old), New = Short(change.New) } : change)}";
+    internal static string Of(FieldChange change) =>
+        $"{(change.IsImage ? change with { Old = ShortImage(change.Old), New = ShortImage(change.New) } : change)}";
 
-    /// <summary>An image with the beginning of its digest.</summary>
-    private static string? Short(string? image) =>
-        image?.Split("@sha256:") is [var name, { Length: > DigestLength } digest]
-            ? $"{name}@sha256:{digest[..DigestLength]}"
-            : image;
+    /// <summary>A built image as shop/web:ID, and any other with the beginning of its digest.</summary>
+    [return: NotNullIfNotNull(nameof(image))]
+    public static string? ShortImage(string? image) =>
+        BuiltImage().Match(image ?? "") is { Success: true } built ? built.Result("${name}:${id}")
+        : image?.Split("@sha256:") is [var name, { Length: > DigestLength } digest] ? $"{name}@sha256:{digest[..DigestLength]}"
+        : image;
+
+    [GeneratedRegex("^" + BuiltInRegistry.Address + @"/(?<name>[^:]+/[^:]+):(\w+-){0,2}(?<id>[0-9a-f]{12})(@|\z)")]
+    private static partial Regex BuiltImage();
+
+    private static string UpToDate(DeployPlan plan) => $"{plan.Project} is up to date: nothing to do"
+        + (plan.Findings.Select(note => note.UncheckedTag).OfType<string>().ToList() is [_, ..] tags
+            ? $" (no registry answers for {string.Join(", ", tags)}; after loading a new image on the nodes: skep restart SERVICE)"
+            : "");
 
     private static IEnumerable<string> LinesOf(ServiceStep step, bool isAddon)
     {
@@ -75,7 +87,7 @@ public static class PlanText
         if (heading is not null)
             yield return heading;
         if (step.Action == ServiceAction.Create)
-            yield return $"{Indent}image: {Short(step.Spec.Image())}";
+            yield return $"{Indent}image: {ShortImage(step.Spec.Image())}";
         foreach (var change in step.Changes.Where(change => step.IsChange && change.Field != $"labels.{DueJobs.Label}"))
             yield return Indent + Of(change);
         // They show the remembered options. Only a project's command may hold a password.

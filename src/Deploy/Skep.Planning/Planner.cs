@@ -72,6 +72,7 @@ public static class Planner
             HasEdges = cluster.Others.Any(service => service.Spec.Name == Routes.EdgeNames.Edge),
             Managers = NeededManagers(steps, startsEdges, cluster),
             Adopted = adopted,
+            KnownNotes = (cluster.Services.Count > 0 ? cluster.Releases.Current?.Notes : null) ?? [],
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
                 || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, record),
         };

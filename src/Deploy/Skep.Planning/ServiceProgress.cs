@@ -26,6 +26,14 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
 
     public bool IsReady { get; init; }
 
+    /// <summary>How many tasks of a former spec still serve.</summary>
+    public int Outdated { get; init; }
+
+    public string Describe(bool isJob) => isJob ? $"{Completed}/{Desired} completed"
+        : Running.Count >= Desired ? $"{Running.Count}/{Desired} running, watching for crashes"
+        : Outdated > 0 ? $"{Running.Count}/{Desired} updated, {Outdated} old running"
+        : $"{Running.Count}/{Desired} running";
+
     public static ServiceProgress Of(Service service, IEnumerable<SwarmTask> tasks, ClusterFacts cluster)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -53,6 +61,7 @@ public sealed record ServiceProgress(int Desired, IReadOnlyList<string> Running,
         return new(desired, running, completed, [.. byVersion[true].Where(HasFailed)])
         {
             IsUpdating = isUpdating,
+            Outdated = byVersion[false].Count(task => task.IsRunning()),
             IsPaused = service.UpdateStatus?.State is "paused" or "rollback_paused",
             HasGivenUp = !isReady && slots.Exists(slot => IsExhausted(slot, spec)),
             IsStuck = isUpdating

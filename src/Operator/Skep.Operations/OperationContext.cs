@@ -69,6 +69,8 @@ public sealed record OperationContext
         return !isDryRun;
     }
 
+    internal Stacks.StatusLine NewStatusLine() => new(Report, Clock, TerminalWidth);
+
     internal StoreService RegistryOf(DockerApi api) => new(api, Host, Report);
 
     internal string AskUnlockKeyText() => Wire.UnlockKey.Format(AskUnlockKey().Span);

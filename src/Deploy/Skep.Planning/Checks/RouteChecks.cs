@@ -20,6 +20,11 @@ public static partial class RouteChecks
         if (plan.Release.HasAddresses && !isServed)
             yield return new("x-ports", "the reverse proxy is stopped, so no route is served until you run: skep edge up",
                 IsRefusal: false);
+        if (!plan.Release.HasAddresses && !isServed && TableOf([.. plan.FinalSpecs]).Routes.Count > 0)
+        {
+            const string Text = "the route labels need a reverse proxy. Unless you run your own, start Skep's: skep edge up";
+            yield return new("services", Text, IsRefusal: false) { IsRoutine = true };
+        }
         // Without edges, the labels are for another proxy.
         if (!isServed && !cluster.NetworkNames.Values.Contains(EdgeNames.Network))
             yield break;

@@ -50,6 +50,9 @@ public sealed record Release(string Project, int Number)
     /// <summary>For each server that it deployed, its name and <see cref="ContainerHash"/>, with a colon between them.</summary>
     public string Containers { get; init; } = "";
 
+    /// <summary>Hashes of the routine notes that a plan has shown. See <see cref="PlanNotes"/>.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     /// <summary>The specs with image digests and without volume pins; null if the user may not read configs.</summary>
     /// <remarks>Secrets and large configs have a name but no content.</remarks>
     public Deployment? Content { get; init; }
@@ -76,6 +79,7 @@ public sealed record Release(string Project, int Number)
             Keep = labels.Keep > 0 ? labels.Keep : ReleaseHistory.DefaultKeep,
             RunningJobs = labels.RunningJobs,
             Containers = labels.Containers,
+            Notes = labels.Notes,
             Content = config.Data is { Length: > 0 } data ? ReleaseContent.Read(labels.Project, data) : null,
         };
     }
@@ -97,6 +101,7 @@ public sealed record Release(string Project, int Number)
             (".services", Names(_ => true)), (".idle", Names(spec => spec.Mode.Replicated?.Replicas == 0)),
             (".volumes", Names(spec => spec.Mounts().Any(VolumeLabels.IsNamed))), (".backups", Names(spec => VolumeLabels.HasSchedule(spec.Labels))),
             (".containers", Containers), (".ports", string.Join(' ', ports.Distinct().Take(MaxListed))),
+            (".notes", string.Join(' ', Notes)),
             (".schedules", string.Join(' ', (Content?.Services ?? []).Where(service => Labels.IsScheduled(service.Spec.Labels)).Select(service => service.Name))),
             (".hosts", string.Join(' ', routes.Routes.SelectMany(route => route.Rule.Hosts).Distinct().Take(MaxListed))),
         ];

@@ -18,6 +18,9 @@ public static class StartPeriods
     private const long Second = 1_000_000_000;
     private const long DefaultStartInterval = 5 * Second;
 
+    /// <summary>A new task gets requests only after its first passed check.</summary>
+    private const long QuickStartInterval = Second / 4;
+
     /// <summary>The container as it was before <see cref="Extend(ContainerSpec, TimeSpan)"/>.</summary>
     public static ContainerSpec Declared(ContainerSpec container)
     {
@@ -52,8 +55,10 @@ public static class StartPeriods
         if (!hasNewTasks || step.Spec.IsFileService() || step.Spec.TaskTemplate.ContainerSpec is not { } container
             || ImageCheckOf(step, options) is not { } image)
             return step;
+        // Not for a new database, whose check may pass during its initialization.
+        var isQuick = step is { Action: ServiceAction.Update, Spec.UpdateConfig.Order: "start-first" };
         var spec = ServiceSpecs.Copy(step.Spec);
-        spec.TaskTemplate.ContainerSpec = Extend(container, image, options.Timeout);
+        spec.TaskTemplate.ContainerSpec = Extend(container, image, options.Timeout, isQuick);
         return step with { Spec = spec };
     }
 
@@ -72,7 +77,7 @@ public static class StartPeriods
     }
 
     /// <param name="image">What the engine takes for each setting that the container leaves open.</param>
-    private static ContainerSpec Extend(ContainerSpec container, HealthConfig image, TimeSpan timeout)
+    private static ContainerSpec Extend(ContainerSpec container, HealthConfig image, TimeSpan timeout, bool isQuick = false)
     {
         var copy = ServiceSpecs.Copy(Declared(container));
         var check = copy.Healthcheck ?? new();
@@ -84,7 +89,8 @@ public static class StartPeriods
         var given = Math.Max(period ?? 0, Math.Max(Nanoseconds(timeout), Second));
         (copy.Labels ??= [])[Label] = FormattableString.Invariant($"{given} {check.StartPeriod} {check.StartInterval}");
         // Since Docker 25, this replaces the interval during the start period. It must not delay any check.
-        var startInterval = Setting(one => one.StartInterval) ?? (period is null ? interval : DefaultStartInterval);
+        var startInterval = Setting(one => one.StartInterval)
+            ?? (isQuick ? QuickStartInterval : period is null ? interval : DefaultStartInterval);
         (check.StartPeriod, check.StartInterval) = (given, Math.Min(interval, startInterval));
         copy.Healthcheck = check;
         return copy;

@@ -17,6 +17,9 @@ public sealed record DeployContext(DockerApi Api, TimeProvider Clock, IDeployPro
     public Func<string, CancellationToken, Task<RegistryCredentials?>> FindCredentials { get; init; } =
         RegistryCredentials.FindAsync;
 
+    /// <summary>Null if the nodes cannot be asked for the output of health checks.</summary>
+    public INodeEngines? Engines { get; init; }
+
     /// <summary>When this command first saw each version of a lease. All its steps share this, so it waits only once.</summary>
     internal ConcurrentDictionary<(string Id, ulong Version), long> SeenLeases { get; } = [];
 

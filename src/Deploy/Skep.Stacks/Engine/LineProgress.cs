@@ -5,10 +5,7 @@ namespace Skep.Stacks.Engine;
 /// <summary>Reports a deployment as plain lines. What it waits for is reported every few seconds at most.</summary>
 public sealed class LineProgress(Action<string> write) : IDeployProgress
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
-
-    private string _waitingFor = "";
-    private long _writtenAt = TimeProvider.System.GetTimestamp();
+    private readonly StatusLine _status = new(write, TimeProvider.System);
 
     public void Planned(DeployPlan plan)
     {
@@ -16,15 +13,7 @@ public sealed class LineProgress(Action<string> write) : IDeployProgress
             Report(line);
     }
 
-    public void Report(string line)
-    {
-        write(line);
-        _writtenAt = TimeProvider.System.GetTimestamp();
-    }
+    public void Report(string line) => _status.Report(line);
 
-    public void Waiting(string line)
-    {
-        if (line != _waitingFor && TimeProvider.System.GetElapsedTime(_writtenAt) > Interval)
-            Report(_waitingFor = line);
-    }
+    public void Waiting(string line) => _status.Show(line);
 }

@@ -7,6 +7,7 @@ namespace Skep.Stacks.Engine;
 internal sealed class Registries(DeployContext context)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<string, ResolvedImage> _images = [];
     private readonly HashSet<string> _failedHelpers = [];
@@ -22,7 +23,8 @@ internal sealed class Registries(DeployContext context)
             lookups[tag] = LookUpAsync(tag, await CredentialsAsync(tag, cancellation), either.Token);
         foreach (var (tag, lookup) in lookups)
         {
-            context.Progress.Waiting($"looking up {tag} in its registry");
+            while (!lookup.IsCompleted && await Task.WhenAny(lookup, Task.Delay(Tick, context.Clock, CancellationToken.None)) != lookup)
+                context.Progress.Waiting($"looking up {tag} in its registry");
             _images[tag] = await lookup;
         }
         cancellation.ThrowIfCancellationRequested();

@@ -113,6 +113,7 @@ internal sealed class ReleaseRun(DeployContext context, DeployPlan plan, Cluster
             Keep = keep,
             RunningJobs = plan.Restores?.RunningJobs ?? [],
             Containers = plan.Containers,
+            Notes = PlanNotes.ToRemember(plan),
             Content = plan.Record,
         };
         await CreateAsync(release, cancellation);

@@ -29,11 +29,10 @@ internal sealed class Rollout(
     public async Task<CommandException?> RunAsync(CancellationToken cancellation)
     {
         var pending = plan.Services.Where(step => step.IsChange).ToList();
-        foreach (var step in pending.ToList())
+        while (pending is [var step, ..])
         {
-            foreach (var (key, readiness) in step.Wanted.After)
-                await _wait.UntilReadyAsync(
-                    plan.Services.Where(other => other.Wanted.Key == key).Except(pending), readiness, cancellation);
+            foreach (var (other, readiness) in DependenciesOf(step).Where(dependency => !pending.Contains(dependency.Step)))
+                await _wait.UntilReadyAsync([other], readiness, cancellation, meanwhile: () => OvertakeAsync(pending, cancellation));
             if (step is { Action: ServiceAction.Update, RestartsTasks: true } && !plan.Release.IsAddon)
                 await _wait.WhileNewOnesStartAsync(cancellation);
             await ApplyAsync(step, cancellation);
@@ -94,6 +93,20 @@ internal sealed class Rollout(
 
     /// <summary>Removes the constraints that a failed run has left. See <see cref="TaskHomes"/>.</summary>
     public Task ReleaseHomesAsync() => TryAsync(() => _homes.ReleaseAsync(CancellationToken.None));
+
+    private IEnumerable<(ServiceStep Step, Readiness Readiness)> DependenciesOf(ServiceStep step) =>
+        step.Wanted.After.Join(plan.Services, after => after.Key, other => other.Wanted.Key, (after, other) => (other, after.Value));
+
+    private async Task OvertakeAsync(List<ServiceStep> pending, CancellationToken cancellation)
+    {
+        var candidates = Overtaking.Candidates(plan, pending, cluster);
+        var ready = await _wait.FindReadyAsync([.. candidates.SelectMany(DependenciesOf)], cancellation);
+        foreach (var step in candidates.Where(step => DependenciesOf(step).All(ready.Contains)))
+        {
+            await ApplyAsync(step, cancellation);
+            pending.Remove(step);
+        }
+    }
 
     /// <summary>One node that cannot run an add-on must not take it from the others.</summary>
     private async Task<CommandException?> UntilChangesAreReadyAsync(List<ServiceStep> steps, CancellationToken cancellation)

@@ -1,35 +1,26 @@
-using Skep.Client.View;
 using Skep.Docker;
 using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks.Records;
-using Skep.View.Health;
 
 namespace Skep.Stacks.Engine;
 
-/// <summary>A service has not become ready.</summary>
-internal sealed class ServiceFailedException(ServiceStep step, string message) : CommandException(message)
-{
-    public ServiceStep Step => step;
-
-    /// <summary>Whether a new task has started and then exited, as opposed to one that could not start.</summary>
-    public bool HasCrashed { get; init; }
-}
-
-/// <summary>Waits for the services of a plan, shows how far they are, and says why one does not become ready.</summary>
+/// <summary>Waits for the services of a plan, and shows how far they are.</summary>
 /// <param name="timeout">How long each may take.</param>
 internal sealed class ServiceWait(
     DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout,
     UntriedVolumes? untried)
 {
-    private const string CleanExits = "its tasks exit with code 0, as servers do that are stopped for a failed health check. "
-        + "Try the check's command in the container";
-
-    private const string NotHealthy = "its health check has not passed. If it needs more time to start, raise --timeout";
-
     /// <summary>Managers that elect a leader do not answer for a moment. That says nothing against a service.</summary>
     private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
 
+    /// <summary>The Docker API has no events for tasks. So a wait that holds up other services begins with quick polls.</summary>
+    private static readonly TimeSpan QuickPoll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan QuickPollTime = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan SlowCheckTime = TimeSpan.FromSeconds(15);
+
+    private readonly HashSet<string> _reportedChecks = [];
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly long _began = context.Clock.GetTimestamp();
     private readonly Dictionary<string, Types.ServiceSpec> _specs = [];
@@ -63,9 +54,23 @@ internal sealed class ServiceWait(
         }
     }
 
+    /// <summary>Polls once, and leaves the judgment of failures to <see cref="UntilReadyAsync"/>.</summary>
+    public async Task<List<(ServiceStep, Readiness)>> FindReadyAsync(
+        List<(ServiceStep Step, Readiness Readiness)> awaited, CancellationToken cancellation)
+    {
+        if (awaited.Count == 0)
+            return [];
+        var (services, tasks) = await ReadAsync([.. awaited.Select(one => one.Step.Name)], cancellation);
+        return awaited.FindAll(one => services.FirstOrDefault(service => service.Spec.Name == one.Step.Name) is { } service
+            && !IsChanged(one.Step, service)
+            && new ServiceWatch(one.Step, isAwaited: true).Observe(service, tasks[service.ID], cluster, TimeSpan.Zero, one.Readiness));
+    }
+
+    /// <param name="meanwhile">Given if other steps wait for these. It runs between the polls.</param>
     /// <param name="readiness">Null for the end of the deployment. See <see cref="ServiceWatch.Observe"/>.</param>
     /// <exception cref="ServiceFailedException">One does not become ready.</exception>
-    public async Task UntilReadyAsync(IEnumerable<ServiceStep> steps, Readiness? readiness, CancellationToken cancellation)
+    public async Task UntilReadyAsync(
+        IEnumerable<ServiceStep> steps, Readiness? readiness, CancellationToken cancellation, Func<Task>? meanwhile = null)
     {
         var open = steps.Where(step => step is { Wanted.IsScheduled: false, IsStranded: false, IsSkipped: false }).ToList();
         open.ForEach(step => _watches[step.Name].Restart());
@@ -86,9 +91,12 @@ internal sealed class ServiceWait(
                 // An add-on is updated node by node, however many there are.
                 if (plan.Release.IsAddon && watch.Progress.Running.Count > mostRunning.GetValueOrDefault(step.Name))
                     (mostRunning[step.Name], progressedAt) = (watch.Progress.Running.Count, context.Clock.GetTimestamp());
-                var isChanged = ProjectWriter.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
+                var isChanged = IsChanged(step, service);
+                Task<ServiceFailedException> FailureAsync(string when) => new ServiceFailure(context, plan, cluster, step, watch.Progress,
+                        [.. starting.Select(other => other.Spec.Name).Except([step.Name])])
+                    .ExplainAsync(service, tasks[service.ID], when, cancellation);
                 if (watch.HasFailed || (isChanged && service.IsRolledBack()))
-                    throw await FailureAsync(step, service, tasks[service.ID], "", cancellation);
+                    throw await FailureAsync("");
                 if (isChanged)
                     throw new ServiceFailedException(step, $"somebody else has changed {step.Name} during the deployment");
                 if (isReady)
@@ -103,16 +111,24 @@ internal sealed class ServiceWait(
                 }
                 else if (context.Clock.GetElapsedTime(progressedAt) > timeout && !watch.Progress.IsReady)
                 {
-                    throw await FailureAsync(step, service, tasks[service.ID],
-                        $" within the timeout of {timeout.TotalSeconds:0} s", cancellation);
+                    throw await FailureAsync($" within the timeout of {timeout.TotalSeconds:0} s");
+                }
+                else if (context.Clock.GetElapsedTime(progressedAt) > SlowCheckTime && watch.Progress.Running.Count == 0)
+                {
+                    await ReportSlowCheckAsync(step, tasks[service.ID]);
                 }
             }
             if (open.Count == 0)
                 return;
-            context.Progress.Waiting(string.Join("; ", open.Select(step => StateOf(step, _watches[step.Name].Progress))));
-            await leases.PauseAsync(cancellation);
+            context.Progress.Waiting(string.Join("; ", open.Select(StateOf)));
+            await (meanwhile?.Invoke() ?? Task.CompletedTask);
+            var isUrgent = meanwhile is not null && context.Clock.GetElapsedTime(progressedAt) < QuickPollTime;
+            await (isUrgent ? leases.PauseAsync(QuickPoll, cancellation) : leases.PauseAsync(cancellation));
         }
     }
+
+    private bool IsChanged(ServiceStep step, Types.Service service) =>
+        ProjectWriter.IsChanged(_specs.GetValueOrDefault(step.Name) ?? step.Spec, service.Spec, cluster);
 
     private List<Types.Service> StartingIn(IReadOnlyList<Types.Service> services, ILookup<string, Types.Task> tasks) =>
         [.. Fresh(services).Select(fresh => fresh.Service).Where(service => ServiceProgress.Of(service, tasks[service.ID], cluster).IsStarting)];
@@ -159,10 +175,17 @@ internal sealed class ServiceWait(
         }
     }
 
-    private static string StateOf(ServiceStep step, ServiceProgress progress) => step.Wanted.IsJob
-        ? $"{step.Name}: {progress.Completed}/{progress.Desired} completed"
-        : $"{step.Name}: {progress.Running.Count}/{progress.Desired} running"
-            + (progress.Running.Count >= progress.Desired ? ", monitoring" : "");
+    /// <summary>Shows a health check that keeps failing once, so that nobody must wait for the timeout to see why.</summary>
+    private async Task ReportSlowCheckAsync(ServiceStep step, IEnumerable<Types.Task> tasks)
+    {
+        if (plan.Release.IsAddon || tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is not { } slow
+            || !_reportedChecks.Add(step.Name))
+            return;
+        foreach (var line in await new HealthProbe(context, plan).DescribeAsync(slow))
+            context.Progress.Report($"{step.Name}: {line}");
+    }
+
+    private string StateOf(ServiceStep step) => $"{step.Name}: {_watches[step.Name].Progress.Describe(step.Wanted.IsJob)}";
 
     private static string OutcomeOf(ServiceStep step, Types.Service service, ServiceProgress progress) => (step.Wanted.IsJob, progress) switch
     {
@@ -175,74 +198,4 @@ internal sealed class ServiceWait(
         (false, { Desired: 0 }) => $"{step.Name} has no tasks, so this version of it has not been tried",
         _ => $"{step.Name} is ready",
     };
-
-    private async Task<ServiceFailedException> FailureAsync(
-        ServiceStep step, Types.Service service, IEnumerable<Types.Task> tasks, string when, CancellationToken cancellation)
-    {
-        var progress = _watches[step.Name].Progress;
-        var what = $"{step.Name} did not {(step.Wanted.IsJob ? "complete" : "become ready")}{when}";
-        if (when.Length > 0 && progress.Failed.Count == 0
-            && tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is { } starting)
-            return new(step, $"{what}: {NotHealthy}") { Details = await TaskLog.TailAsync(context, starting.ID) };
-        // The failures of earlier versions would explain nothing.
-        if (when.Length > 0 && progress.Failed.Count == 0
-            && !tasks.Any(task => task.IsWanted() && task.Status.State is TaskState.New or TaskState.Pending))
-            return new(step, $"{what}: {StateOf(step, progress)[(step.Name.Length + 2)..]}");
-
-        var hasCleanExits = progress.Failed.Any(task => task.Status.State == TaskState.Complete);
-        if (hasCleanExits && !progress.Failed.Any(task => task.HasFailed()))
-            return new(step, $"{what}: {CleanExits}");
-
-        var reasons = await ReasonsAsync(service, tasks, cancellation);
-        var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
-            .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
-        // Most remedies are to roll back, which happens now anyway.
-        var remedies = reasons.Where(reason =>
-            reason.Cause == Cause.RegistryUnavailable || (plan.Release.IsAddon && reason.Cause == Cause.MountNotShared))
-            .Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
-        var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
-            : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";
-        // Engines report every failed pull like this. The registry has told the manager more.
-        if (TaskErrors.Classify(error ?? "") == TaskError.NoSuchImage
-            && cluster.Images.GetValueOrDefault(ServiceSpecs.WithoutDigest(step.Spec.Image())) is { Digest: null } answer)
-        {
-            why = $"{why.TrimEnd('.')}. Looking it up in its registry failed: {answer.Error}. If it is private, "
-                + $"run 'docker login {View.ImageName.RegistryOf(step.Spec.Image())}' and deploy again";
-        }
-        // One task that an engine failed to start must not hide why the others ended.
-        if (hasCleanExits)
-            why = $"{CleanExits}. Also: {why}";
-        return new(step, $"{what}: {why}")
-        {
-            Details = [.. reasons.SelectMany(reason => reason.LastWords ?? [])],
-            HasCrashed = tasks.ExceptBy(cluster.Tasks[service.ID].Select(task => task.ID), task => task.ID)
-                .Any(task => task.HasFailed() && task.Error() == TaskError.NonZeroExit),
-        };
-    }
-
-    /// <summary>What skep why says, without what concerns earlier deployments or the managers' own rollback.</summary>
-    private async Task<List<Problem>> ReasonsAsync(
-        Types.Service service, IEnumerable<Types.Task> tasks, CancellationToken cancellation)
-    {
-        // A reason names its task only if that had a container.
-        var earlier = cluster.Tasks[service.ID].Where(task => task.HasFailed()).ToList();
-        var errors = tasks.ExceptBy(earlier.Select(task => task.ID), task => task.ID).Select(task => task.Status.Err).ToList();
-        bool IsEarlier(Problem reason) => reason.LogOf is { } id
-            ? earlier.Exists(task => task.ID == id)
-            : earlier.Exists(task => task.Status.State == TaskState.Rejected && !errors.Contains(task.Status.Err));
-        try
-        {
-            var view = await ClusterViews.OpenAsync(context.Api, cancellation);
-            var reasons = (await view.WhyAsync(service.ID, "", cancellation)).Skip(1).Select(reason => reason.WhileItLasted())
-                .Where(reason => reason is { Severity: not Severity.Good, IsAboutData: false } && !IsEarlier(reason))
-                .ToList();
-            var crashes = reasons.FindAll(reason => reason.LogOf is not null);
-            return crashes.Count > 0 && service.IsRolledBack() ? crashes : reasons;
-        }
-        catch (CommandException)
-        {
-            // The tasks' own errors remain.
-            return [];
-        }
-    }
 }

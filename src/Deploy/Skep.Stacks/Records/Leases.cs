@@ -59,9 +59,12 @@ public sealed class Leases(DeployContext context, string activity) : IAsyncDispo
     }
 
     /// <summary>Waits between two polls, and keeps the leases.</summary>
-    public async Task PauseAsync(CancellationToken cancellation)
+    public Task PauseAsync(CancellationToken cancellation) => PauseAsync(PollInterval, cancellation);
+
+    /// <inheritdoc cref="PauseAsync(CancellationToken)"/>
+    public async Task PauseAsync(TimeSpan interval, CancellationToken cancellation)
     {
-        await new Poller(context.Clock) { Interval = PollInterval }.NextAsync(cancellation);
+        await new Poller(context.Clock) { Interval = interval }.NextAsync(cancellation);
         await KeepAsync(cancellation);
     }
 

@@ -59,7 +59,7 @@ internal static class PsCommand
     private static string[] ToCells(string project, ProjectTask row, string? node) =>
     [
         ProjectServices.ShortName(project, row.Name),
-        ServiceSpecs.WithoutDigest(ImageOf(row)),
+        ServiceSpecs.WithoutDigest(Planning.PlanText.ShortImage(ImageOf(row))),
         node ?? "",
         StatusOf(row),
         string.Join(

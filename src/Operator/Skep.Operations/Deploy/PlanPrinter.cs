@@ -11,7 +11,7 @@ public sealed class PlanPrinter : IDeployProgress
 
     public PlanPrinter(OperationContext context)
     {
-        var status = new StatusLine(context);
+        var status = context.NewStatusLine();
         (_report, _waiting) = (status.Report, status.Show);
     }
 

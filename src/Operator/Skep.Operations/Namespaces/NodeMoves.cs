@@ -67,7 +67,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
     /// <exception cref="CommandException">A node has not moved in time. It is back where it was.</exception>
     public async Task RunAsync(OperationContext context, TimeSpan timeout, CancellationToken cancellation)
     {
-        var (poller, progress) = (new Poller(context.Clock, timeout) { Interval = Pause }, new StatusLine(context));
+        var (poller, progress) = (new Poller(context.Clock, timeout) { Interval = Pause }, context.NewStatusLine());
         var drain = new NodeDrain(api, guard, context.Clock, progress.Report);
         foreach (var node in Elsewhere)
             await drain.MoveAsync(node.ID, () => _spaces.MoveAsync(node.ID, space, cancellation), cancellation);
