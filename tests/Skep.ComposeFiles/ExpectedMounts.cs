@@ -35,7 +35,7 @@ internal sealed class ExpectedMounts(Sample sample, string key, string plan)
             if (seen.ReadOnly.Contains(target) != isReadOnly)
                 yield return $"{target} is {(isReadOnly ? "writable" : "read-only")}";
             var name = NameOf(mounted.Source);
-            var choice = !isCode ? "is the volume" : File.Exists(mounted.Source) ? "is read-only" : "is taken for code";
+            var choice = !isCode ? "is the volume" : File.Exists(mounted.Source) ? "is read-only" : "is mounted read-only";
             if (!mounted.ReadOnly && !plan.Contains($" {name} {choice}", StringComparison.Ordinal))
                 yield return $"the plan does not say that {name} {choice}";
         }

@@ -11,5 +11,8 @@ internal sealed class Findings
 
     public void Refuse(string place, string text) => _all.Add(new(place, text, IsRefusal: true));
 
-    public void Note(string place, string text) => _all.Add(new(place, text, IsRefusal: false));
+    public void Note(string place, string text) => _all.Add(new(place, text, IsRefusal: false) { IsRoutine = true });
+
+    /// <summary>A note that every plan repeats, because data or edits are at stake.</summary>
+    public void Warn(string place, string text) => _all.Add(new(place, text, IsRefusal: false));
 }

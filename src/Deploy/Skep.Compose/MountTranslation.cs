@@ -115,7 +115,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
                 break;
             case (_, NodePath { Mount: var present } path):
                 _data.Add(present.Source);
-                context.Note("volumes", $"{path.Name} stays {present.Source} on the service's node, and local edits are not deployed"
+                context.Warn("volumes", $"{path.Name} stays {present.Source} on the service's node, and local edits are not deployed"
                     + (mounted.ReadOnly ? "" : ". If it is code, add :ro to ship it"));
                 _mounts.Add(new() { Type = "bind", Source = present.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly, BindOptions = present.BindOptions });
                 break;
@@ -190,7 +190,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             VolumeOptions = new() { Labels = Labels.Of(context.Project.Name) },
         };
         if (folder.Note is { } note)
-            context.Note("volumes", note);
+            context.Warn("volumes", note);
         var last = context.State.Last(context.Name)?.Mounts().FirstOrDefault(other => other.Source == folder.Volume && other.Target == mounted.Target);
         // Docker gives an empty volume the image's owner. That is better than the owner of a checkout, and not than a chosen one.
         var isChosen = folder.Seed?.Root is { } root && (root.Uid != context.Owner.Uid
@@ -213,7 +213,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         var isEverywhere = mounted.Source == "/" || s_everywhere.Any(path => mounted.Source == path || mounted.Source.StartsWith(path + "/", StringComparison.Ordinal));
         var shared = SharedDeclaration.FolderOf(context.Project, mounted.Source);
         // A node that has not mounted the shared file system must reject the task, and not write to its own disk.
-        var isMade = !isEverywhere && shared is null && mounted.Bind?.CreateHostPath == true;
+        var isMade = !isEverywhere && shared is null && (mounted.Bind?.CreateHostPath ?? !IsDeployedAsExisting(mounted.Source));
         if (shared is not null)
         {
             context.Note("volumes", $"{mounted.Source} is shared, and must exist. To check that all nodes mount {shared}: skep doctor");
@@ -222,13 +222,23 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         {
             _data.Add(mounted.Source);
             var label = mounted.Bind?.Selinux is { Length: > 0 } given ? $", without the SELinux label {given}" : "";
-            context.Note("volumes", $"{mounted.Source} is that of the node which gets this service{(isMade ? ", and made there if it is missing" : ", and must be there")}{label}");
+            context.Note("volumes", $"{mounted.Source} is a path on the service's node{label}. "
+                + (isMade ? "It is created if it is missing" : "It must exist there"));
+        }
+        else if (mounted.Source.EndsWith("/docker.sock", StringComparison.Ordinal))
+        {
+            context.Note("volumes", $"{mounted.Source} belongs to whichever node runs the task, and shows only that node's containers. "
+                + "For the cluster's API, add the constraint node.role==manager");
         }
         var propagation = mounted.Bind?.Propagation ?? "";
         _mounts.Add(new() { Type = "bind", Source = mounted.Source, Target = mounted.Target, ReadOnly = mounted.ReadOnly, BindOptions = isMade || propagation.Length > 0 ? new() { CreateMountpoint = isMade, Propagation = propagation } : null });
         if (shared is not null)
             _unpinned.Add(_mounts[^1]);
     }
+
+    /// <summary>Release 0.3.0 did not create the source of a long mount. A service keeps that form, and so its version.</summary>
+    private bool IsDeployedAsExisting(string source) =>
+        context.Running?.Mounts().Any(mount => mount.Source == source && mount.BindOptions?.CreateMountpoint != true) == true;
 
     /// <param name="mounted">/run:size=16M,mode=1750,exec</param>
     private void AddTmpfs(string mounted)

@@ -34,7 +34,7 @@ internal static class RestartTranslation
     public static RestartPolicy PolicyOf(ServiceContext context, bool isJob, bool isScheduled)
     {
         if (context.Service.Deploy?.RestartPolicy is { } given)
-            return new() { Condition = given.Condition ?? "any", Delay = ComposeValue.Duration(given.Delay), MaxAttempts = given.MaxAttempts, Window = ComposeValue.Duration(given.Window) };
+            return new() { Condition = ConditionOf(given.Condition), Delay = ComposeValue.Duration(given.Delay), MaxAttempts = given.MaxAttempts, Window = ComposeValue.Duration(given.Window) };
         return context.Service.Restart?.Split(':') switch
         {
             ["no"] => new() { Condition = "none" },
@@ -49,12 +49,21 @@ internal static class RestartTranslation
         };
     }
 
+    /// <summary>Compose also accepts the values of the restart key here.</summary>
+    private static string ConditionOf(string? given) => given switch
+    {
+        null or "" or "any" or "always" or "unless-stopped" => "any",
+        "no" or "none" => "none",
+        "on-failure" => given,
+        _ => throw new FormatException($"deploy.restart_policy.condition: '{given}' is not valid. Use any, on-failure or none"),
+    };
+
     /// <summary>A server exits with 0 when it is stopped for a failed health check or a reboot, and must come back.</summary>
     private static RestartPolicy OnFailure(ServiceContext context, bool isJob, ulong? attempts)
     {
         if (isJob || context.IsLegacy || !IsServer(context))
             return new() { Condition = "on-failure", MaxAttempts = attempts };
-        context.Note("restart", "a server is restarted also after exit code 0, which a failed health check or a reboot can cause");
+        context.Note("restart", "it is restarted even when it exits with code 0, which a failed health check or a reboot can cause");
         return new() { Condition = "any", MaxAttempts = attempts };
     }
 

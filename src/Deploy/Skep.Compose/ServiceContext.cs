@@ -52,6 +52,8 @@ internal sealed class ServiceContext(ProjectContext context, string key)
 
     public void Note(string setting, string text) => Findings.Note($"services.{key}.{setting}", text);
 
+    public void Warn(string setting, string text) => Findings.Warn($"services.{key}.{setting}", text);
+
     public void Refuse(string setting, string text) => Findings.Refuse($"services.{key}.{setting}", text);
 
     /// <summary>The files as <see cref="Owner"/> would have them.</summary>

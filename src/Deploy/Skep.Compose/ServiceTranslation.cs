@@ -39,17 +39,16 @@ internal static class ServiceTranslation
                 RestartPolicy = RestartTranslation.PolicyOf(context, isJob, isCronJob),
                 Resources = ResourcesOf(key, service, findings),
                 Placement = PlacementOf(service),
-                LogDriver = service.Logging?.Driver is { Length: > 0 } driver ? new() { Name = driver, Options = service.Logging.Options?.ToDictionary() } : null,
+                LogDriver = LogDriverOf(context),
             },
         };
-        if (service.Logging is { Driver: null or "", Options.Count: > 0 })
-            findings.Note($"services.{key}.logging.options", "they need the driver beside them, such as 'driver: json-file'; without it each node logs as its engine is set");
         labels[Labels.Image] = container.Image;
         if (service.Addresses is { Count: > 0 } addresses)
             labels[RouteLabels.Ports] = string.Join(' ', addresses);
         RouteTranslation.AddTraefikPort(context, labels);
         if (shipsFiles && !context.IsLegacy && context.Owner != default)
             labels[Labels.FilesOwner] = ServiceForms.Format(context.Owner);
+        ContainerAlias.Add(context, spec.TaskTemplate.Networks);
         OwnNames.Add(context, container, spec.TaskTemplate.Networks, isExposed: ports.Count > 0 || RouteLabels.IsRouted(labels));
         if (mounts.SharedPaths is [_, ..] paths)
             labels[Docker.MountStorage.Label] = string.Join(Docker.MountStorage.PathSeparator, paths);
@@ -96,11 +95,23 @@ internal static class ServiceTranslation
     {
         var sources = string.Join(", ", mounts.SharedWrites);
         if (spec.UpdateConfig!.Order == "start-first")
-            context.Note("deploy.update_config", $"with start-first, the old and the new task write to {sources} at the same time");
+            context.Warn("deploy.update_config", $"with start-first, the old and the new task write to {sources} at the same time");
         context.Note("volumes", mounts.Data.Count > 0 || Docker.VolumeLabels.NodeIn(spec.TaskTemplate.Placement?.Constraints) is not null
             ? $"if its node is lost, {context.Key} waits for that node, although other nodes can mount {sources}"
             : $"if its node is lost, {context.Key} starts on another node. A node that is only cut off keeps its task, and then "
                 + $"two tasks write to {sources}. To wait for the node instead, add the constraint node.hostname==NODE");
+    }
+
+    /// <summary>Options without a driver apply to the engine's default one.</summary>
+    private static Driver? LogDriverOf(ServiceContext context)
+    {
+        if (context.Service.Logging is not { } logging || logging is { Driver: null or "", Options: not { Count: > 0 } })
+            return null;
+        if (logging.Driver is [_, ..] || context.Running is not { TaskTemplate.LogDriver: null })
+            return new() { Name = logging.Driver ?? "", Options = logging.Options?.ToDictionary() };
+        // Release 0.3.0 dropped such options, and an upgrade must restart nothing.
+        context.Note("logging.options", "the service runs without them. To apply them, name the driver, such as 'driver: json-file'");
+        return null;
     }
 
     private static ServiceMode ModeOf(Model.Service service, bool isJob)
@@ -169,8 +180,8 @@ internal static class ServiceTranslation
         static bool UsesMesh(List<PortConfig>? ports) => ports?.Exists(port => port.PublishMode != "host") == true;
         if (UsesMesh(ports) && !UsesMesh(context.Running?.EndpointSpec?.Ports))
         {
-            context.Note("ports", "the server must listen on 0.0.0.0, and sees the routing mesh's IP address for every client. "
-                + "To get the client's, use x-ports or mode: host");
+            context.Note("ports", "the server must listen on 0.0.0.0. It does not see its clients' IP addresses, unless you use "
+                + "x-ports or mode: host");
         }
         return ports;
     }

@@ -27,7 +27,7 @@ internal static class UnprotectedVolumes
         var anonymous = mounts.FindAll(mount => mount is { Type: "volume", Source: "" });
         var paths = string.Join(", ", anonymous.Select(mount => mount.Target).Concat(declared));
         if (context is { Image: null, Running: null } && context.State.Images.ContainsKey(image))
-            context.Note("image", $"cannot read {image}. If it declares a VOLUME, mount a named volume there, or each update empties it");
+            context.Note("image", "cannot read the image. If it declares a VOLUME, mount a named volume there, or each update empties it");
         if (paths.Length == 0)
             return false;
         if (!mayStopFirst || context.IsLegacy)
@@ -35,10 +35,10 @@ internal static class UnprotectedVolumes
             context.Note("volumes", $"each update empties {paths}. To keep its data, mount a named volume there");
             return false;
         }
-        context.Note("volumes", $"{paths} is unprotected: it survives updates on the service's node, but has no backup, and "
+        context.Note("volumes", $"{paths} has no named volume: it survives updates on the service's node, but has no backup, and "
             + "is left behind if the task moves. For data that matters, mount a named volume there");
         if (context.Running is not null && known.Count == 0)
-            context.Note("volumes", $"this update empties {paths} a last time. To keep its data, first copy it with skep service cp");
+            context.Warn("volumes", $"this update empties {paths} a last time. To keep its data, first copy it with skep service cp");
         anonymous.AddRange(declared.Select(path => new Mount { Type = "volume", Target = path }));
         mounts.AddRange(anonymous[^declared.Count..]);
         foreach (var mount in anonymous)

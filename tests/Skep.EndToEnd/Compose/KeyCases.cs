@@ -84,7 +84,7 @@ public static class KeyCases
         new("labels", "{ team: a }", Probe: "inspect {{.Config.Labels.team}}"),
         new("links", "['attach:nickname']", Probe: "nslookup -type=a nickname. | grep -c '^Name:'"),
         new("logging", "{ driver: local, options: { max-size: 1m } }", Probe: "inspect {{.HostConfig.LogConfig}}"),
-        new("logging", "{ options: { max-size: 1m } }", Noted, Variant: "no driver"),
+        new("logging", "{ options: { max-size: 1m } }", Probe: "inspect {{.HostConfig.LogConfig}}", Variant: "no driver"),
         new("mac_address", "02:42:ac:11:65:43", Refused),
         new("mem_limit", "64m", Probe: "inspect {{.HostConfig.Memory}}"),
         new("mem_reservation", "32m", Noted),

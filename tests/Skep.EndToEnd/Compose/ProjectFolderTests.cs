@@ -118,7 +118,7 @@ public sealed class ProjectFolderTests : IAsyncLifetime
         await _cluster.Engine("h1", $"import -c 'VOLUME /data' {hosts.Folder}/box.tar 127.0.0.1:5000/store:1");
         await Eventually.SeeAsync("the push", 30, () => _cluster.TryEngine("h1", "push 127.0.0.1:5000/store:1"), push => push.ExitCode == 0);
         var plan = await _folder.DeployAsync($"{{ name: shop, services: {{ cache: {{ image: '{hosts.Address("h1")}:5000/store:1' }} }} }}", "--dry-run");
-        Assert.Contains("/data is unprotected", plan.OrFail().Out, StringComparison.Ordinal);
+        Assert.Contains("/data has no named volume", plan.OrFail().Out, StringComparison.Ordinal);
 
         await Monitoring.LoadImageAsync(hosts, "volume image");
         foreach (var host in (string[])["h1", "h2"])

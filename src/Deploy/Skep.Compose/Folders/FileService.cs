@@ -51,7 +51,7 @@ internal static class FileService
         if ((context.State.SystemImage is null ? NoSystemImage : volume.Obstacle) is { } obstacle)
         {
             var lacks = seed.Entries.Count > 1 ? "files" : "owner and mode";
-            context.Note("volumes", $"a new volume {folder.Volume} starts without the {lacks} of {folder.Name}: {obstacle}");
+            context.Warn("volumes", $"a new volume {folder.Volume} starts without the {lacks} of {folder.Name}: {obstacle}");
             return null;
         }
         var first = context.Secrets.Count;

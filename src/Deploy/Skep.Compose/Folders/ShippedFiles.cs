@@ -48,7 +48,7 @@ internal sealed class ShippedFiles(ServiceContext context, ContainerSpec contain
         if (!mounted.ReadOnly)
         {
             context.Note("volumes", shipped.Content.IsFolder
-                ? $"{name} is taken for code, so it is read-only and edits are deployed. Add :ro to confirm that. If the "
+                ? $"{name} is mounted read-only, and your edits to it are deployed. Add :ro to confirm that. If the "
                     + $"service writes there, add this at the top level: {Translation.DataFoldersKey}: [{Listed(name)}]"
                 : $"{name} is read-only. Add :ro to confirm that. If the service writes to it, mount its folder instead");
         }

@@ -260,7 +260,7 @@ public sealed class ProjectFoldersTests
         var first = _project.Deploy(Service("redis"));
         Assert.True(VolumeLabels.IsUnprotected(Assert.Single(first.Services[0].Spec.Mounts())));
         Assert.Equal((0, "stop-first"), (first.Services[0].Data.Count, first.Services[0].Spec.UpdateConfig!.Order));
-        Assert.Contains("unprotected", Assert.Single(first.Findings).Text, StringComparison.Ordinal);
+        Assert.Contains("has no named volume", Assert.Single(first.Findings).Text, StringComparison.Ordinal);
 
         var scaled = _project.Translate(""" "redis": { "image": "redis:1", "scale": 2 }""");
         Assert.Equal((0, "start-first"), (scaled.Services[0].Spec.Mounts().Count, scaled.Services[0].Spec.UpdateConfig!.Order));

@@ -151,6 +151,40 @@ public sealed class TranslationTests
             deployment.Findings.Select(finding => finding.Place).Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData(""", "bind": {}""", null)]
+    public void A_long_bind_mount_is_created_unless_that_is_turned_off(string options, bool? isCreated)
+    {
+        var web = Of($$""" "web": { "image": "w", "volumes": [{ "type": "bind", "source": "/srv/new", "target": "/c"{{options}} }] }""");
+        Assert.Equal(isCreated, web.Services[0].Spec.TaskTemplate.ContainerSpec!.Mounts![0].BindOptions?.CreateMountpoint);
+    }
+
+    [Theory]
+    [InlineData("always", "any")]
+    [InlineData("unless-stopped", "any")]
+    [InlineData("no", "none")]
+    public void Restart_conditions_may_be_those_of_the_restart_key(string given, string condition)
+    {
+        var web = Of($$""" "web": { "image": "w", "deploy": { "restart_policy": { "condition": "{{given}}" } } }""");
+        Assert.Equal(condition, web.Services[0].Spec.TaskTemplate.RestartPolicy!.Condition);
+    }
+
+    [Fact]
+    public void New_services_get_their_container_name_and_log_options_and_those_of_0_3_are_not_restarted()
+    {
+        const string Db = """ "db": { "image": "db:1", "logging": { "options": { "max-size": "1m" } } }""";
+        (bool, string?) Translate(string services) => _project.Translate(services).Services[0].Spec.TaskTemplate is var task
+            ? (task.Networks![0].Aliases!.Contains("shop-db-1"), task.LogDriver?.Options?["max-size"])
+            : default;
+        var running = _project.Deploy(Db).Services[0].Spec.TaskTemplate;
+        Assert.Equal((true, "1m"), Translate(Db));
+
+        (running.Networks![0].Aliases, running.LogDriver) = (["db"], null);
+        Assert.Equal((false, null), Translate(Db));
+        Assert.Equal((true, null), Translate(Db + """, "web": { "image": "w", "environment": { "DB": "shop-db-1:5432" } }"""));
+    }
+
     [Fact]
     public void Folders_of_a_host_are_made_and_names_are_such_as_a_cluster_takes()
     {
