@@ -5,12 +5,14 @@ using System.Text.Json.Nodes;
 namespace Skep.Images;
 
 /// <summary>A part of an image: its digest, and where its bytes are.</summary>
-/// <param name="From">Its place in the archive.</param>
+/// <param name="From">Its place in the archive; negative for a layer that was left out.</param>
 public sealed record ImagePart(string Digest, long From, long Size);
 
 /// <summary>An image as 'docker save' writes it: OCI's layout, or for older engines docker's own, whose manifest is made here.</summary>
 public sealed class ImageArchive : IDisposable
 {
+    internal const string TagFolder = "tags/";
+
     private readonly FileStream _file;
     private readonly Dictionary<string, (long From, long Size)> _entries = new(StringComparer.Ordinal);
 
@@ -47,12 +49,50 @@ public sealed class ImageArchive : IDisposable
         }
     }
 
-    public Stream Open(ImagePart part) => new FilePart(_file.SafeFileHandle, part.From, part.Size);
+    /// <summary>Reads one of the images that a <see cref="Export.PushReceiver"/> has written.</summary>
+    /// <param name="id">The engine's ID of it: the digest of its config, or with the containerd image store of its manifest.</param>
+    /// <param name="known">The sizes of the layers that were left out.</param>
+    internal static async Task<ImageArchive> ReadPushedAsync(
+        FileStream file, string tag, string id, IReadOnlyDictionary<string, long> known, CancellationToken cancellation)
+    {
+        var archive = new ImageArchive(file);
+        foreach (var (digest, size) in known)
+            archive._entries[NameOf(digest)] = (-1, size);
+        await archive.ListAsync(cancellation);
+        var root = new Manifest(archive.Read(TagFolder + tag));
+        // Every user of the engine's host can reach the receiver.
+        if (root.Digest != id && (root.IsIndex || root.Needs.First() != id))
+            throw new InvalidDataException($"the engine has pushed another image than {id}");
+        archive.ReadLayout(Manifest.IndexOf([root.Describe(platform: null)]));
+        return archive;
+    }
+
+    /// <summary>It has no name, so not even a killed process leaves it behind.</summary>
+    internal static FileStream CreateTemporaryFile()
+    {
+        var file = new FileStream(Path.GetTempFileName(), FileMode.Open);
+        File.Delete(file.Name);
+        return file;
+    }
+
+    public Stream Open(ImagePart part) => part.From >= 0
+        ? new FilePart(_file.SafeFileHandle, part.From, part.Size)
+        : throw new CommandException($"the built-in registry has lost the layer {part.Digest}. Deploy again with --rebuild");
 
     public void Dispose() => _file.Dispose();
 
     private async Task ReadAsync(CancellationToken cancellation)
     {
+        await ListAsync(cancellation);
+        if (_entries.ContainsKey("index.json"))
+            ReadLayout(new(Read("index.json")));
+        else
+            await ReadDockersAsync(cancellation);
+    }
+
+    private async Task ListAsync(CancellationToken cancellation)
+    {
+        _file.Position = 0;
         await using (var tar = new TarReader(_file, leaveOpen: true))
         {
             var links = new List<(string Name, string Target)>();
@@ -70,16 +110,12 @@ public sealed class ImageArchive : IDisposable
                     _entries[name] = place;
             }
         }
-        if (_entries.ContainsKey("index.json"))
-            ReadLayout();
-        else
-            await ReadDockersAsync(cancellation);
     }
 
     /// <summary>The images that are whole: engines keep only the index of what they did not pull, and notes of the builder are no image.</summary>
-    private void ReadLayout()
+    private void ReadLayout(Manifest index)
     {
-        var images = WholeImages(new Manifest(Read("index.json"))).DistinctBy(image => image.Manifest.Digest).ToList();
+        var images = WholeImages(index).DistinctBy(image => image.Manifest.Digest).ToList();
         if (images.Count == 0)
             throw new InvalidDataException(
                 "docker save has left out layers of the image. Engines with the containerd image store do that for pulled "
@@ -162,5 +198,5 @@ public sealed class ImageArchive : IDisposable
 
     private static JsonObject Describe(string type, ImagePart part) => new() { ["mediaType"] = type, ["digest"] = part.Digest, ["size"] = part.Size };
 
-    private static string NameOf(string digest) => "blobs/" + digest.Replace(':', '/');
+    internal static string NameOf(string digest) => "blobs/" + digest.Replace(':', '/');
 }

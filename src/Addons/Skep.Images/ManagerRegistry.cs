@@ -3,6 +3,13 @@ namespace Skep.Images;
 /// <summary>Sends a <see cref="StoreClient"/>'s requests to a manager, which passes on those that the user's role allows.</summary>
 internal sealed class ManagerRegistry(DockerApi api) : HttpMessageHandler
 {
+    /// <summary>Stock managers and those of 0.2.0 have no relay.</summary>
+    public static async Task<bool> AnswersAsync(DockerApi api, CancellationToken cancellation)
+    {
+        using var answer = await api.ForwardAsync(HttpMethod.Get, "/skep/registry", body: null, cancellation);
+        return answer.IsSuccessStatusCode;
+    }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var answer = await api.ForwardAsync(request.Method, $"/skep/registry?path={Uri.EscapeDataString(request.RequestUri!.PathAndQuery)}", request.Content, cancellationToken);

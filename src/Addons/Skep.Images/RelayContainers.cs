@@ -11,6 +11,12 @@ internal sealed class RelayContainers(DockerApi api, string image) : IAsyncDispo
 {
     private readonly List<string> _containers = [];
 
+    /// <summary>The subcommand of skep image that they run.</summary>
+    public string Command { get; init; } = "connect";
+
+    /// <summary>Whether they write temporary files. The engine then removes them as soon as they end.</summary>
+    public bool NeedsDisk { get; init; }
+
     public async ValueTask<Stream> OpenAsync(CancellationToken cancellation)
     {
         var container = $"/containers/{(string?)(await api.PostAsync("/containers/create", Container(), cancellation))?["Id"]}";
@@ -37,14 +43,15 @@ internal sealed class RelayContainers(DockerApi api, string image) : IAsyncDispo
     private JsonObject Container() => new()
     {
         ["Image"] = image,
-        ["Cmd"] = new JsonArray("image", "connect"),
+        ["Cmd"] = new JsonArray("image", Command),
         ["OpenStdin"] = true,
         ["StdinOnce"] = true,
         ["HostConfig"] = new JsonObject
         {
             ["NetworkMode"] = "host",
             ["UsernsMode"] = "host",
-            ["ReadonlyRootfs"] = true,
+            ["ReadonlyRootfs"] = !NeedsDisk,
+            ["AutoRemove"] = NeedsDisk,
             ["CapDrop"] = new JsonArray("ALL"),
             ["LogConfig"] = new JsonObject { ["Type"] = "none" },
         },

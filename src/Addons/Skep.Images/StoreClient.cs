@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Json;
@@ -14,7 +15,13 @@ public sealed record PushResult(string Digest, long Sent, long Size, string Copi
 /// <summary>Looks into a cluster's image store, and changes it.</summary>
 public sealed class StoreClient : IDisposable
 {
+    private const int UploadsAtOnce = 2;
+
     private readonly HttpClient _client;
+
+    /// <summary>The blobs that are on their way. Concurrent pushes share them.</summary>
+    private readonly ConcurrentDictionary<string, Lazy<Task>> _uploads = new();
+    private long _sentBytes;
 
     /// <param name="open">Opens a connection to the store.</param>
     public StoreClient(StoreKey key, Func<CancellationToken, ValueTask<Stream>> open)
@@ -27,6 +34,9 @@ public sealed class StoreClient : IDisposable
         }) => _client.DefaultRequestHeaders.Authorization = key.Writer;
 
     internal StoreClient(HttpMessageHandler handler) => _client = new(handler) { BaseAddress = new Uri("http://store"), Timeout = Timeout.InfiniteTimeSpan };
+
+    /// <summary>What all its pushes have uploaded.</summary>
+    public long SentBytes => _sentBytes;
 
     /// <summary>All images, the newest first.</summary>
     public async Task<IReadOnlyList<ImageRecord>> ListAsync(CancellationToken cancellation) =>
@@ -82,23 +92,34 @@ public sealed class StoreClient : IDisposable
         IProgress<long>? progress, CancellationToken cancellation)
     {
         long sent = 0;
-        foreach (var part in archive.Parts)
-        {
-            if (!await HasAsync(name, part.Digest, cancellation))
-                await SendAsync(part.Digest, archive.Open(part), IsWorthPacking(archive.Open(part)));
-        }
+        await Stacks.Concurrently.ForEachAsync(archive.Parts, UploadsAtOnce, (part, _) =>
+            _uploads.GetOrAdd(part.Digest, new Lazy<Task>(() => SendMissingAsync(part))).Value, cancellation);
         foreach (var image in images)
             await SendAsync(image.Digest, new MemoryStream(image.Content), packs: false);
         using var manifest = new HttpRequestMessage(HttpMethod.Put, $"/v2/{name}/manifests/{tag}{(isDeployed ? "?deployed" : "")}") { Content = new ByteArrayContent(root.Content) };
         using var answer = await AskAsync(manifest, cancellation);
         return new PushResult(root.Digest, sent, archive.Parts.Sum(part => part.Size), answer.Headers.TryGetValues(StoreServer.CopiesHeader, out var copies) ? copies.First() : "1/1");
 
+        async Task SendMissingAsync(ImagePart part)
+        {
+            try
+            {
+                if (!await HasAsync(name, part.Digest, cancellation))
+                    await SendAsync(part.Digest, archive.Open(part), IsWorthPacking(archive.Open(part)));
+            }
+            finally
+            {
+                _uploads.TryRemove(part.Digest, out _);
+            }
+        }
+
         async Task SendAsync(string digest, Stream content, bool packs)
         {
             await using var body = new PartContent(content, packs, bytes =>
             {
-                sent += bytes;
-                progress?.Report(sent);
+                Interlocked.Add(ref _sentBytes, bytes);
+                var total = Interlocked.Add(ref sent, bytes);
+                progress?.Report(total);
             });
             using var request = new HttpRequestMessage(HttpMethod.Post, $"/v2/{name}/blobs/uploads/?digest={digest}") { Content = body };
             using var done = await AskAsync(request, cancellation);

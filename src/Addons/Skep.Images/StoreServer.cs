@@ -19,7 +19,7 @@ public sealed class StoreServer : IAsyncDisposable
     public const string FromCopy = "from-copy";
 
     private const int MostConnections = 300;
-    private const long LargestBlob = 50L << 30;
+    internal const long LargestBlob = 50L << 30;
 
     private readonly StoreKey _key;
     private readonly StoreFiles _files;

@@ -18,6 +18,11 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     private static readonly TimeSpan UnusedLife = TimeSpan.FromHours(1);
 
+    private bool? _isRelayed;
+
+    /// <summary>Whether admins use the manager's relay too, which needs no container, but serves only images.</summary>
+    public bool PrefersManager { get; init; }
+
     private StoreSetup Setup => new(api, this, say);
 
     /// <summary>Opens the store; null if the cluster has none.</summary>
@@ -28,9 +33,11 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
             return new(new ManagerRegistry(api));
         if (await ServiceAsync(cancellation) is not { } service || await KeyAsync(cancellation) is not { } key)
             return null;
-        return await RunningAsync(cancellation) > 0
-            ? await OpenAsync(key, ImageOf(service), cancellation)
-            : throw new CommandException("the built-in registry has no running task. To repair it: skep image up");
+        if (await RunningAsync(cancellation) == 0)
+            throw new CommandException("the built-in registry has no running task. To repair it: skep image up");
+        return PrefersManager && (_isRelayed ??= await ManagerRegistry.AnswersAsync(api, cancellation))
+            ? new(new ManagerRegistry(api))
+            : await OpenAsync(key, ImageOf(service), cancellation);
     }
 
     /// <summary>How the names of this user's repositories begin.</summary>

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Skep.Cli.Deploy;
 using Skep.Client;
 using Skep.Images;
+using Skep.Images.Export;
 using Skep.Operations.Addons;
 using Skep.Operations.Builds;
 
@@ -32,6 +33,7 @@ internal static class ImageCommand
         command.Subcommands.Add(CreateUp());
         command.Subcommands.Add(CreateServe());
         command.Subcommands.Add(CreateConnect());
+        command.Subcommands.Add(CreateReceive());
         command.Subcommands.Add(CreateRelay());
         command.Subcommands.Add(CreateIpvs());
         return command;
@@ -148,6 +150,10 @@ internal static class ImageCommand
         }, e => e is System.Net.Sockets.SocketException));
         return command;
     }
+
+    private static Command CreateReceive() =>
+        new Command("receive", "Write what an engine pushes to stdout. This runs on the engine that builds.") { Hidden = true }
+            .Does((_, cancellation) => PushReceiver.RunAsync(Console.In, Console.OpenStandardOutput(), cancellation));
 
     private static Command CreateRelay() =>
         new Command("relay", "Pass the registry's port on to its replicas. This runs on the own nodes of a namespace.") { Hidden = true }

@@ -2,31 +2,39 @@ using Skep.Client;
 using Skep.Compose.Model;
 using Skep.Images;
 using Skep.Images.Builds;
+using Skep.Images.Export;
 using Skep.Operations.Sources;
 using Skep.Planning;
 using Skep.Planning.Specs;
+using Skep.Stacks;
 using Skep.Stacks.Engine;
+using Skep.View;
 
 namespace Skep.Operations.Builds;
 
 /// <summary>Brings the images that a project builds into the built-in registry, unless it has them already.</summary>
-internal sealed class BuiltImages : IPreparation, IDisposable
+internal sealed class BuiltImages : IPreparation, IAsyncDisposable
 {
+    private const int PushesAtOnce = 3;
+
     private readonly ComposeProject _compose;
     private readonly ProjectBuilds _builds;
     private readonly StoreService _service;
-    private readonly TextWriter _output;
+    private readonly OperationContext _context;
     private readonly List<(string Name, string Tag, ImageArchive Archive)> _missing = [];
 
     /// <summary>Images that the registry has without the hash of their inputs.</summary>
     private readonly List<(ImageRecord Image, string Tag)> _untagged = [];
     private readonly List<string> _lines = [];
+    private readonly List<string> _kept = [];
     private StoreClient? _store;
+    private LocalDocker? _docker;
+    private ImageExport? _export;
     private string _prefix = "";
 
-    public BuiltImages(ComposeProject compose, ProjectBuilds builds, StoreService service, TextWriter output)
+    public BuiltImages(ComposeProject compose, ProjectBuilds builds, StoreService service, OperationContext context)
     {
-        (_compose, _builds, _service, _output) = (compose, builds, service, output);
+        (_compose, _builds, _service, _context) = (compose, builds, service, context);
         Project = compose.Project;
         Change(builds.Inputs.Keys, (key, wanted) => wanted with { Image = builds.ImageOf(key) });
     }
@@ -50,15 +58,16 @@ internal sealed class BuiltImages : IPreparation, IDisposable
         if (users.Count == 0)
             return false;
         (_store, _prefix) = (await _service.FindAsync(cancellation), await _service.PrefixAsync(cancellation));
-        var records = (_store is null ? [] : await _store.ListAsync(cancellation)).ToLookup(record => record.Name);
+        var records = _store is null ? [] : await _store.ListAsync(cancellation);
         var nodes = await api.Nodes.ListAsync(cancellation);
         var running = await api.Services.ListAsync(cancellation, Filter.Stack(Project.Name));
         List<Types.ServiceSpec> Present(string key) =>
             [.. running.Select(service => service.Spec).Where(spec => users[key].Any(user => user.Name == spec.Name))];
-        StoredBuilds Stored(string key) => new(records[NameOf(key)], Present(key).Select(spec => spec.Image()));
+        StoredBuilds Stored(string key) =>
+            new(records.Where(record => record.Name == NameOf(key)), Present(key).Select(spec => spec.Image()));
 
-        var docker = await LocalDocker.ForAsync(api, host, cancellation);
-        var builder = new ImageBuilder(_compose, _builds, docker, _output);
+        var docker = _docker = await LocalDocker.ForAsync(api, host, cancellation);
+        var builder = new ImageBuilder(_compose, _builds, docker, _context.Output);
         List<ImageBuild> needed = [];
         foreach (var group in users)
         {
@@ -70,14 +79,19 @@ internal sealed class BuiltImages : IPreparation, IDisposable
                 continue;
             }
             Use(build, group, Stored(build.Key).ReferenceOf(record));
-            _lines.Add($"keep    {record.Name}  (already built from these sources. For newer base images: --rebuild)");
+            _kept.Add(record.Name);
         }
-        var commit = await Commit.OfAsync(_compose.Sources.Folder, cancellation);
-        await foreach (var (build, image) in builder.BuildAsync(needed, rebuilds, cancellation))
-        {
-            var tag = BuiltTag.Of(commit, build.Hash, image.Id);
-            Use(build, users[build.Key], await PlaceAsync(docker, build, image.Id, tag, Stored(build.Key), cancellation));
-        }
+        if (needed.Count == 0)
+            return true;
+
+        var names = needed.ConvertAll(build => NameOf(build.Key));
+        _export = new(_context, docker, async stop =>
+            _store is null || rebuilds ? [] : await KnownLayers.ReadAsync(_store, records, names, stop));
+        var commit = Commit.OfAsync(_compose.Sources.Folder, cancellation);
+        var built = await BuildOnceAsync(builder, needed, rebuilds, Stored, cancellation);
+        var archives = await _export.FinishAsync(cancellation);
+        foreach (var (build, id) in built)
+            Use(build, users[build.Key], Place(build, id, BuiltTag.Of(await commit, build.Hash, id), Stored(build.Key), archives));
         return true;
     }
 
@@ -85,10 +99,18 @@ internal sealed class BuiltImages : IPreparation, IDisposable
     public ImageArchive? FindUnpushed(string reference) =>
         _missing.Select(image => image.Archive).FirstOrDefault(archive => reference.EndsWith(archive.Root.Digest, StringComparison.Ordinal));
 
-    public Task<IEnumerable<string>> PlanAsync(DeployPlan plan, CancellationToken cancellation) =>
-        Task.FromResult(_lines.Concat(_missing.Select(image =>
-            $"push    {image.Name}:{image.Tag}  ({PushProgress.Megabytes(image.Archive.Parts.Sum(part => part.Size))}; "
-            + "only missing layers are uploaded)")));
+    public Task<IEnumerable<string>> PlanAsync(DeployPlan plan, CancellationToken cancellation)
+    {
+        List<string> lines = plan.IsEmpty ? [] : [.. _lines];
+        if (_kept.Count > 0 && !plan.IsEmpty)
+            lines.Add($"keep    {string.Join(", ", _kept)}  (already built from these sources. For newer base images: --rebuild)");
+        foreach (var same in _missing.GroupBy(image => image.Archive, image => TitleOf(image.Name, image.Tag)))
+        {
+            var size = same.Key.Parts.Where(part => part.From >= 0).Sum(part => part.Size);
+            lines.Add($"push    {string.Join(", ", same)}  (at most {Quantities.Size(size)})");
+        }
+        return Task.FromResult<IEnumerable<string>>(lines);
+    }
 
     /// <summary>Pushes what the registry lacks. It stays after a failure, for the next attempt.</summary>
     public async Task RunAsync(DeployPlan plan, CancellationToken cancellation)
@@ -100,14 +122,15 @@ internal sealed class BuiltImages : IPreparation, IDisposable
         foreach (var (image, tag) in _untagged)
             await _store.TagAsync(image, tag, cancellation);
         _untagged.Clear();
-        foreach (var (name, tag, archive) in _missing)
+        var (status, images) = (_context.NewStatusLine(), _missing.GroupBy(image => image.Archive).ToList());
+        var pushes = Concurrently.ForEachAsync(images, PushesAtOnce, async (same, stop) =>
         {
-            var done = await _store.PushAsync(archive, name, tag, isDeployed: true, new PushProgress(name, _output), cancellation);
-            _output.WriteLine(
-                $"pushed {name}:{tag}, uploaded {PushProgress.Megabytes(done.Sent)} of "
-                + $"{PushProgress.Megabytes(done.Size)}");
-            archive.Dispose();
-        }
+            foreach (var (name, tag, archive) in same)
+                await _store.PushAsync(archive, name, tag, isDeployed: true, progress: null, stop);
+        }, cancellation);
+        await status.DuringAsync(pushes, () => $"pushing: {Quantities.Size(_store.SentBytes)} uploaded");
+        if (AreMissing)
+            status.Report($"pushed {string.Join(", ", _missing.Select(one => one.Name))}, uploaded {Quantities.Size(_store.SentBytes)}");
         _missing.Clear();
     }
 
@@ -121,15 +144,35 @@ internal sealed class BuiltImages : IPreparation, IDisposable
         }
         catch (CommandException e)
         {
-            _output.WriteLine($"note: old images were not removed; the next deployment retries: {e.Message}");
+            _context.Report($"note: old images were not removed; the next deployment retries: {e.Message}");
         }
     }
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
-        foreach (var (_, _, archive) in _missing)
-            archive.Dispose();
+        if (_export is not null)
+            await _export.DisposeAsync();
+        _docker?.Dispose();
         _store?.Dispose();
+    }
+
+    private static string TitleOf(string name, string tag) => PlanText.ShortImage($"{StoreService.Registry}/{name}:{tag}");
+
+    /// <summary>Of identical builds only one runs. Compose would label each image with its service, and so make them differ.</summary>
+    private async Task<List<(ImageBuild Build, string Id)>> BuildOnceAsync(
+        ImageBuilder builder, List<ImageBuild> needed, bool rebuilds, Func<string, StoredBuilds> stored, CancellationToken cancellation)
+    {
+        var twins = needed.GroupBy(build => (_builds.RecipeOf(build.Key), build.Hash ?? build.Key)).ToDictionary(same => same.First().Key);
+        foreach (var same in twins.Values.Where(same => same.Count() > 1))
+            _context.Report($"{string.Join(", ", same.Select(build => build.Key))} have the same build, which runs once");
+        List<(ImageBuild, string)> built = [];
+        await foreach (var (build, image) in builder.BuildAsync([.. twins.Values.Select(same => same.First())], rebuilds, cancellation))
+        {
+            built.AddRange(twins[build.Key].Select(twin => (twin with { Hash = build.Hash }, image.Id)));
+            if (twins[build.Key].Any(twin => stored(twin.Key).WithId(image.Id) is null))
+                await _export!.AddAsync(image.Id, cancellation);
+        }
+        return built;
     }
 
     private string NameOf(string key) => $"{_prefix}{Project.Name}/{key.ToLowerInvariant()}";
@@ -146,14 +189,14 @@ internal sealed class BuiltImages : IPreparation, IDisposable
         }
         else if (given.Count > 0 && !given.Any(platform => platform.Split('/').Intersect(architectures).Any()))
         {
-            _output.WriteLine(
+            _context.Report(
                 $"warning: {key} is built for {string.Join(", ", given)}, but its nodes are {string.Join(", ", ofNodes)}");
         }
         return ofNodes[0];
     }
 
     /// <returns>The name by which nodes pull the image.</returns>
-    private async Task<string> PlaceAsync(LocalDocker docker, ImageBuild build, string id, string tag, StoredBuilds stored, CancellationToken cancellation)
+    private string Place(ImageBuild build, string id, string tag, StoredBuilds stored, IReadOnlyDictionary<string, ImageArchive> archives)
     {
         // The builder's cache has given an image that the registry has, so nothing changes in the cluster.
         if (stored.WithId(id) is { } found)
@@ -162,7 +205,7 @@ internal sealed class BuiltImages : IPreparation, IDisposable
                 _untagged.Add((found, tag));
             return stored.ReferenceOf(found);
         }
-        var archive = await docker.SaveAsync(_builds.ImageOf(build.Key), cancellation);
+        var archive = archives[id];
         _missing.Add((NameOf(build.Key), tag, archive));
         return $"{StoreService.Registry}/{NameOf(build.Key)}:{tag}@{archive.Root.Digest}";
     }

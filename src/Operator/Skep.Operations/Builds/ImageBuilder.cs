@@ -25,7 +25,8 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
 {
     private const string PlatformVariable = "DOCKER_DEFAULT_PLATFORM";
 
-    private readonly Dictionary<string, LocalImage?> _localImages = [];
+    private readonly Dictionary<string, string?> _hashes = [];
+    private Dictionary<string, LocalImage?> _localImages = [];
 
     /// <summary>Hashes what a service's image is built from.</summary>
     /// <param name="platform">Used unless the Compose file names one.</param>
@@ -71,10 +72,17 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         var isKnown = inputs.Services.All(IsBase) && bases.TrueForAll(image => image.Hash is not null)
             && !external.Exists(HasTriggers);
         var byHand = external.Select(name => _localImages[name]).Where(image => image is { IsFromRegistry: not true });
-        return new(key, platforms, isKnown ? inputs.Hash([.. platforms, .. bases.Select(image => image.Hash!)]) : null, bases)
+        return new(key, platforms, isKnown ? HashOf(key, [.. platforms, .. bases.Select(image => image.Hash!)]) : null, bases)
         {
             NotBefore = byHand.Select(image => image!.Created).Concat(bases.Select(image => image.NotBefore)).DefaultIfEmpty().Max(),
         };
+    }
+
+    /// <summary>Services with the same build read its files once.</summary>
+    private string? HashOf(string key, string[] others)
+    {
+        var inputs = string.Join(' ', [builds.RecipeOf(key), .. others]);
+        return _hashes.TryGetValue(inputs, out var known) ? known : _hashes[inputs] = builds.Inputs[key].Hash(others);
     }
 
     /// <summary>ONBUILD instructions read files that no Dockerfile here names.</summary>
@@ -84,7 +92,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     /// <summary>If a file was edited during the build, nobody knows which version the image has.</summary>
     private async Task<ImageBuild> ConfirmHashAsync(ImageBuild build, CancellationToken cancellation)
     {
-        var again = new ImageBuilder(compose, builds.ReadAgain(), docker, output);
+        var again = new ImageBuilder(compose, builds.ReadAgain(), docker, output) { _localImages = _localImages };
         var now = await again.PrepareAsync(build.Key, build.Platforms[0], cancellation);
         return now.Hash == build.Hash ? build : build with { Hash = null };
     }
@@ -105,8 +113,7 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         List<string> options = [.. compose.Options];
         using var copies = VariableFiles.Of(options, compose.Sources.Folder);
         string[] cache = isFresh ? ["--no-cache"] : [];
-        var program = await ComposeProgram.FindAsync(cancellation);
-        var start = program.StartInfo([.. options, "build", .. cache, .. batch.Select(build => build.Key)]);
+        var start = ComposeProgram.StartInfo([.. options, "build", .. cache, .. batch.Select(build => build.Key)]);
         // Attestations have the time in them, so that no two images would be the same.
         start.Environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1";
         // A build for the engine's own platform names none: the classic builder would refuse some local base images.

@@ -17,27 +17,50 @@ public sealed record LocalEngine(string Name, string Platform);
 
 /// <summary>The engine that builds: the one that the user's docker command talks to, unless that is a manager's which the user may not use.</summary>
 /// <param name="address">Another engine than that of the docker command; empty for this machine's.</param>
-public sealed class LocalDocker(string? address)
+/// <param name="cluster">Null unless the docker command talks to the same manager.</param>
+public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposable
 {
     private const string HostVariable = "SKEP_BUILD_HOST";
 
+    private DockerApi? _own;
+
+    internal DockerApi Api => cluster ?? (_own ??= DockerApi.Connect(
+        new SocketsHttpHandler { ConnectCallback = (_, _) => ValueTask.FromResult<Stream>(Dial()), UseProxy = false }, "the build engine"));
+
     /// <param name="host">The value of -H, which only says where to deploy.</param>
-    public static async Task<LocalDocker> ForAsync(DockerApi cluster, string? host, CancellationToken cancellation) =>
-        new(Environment.GetEnvironmentVariable(HostVariable) is [_, ..] chosen ? chosen
-            : host is null && await cluster.PermitAsync(cancellation) != Docker.Access.Permit.All && !await cluster.MayUseEngineAsync(cancellation) ? ""
-            : null);
+    public static async Task<LocalDocker> ForAsync(DockerApi cluster, string? host, CancellationToken cancellation)
+    {
+        if (Environment.GetEnvironmentVariable(HostVariable) is [_, ..] chosen)
+            return new(chosen, cluster: null);
+        if (host is not null)
+            return new(address: null, cluster: null);
+        return await cluster.PermitAsync(cancellation) == Docker.Access.Permit.All
+            ? new(address: null, cluster)
+            : new(await cluster.MayUseEngineAsync(cancellation) ? null : "", cluster: null);
+    }
 
     /// <exception cref="CommandException">It cannot be reached.</exception>
     public async Task<LocalEngine> EngineAsync(CancellationToken cancellation)
     {
-        var (output, errors) = await ReadAsync(["info", "--format", "{{.Name}} {{.OSType}} {{.Architecture}}"], cancellation);
-        return output?.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var name, var os, var architecture]
-            ? new(name, $"{os}/{BuildPlatform.Normalize(architecture)}")
-            : address is not null ? throw new CommandException(
-                $"cannot build: {(address.Length > 0 ? address : "this machine's Docker Engine")} does not answer. To build elsewhere, set {HostVariable}. It says: {errors}")
-            : throw new CommandException("cannot build: the docker command reaches no engine, and -H only says where to "
-                + $"deploy. To build on a manager, choose the cluster with a Docker context or DOCKER_HOST. It says: {errors}");
+        try
+        {
+            var info = await Api.GetAsync("/info", cancellation);
+            return $"{info["Architecture"]}" is [_, ..] architecture
+                ? new($"{info["Name"]}", $"{info["OSType"]}/{BuildPlatform.Normalize(architecture)}")
+                : throw new CommandException("the manager has no running engine");
+        }
+        catch (CommandException e)
+        {
+            var errors = await ReadAsync(["version"], cancellation) is (null, var said) ? said : e.Message;
+            throw new CommandException(address is not null
+                ? $"cannot build: {(address.Length > 0 ? address : "this machine's Docker Engine")} does not answer. "
+                    + $"To build elsewhere, set {HostVariable}. It says: {errors}"
+                : "cannot build: the docker command reaches no engine, and -H only says where to deploy. "
+                    + $"To build on a manager, choose the cluster with a Docker context or DOCKER_HOST. It says: {errors}");
+        }
     }
+
+    public void Dispose() => _own?.Dispose();
 
     /// <returns>Null if the engine has no such image, or cannot be reached.</returns>
     public async Task<LocalImage?> FindAsync(string image, CancellationToken cancellation)
@@ -111,6 +134,10 @@ public sealed class LocalDocker(string? address)
             throw;
         }
     }
+
+    private ProcessStream Dial() => new(
+        Start(new("docker", ["system", "dial-stdio"]) { RedirectStandardInput = true, RedirectStandardError = true }),
+        failure => new CommandException(failure.Errors));
 
     private Process Start(ProcessStartInfo start)
     {

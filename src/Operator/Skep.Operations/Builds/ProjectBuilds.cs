@@ -37,6 +37,9 @@ internal sealed class ProjectBuilds
     /// <summary>The same, with the Dockerfiles as they are now.</summary>
     public ProjectBuilds ReadAgain() => new(_project, _all);
 
+    /// <summary>Equal for services whose images are built in the same way.</summary>
+    public string RecipeOf(string key) => _project.Services[key].Build!.Value.GetRawText();
+
     /// <summary>A service's image as Compose names it.</summary>
     public string ImageOf(string key) => _project.Services[key].Image ?? $"{_project.Name}-{key}";
 

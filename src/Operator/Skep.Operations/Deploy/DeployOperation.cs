@@ -1,5 +1,6 @@
 using Skep.Client;
 using Skep.Compose;
+using Skep.Images;
 using Skep.Operations.Addons;
 using Skep.Operations.Builds;
 using Skep.Operations.Containers;
@@ -27,8 +28,8 @@ public static class DeployOperation
             throw new CommandException("the project has no services, or all have a profile. Add one, or select one with --profile");
 
         using var api = context.Connect();
-        var registry = context.RegistryOf(api);
-        using var images = new BuiltImages(compose, builds, registry, context.Output);
+        var registry = new StoreService(api, context.Host, context.Report) { PrefersManager = true };
+        await using var images = new BuiltImages(compose, builds, registry, context);
         var files = new ComposeFiles(sources.Folder,
             compose.Variables)
         { Decrypted = request.Commit?.Decrypted ?? new HashSet<string>() };
@@ -55,7 +56,8 @@ public static class DeployOperation
             FindUnpushed = images.FindUnpushed,
             FromCompose = takeover.Plan.Data,
         };
-        var deployment = await translator.TranslateAsync(images.Project, Selected, cancellation);
+        var deployment = await context.NewStatusLine()
+            .DuringAsync(translator.TranslateAsync(images.Project, Selected, cancellation), () => "reading the images");
         var inactive = await ComposeReader.InactiveServicesAsync(compose, cancellation);
         deployment = deployment with { Inactive = [.. inactive.SelectMany(key => Translation.NamesOf(project.Name, key))] };
 
@@ -73,7 +75,8 @@ public static class DeployOperation
         try
         {
             var printer = new PlanPrinter(context);
-            var engine = await ProjectContext.EngineOfAsync(context, api, printer, cancellation);
+            var engine = new DeployEngine(
+                await ProjectContext.WithUserAsync(ProjectContext.Of(context, api, printer) with { Engines = engines }, cancellation));
             var plan = takeover.Finish(await engine.DeployAsync(deployment, options, cancellation));
             if (plan.IsEmpty && options is { IsDryRun: false, IsGitOps: false } && PlanText.WhyNotRunning(plan) is { } reason)
                 throw new CommandException(reason);
@@ -82,6 +85,7 @@ public static class DeployOperation
             await images.SweepAsync(cancellation);
             await translator.CleanUpAsync(plan, cancellation);
             await proxy.ReportRoutesAsync(plan, cancellation);
+            await new PublishedPorts(context, api).ReportAsync(plan, cancellation);
             printer.Report(FormattableString.Invariant(
                 $"Deployed {plan.Project} as release {plan.Number} in {context.Clock.GetElapsedTime(began).TotalSeconds:0} s"));
             return plan;

@@ -31,8 +31,7 @@ internal sealed record ComposeProbe(IReadOnlyDictionary<string, string> Variable
         };
         List<string> command = [.. EnvFiles(options, folders).SelectMany(file => new[] { VariableFiles.Option, file })];
         using var copies = VariableFiles.Of(command, folders[0]);
-        var compose = await ComposeProgram.FindAsync(cancellation);
-        var (code, output, errors) = await compose.RunAsync(
+        var (code, output, errors) = await ComposeProgram.RunAsync(
             [.. command, "--project-directory", folders[0], "-p", "probe", "-f", "-", "config", "--format", "json"],
             project.ToJsonString(), cancellation);
         if (code != 0)

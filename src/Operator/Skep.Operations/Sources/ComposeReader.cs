@@ -17,9 +17,11 @@ internal static class ComposeReader
         var sources = await ProjectSources.FindAsync(options, cancellation);
         if (FirstFault(sources, SourceFaults.Silent) is { } fault)
             throw new CommandException(fault);
-        var (output, warnings) = await ConfigAsync(options, sources, ["--format", "json"], cancellation);
+        string[] asJson = ["--format", "json"];
         // As JSON, Compose leaves out the x- keys of services.
-        var (yaml, _) = await ConfigAsync(options, sources, [], cancellation);
+        string[][] formats = sources.MayContain("x-") ? [asJson, []] : [asJson];
+        var outputs = await Task.WhenAll(formats.Select(format => ConfigAsync(options, sources, format, cancellation)));
+        var ((output, warnings), yaml) = (outputs[0], outputs.Length > 1 ? outputs[1].Output : "");
         try
         {
             var json = JsonNode.Parse(output) ?? throw new JsonException("it is empty");
@@ -71,6 +73,25 @@ internal static class ComposeReader
         return await LoadAsync([.. options, .. profiles.Distinct()], cancellation);
     }
 
+    /// <summary>Calls Compose once at most.</summary>
+    /// <returns>Null if there is no Compose file.</returns>
+    public static async Task<string?> FindNameAsync(IReadOnlyList<string> options, TextWriter errors, CancellationToken cancellation)
+    {
+        var sources = ProjectSources.Find(options, Environment.GetEnvironmentVariable);
+        bool MaySet(string variable) => VariableFiles.MaySet(variable, options, sources.EnvFolders);
+        if (!MaySet(ProjectSources.FileVariable))
+        {
+            if (sources is { Files: [], Input: null })
+                return null;
+            if (!MaySet("COMPOSE_PROJECT_NAME") && sources.PlainName is { } name)
+                return name;
+        }
+        var (output, warnings) = await ConfigAsync(options, sources, ["--format", "json"], cancellation);
+        foreach (var warning in warnings)
+            await errors.WriteLineAsync($"docker compose: {warning}");
+        return (string?)JsonNode.Parse(output)?["name"];
+    }
+
     /// <summary>The keys of the services whose profiles are not active.</summary>
     public static async Task<IReadOnlyList<string>> InactiveServicesAsync(
         ComposeProject compose, CancellationToken cancellation)
@@ -79,7 +100,7 @@ internal static class ComposeReader
             (await ConfigAsync(options, compose.Sources, [what], cancellation)).Output
                 .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-        if (await ListAsync(compose.Options, "--profiles") is not [_, ..] profiles)
+        if (!compose.Sources.MayContain("profiles") || await ListAsync(compose.Options, "--profiles") is not [_, ..] profiles)
             return [];
         var all = await ListAsync([.. compose.Options, .. profiles.Select(profile => $"--profile={profile}")], "--services");
         return [.. all.Except(compose.Project.Services.Keys).Order(StringComparer.Ordinal)];
@@ -88,17 +109,16 @@ internal static class ComposeReader
     private static async Task<(string Output, IReadOnlyList<string> Warnings)> ConfigAsync(
         IReadOnlyList<string> options, ProjectSources sources, string[] arguments, CancellationToken cancellation)
     {
-        var compose = await ComposeProgram.FindAsync(cancellation);
         List<string> command = [.. options];
         using var copies = VariableFiles.Of(command, sources.Folder);
-        var (code, output, errors) = await compose.RunAsync([.. command, "config", .. arguments], sources.Input, cancellation);
+        var (code, output, errors) = await ComposeProgram.RunAsync([.. command, "config", .. arguments], sources.Input, cancellation);
         if (code == 0)
             return (ComposeOutput.Unescape(output), ComposeOutput.Warnings(errors));
         if (VariableFiles.EncodingFault(errors) is { } encoding)
             throw new CommandException(encoding);
         var cause = FirstFault(sources, SourceFaults.Loud) is { } fault ? $"{fault}. It says: " : "";
         throw new CommandException(
-            $"docker compose refuses this project: {cause}{ComposeOutput.Error(errors)}{compose.UpgradeAdvice}");
+            $"docker compose refuses this project: {cause}{ComposeOutput.Error(errors)}");
     }
 
     private static async Task<ComposeProbe> ProbeAsync(

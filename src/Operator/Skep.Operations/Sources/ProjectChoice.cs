@@ -36,13 +36,9 @@ public sealed record ProjectChoice
             return Name.Length > 0 ? Name : throw new CommandException("--project-name must not be empty");
         if (Environment.GetEnvironmentVariable("COMPOSE_PROJECT_NAME") is { Length: > 0 } named)
             return named;
-        if (Files.Count == 0 && (await ProjectSources.FindAsync([], cancellation)).Read().Count == 0)
-            return null;
         try
         {
-            var compose = await ComposeReader.LoadAsync(Arguments, cancellation);
-            compose.ReportWarnings(context);
-            return compose.Project.Name;
+            return await ComposeReader.FindNameAsync(Arguments, context.Errors, cancellation);
         }
         catch (CommandException e)
         {

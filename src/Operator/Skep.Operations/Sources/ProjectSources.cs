@@ -10,7 +10,7 @@ internal sealed class ProjectSources
     private const int MostFiles = 500;
 
     private const string StandardInput = "-";
-    private const string FileVariable = "COMPOSE_FILE";
+    internal const string FileVariable = "COMPOSE_FILE";
     private const string SeparatorVariable = "COMPOSE_PATH_SEPARATOR";
 
     private static readonly string[] s_usual = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
@@ -44,18 +44,30 @@ internal sealed class ProjectSources
     /// <summary>The folders whose .env Compose reads. The first one takes precedence.</summary>
     public IReadOnlyList<string> EnvFolders { get; }
 
+    /// <inheritdoc cref="ProjectName.Of" path="/returns"/>
+    public string? PlainName => AreLocal && Path.GetFileName(WorkingDirectory.Resolve(Folder)) == Path.GetFileName(Folder)
+        ? ProjectName.Of(Read().Select(file => file.Text), Path.GetFileName(Folder))
+        : null;
+
+    private bool AreLocal => Input is null && Files.Count > 0 && Files.All(File.Exists);
+
+    /// <summary>False only if no file of the project has this text.</summary>
+    public bool MayContain(string text) =>
+        !AreLocal || Read().Exists(file => new[] { text, "include", "extends" }.Any(file.Text.Contains));
+
     /// <param name="options">Those of docker compose.</param>
     public static async Task<ProjectSources> FindAsync(IReadOnlyList<string> options, CancellationToken cancellation)
     {
+        string[] names = [FileVariable, SeparatorVariable], folders = [WorkingDirectory.Current];
+        return !options.Contains("-f") && names.Any(name => VariableFiles.MaySet(name, options, folders))
+            ? Find(options, (await ComposeProbe.RunAsync(names, options, folders, cancellation)).Variables.GetValueOrDefault)
+            : Find(options, Environment.GetEnvironmentVariable);
+    }
+
+    public static ProjectSources Find(IReadOnlyList<string> options, Func<string, string?> variable)
+    {
         if (ValuesOf("-f", options).ToList() is [_, ..] given)
             return new(given, areOptions: true);
-        Func<string, string?> variable = Environment.GetEnvironmentVariable;
-        if (File.Exists(".env") || options.Contains(VariableFiles.Option) || variable("COMPOSE_ENV_FILES") is [_, ..])
-        {
-            var probe = await ComposeProbe.RunAsync(
-                [FileVariable, SeparatorVariable], options, [WorkingDirectory.Current], cancellation);
-            variable = probe.Variables.GetValueOrDefault;
-        }
         var separator = variable(SeparatorVariable) is [_, ..] chosen ? chosen : ":";
         return new(variable(FileVariable) is [_, ..] named ? named.Split(separator) : [], areOptions: false);
     }

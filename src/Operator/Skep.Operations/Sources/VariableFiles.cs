@@ -47,6 +47,15 @@ internal sealed partial class VariableFiles : IDisposable
             ? $"{path} is in UTF-16, which docker compose cannot read. Save the file as UTF-8"
             : null;
 
+    /// <summary>False only if none of the files that Compose reads mentions the variable outside a comment.</summary>
+    public static bool MaySet(string variable, IReadOnlyList<string> options, IEnumerable<string> folders)
+    {
+        var given = ProjectSources.ValuesOf(Option, options).ToList();
+        var files = given.Count > 0 ? given : folders.Select(folder => Path.Combine(folder, ".env")).Where(File.Exists);
+        return Environment.GetEnvironmentVariable("COMPOSE_ENV_FILES") is [_, ..] || files.Any(file => !File.Exists(file)
+            || ProjectSources.ReadText(file).Split('\n').Any(line => line.Split('#')[0].Contains(variable, StringComparison.Ordinal)));
+    }
+
     public void Dispose() => _copies.ForEach(File.Delete);
 
     /// <returns>The file, or its copy.</returns>
