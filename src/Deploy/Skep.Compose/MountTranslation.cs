@@ -19,6 +19,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
     private readonly List<string> _data = [];
     private readonly List<VolumeSeed> _seeds = [];
     private readonly List<Mount> _unpinned = [];
+    private readonly List<(string Path, string Remark)> _hostPaths = [];
 
     /// <summary>The volumes and paths that it writes to, and that do not tie it to a node.</summary>
     public IReadOnlyList<string> SharedWrites => [.. _unpinned.Where(mount => !mount.ReadOnly).Select(mount => mount.Source).Distinct()];
@@ -54,6 +55,8 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         ];
         foreach (var mounted in Volumes)
             Add(mounted, targets);
+        foreach (var paths in _hostPaths.Distinct().GroupBy(one => one.Remark, one => one.Path))
+            context.Note("volumes", $"mounted from the service's node ({paths.Key}): {string.Join(", ", paths)}");
         foreach (var (mounted, folder) in nested)
             AddData(folder, mounted);
         foreach (var place in context.Service.Tmpfs ?? [])
@@ -222,8 +225,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
         {
             _data.Add(mounted.Source);
             var label = mounted.Bind?.Selinux is { Length: > 0 } given ? $", without the SELinux label {given}" : "";
-            context.Note("volumes", $"{mounted.Source} is a path on the service's node{label}. "
-                + (isMade ? "It is created if it is missing" : "It must exist there"));
+            _hostPaths.Add((mounted.Source, (isMade ? "created if missing" : "must exist") + label));
         }
         else if (mounted.Source.EndsWith("/docker.sock", StringComparison.Ordinal))
         {

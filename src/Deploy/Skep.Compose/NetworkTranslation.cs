@@ -9,7 +9,10 @@ internal static class NetworkTranslation
     public static IReadOnlyList<NetworkCreateRequest> Of(Project project, Findings findings)
     {
         var networks = new List<NetworkCreateRequest>();
-        foreach (var (key, network) in project.Networks ?? new Dictionary<string, Model.Network?>())
+        var declared = project.Networks?.ToDictionary() ?? [];
+        // Compose leaves it out if all services have a network_mode, but those with bridge join it here.
+        declared.TryAdd("default", null);
+        foreach (var (key, network) in declared)
         {
             if (network?.External == true || !IsUsed(project, key))
                 continue;

@@ -186,6 +186,13 @@ public sealed class TranslationTests
     }
 
     [Fact]
+    public void A_service_with_the_bridge_mode_gets_a_network_that_is_created()
+    {
+        var web = Of(""" "web": { "image": "w", "network_mode": "bridge" }""");
+        Assert.Equal(Assert.Single(web.Networks).Name, Assert.Single(web.Services[0].Spec.TaskTemplate.Networks!).Target);
+    }
+
+    [Fact]
     public void Folders_of_a_host_are_made_and_names_are_such_as_a_cluster_takes()
     {
         var deployment = Of("""
