@@ -30,7 +30,7 @@ public sealed class SwarmApi : IDisposable
         ArgumentNullException.ThrowIfNull(lifecycle);
         time ??= TimeProvider.System;
         var swarm = _swarm = new SwarmAccess(lifecycle, time, history);
-        _registry = new(registry ?? new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(10) });
+        _registry = new(registry ?? RegistryConnections.Create());
         _events = new SwarmEventLog(lifecycle, time);
         _views = new ViewEndpoints(swarm, logs, history, time);
         Info = new SwarmInfo(swarm);
