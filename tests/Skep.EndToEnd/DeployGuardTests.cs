@@ -207,7 +207,8 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
         }
 
         await SkepTool.Run("-H", Admin, "image", "rm", "--unused", "--yes");
-        Assert.Equal(10, JsonNode.Parse((await SkepTool.Run("-H", Admin, "image", "ls", "--json")).Out)!.AsArray().Count);
+        var images = JsonNode.Parse((await SkepTool.Run("-H", Admin, "image", "ls", "--json")).Out)!.AsArray();
+        Assert.Equal(10, images.Count(image => (string?)image!["name"] == "kept/web"));
         await Cluster.Engine("h2", "image prune -af");
         await SkepTool.Run("-H", Admin, "rollback", "kept", "--to", "3", "--yes");
 
@@ -225,11 +226,12 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
     }
 
     /// <summary>The specs of all services, and the versions of all configs, which hold the records.</summary>
-    /// <remarks>The proxy writes its probes at any time.</remarks>
+    /// <remarks>The proxy writes its probes at any time, and a helper that inspects a volume needs the trusted CAs.</remarks>
     private async Task<string[]> VersionsAsync() =>
     [
         .. (await EngineHttp.ListAsync(Admin, "/services")).Select(service => service!["Spec"]!.ToJsonString()).Order(),
         .. (await EngineHttp.ListAsync(Admin, "/configs")).Where(config => (string?)config!["Spec"]!["Name"] != "skep-edge_probes")
+            .Where(config => !$"{config!["Spec"]!["Name"]}".StartsWith("skep-volumes_trusted-ca", StringComparison.Ordinal))
             .Select(config => $"{config!["Spec"]!["Name"]} {config["Version"]!["Index"]}").Order(),
     ];
 

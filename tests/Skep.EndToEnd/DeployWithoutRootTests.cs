@@ -85,7 +85,8 @@ public sealed class DeployWithoutRootTests
 
         await BackUpAndRemoveAsync("ci", "m1", "shop_data");
         (await AsAsync("ci", "skep deploy --yes && skep run web busybox touch /data/new </dev/null")).OrFail();
-        Assert.Contains("add --force", (await AsAsync("ci", "skep volume backup --yes")).Err);
+        // A volume that was deleted on purpose starts a new series.
+        (await AsAsync("ci", "skep volume backup --yes")).OrFail();
         (await AsAsync("ci", "skep volume backup --yes --force shop_data")).OrFail();
         await BackUpAndRemoveAsync("bob", "m2", "ns.team-a.shop_data");
         await FailWithOldAliasAsync();
