@@ -24,11 +24,13 @@ public sealed class EverydayLoopTests(SecondCluster second) : SecondClusterTest(
               worker: { <<: *quick, build: . }
             """);
         ann.Write("Dockerfile", "FROM box:1\nCOPY large /\nCOPY page /\nCMD [\"sleep\", \"1d\"]");
-        var first = await ann.RunAsync("skep image up --every-node; head -c 5M /dev/urandom >large; echo one >page; skep deploy -y");
+        await ann.RunAsync($"skep image up --every-node --image {await Monitoring.LoadAgentAsync(Cluster.Hosts)}");
+        var first = await ann.RunAsync("head -c 5M /dev/urandom >large; echo one >page; skep deploy -y");
         Assert.Contains("cpu_shares", first, StringComparison.Ordinal);
 
+        await ann.RunAsync("for name in skep-export 127.0.0.1:9330/skep-export; do docker tag box:1 $name:1-0123456789abcdef; done");
         var next = await ann.RunAsync("echo two >page; skep deploy -y");
-        Assert.Matches(@"push    shop/web:(\w{12}), shop/worker:\1  \(at most [\d.]+ (KiB|kB|B)", next);
+        Assert.Matches(@"push    shop/web:(\w{12}), shop/worker:\1  \(at most \d{1,2} kB", next);
         Assert.DoesNotContain("note:", next, StringComparison.Ordinal);
         Assert.Equal("shop is up to date: nothing to do\n", await ann.RunAsync("skep deploy -y"));
         Assert.DoesNotContain("skep-export", await ann.RunAsync("docker images --digests"), StringComparison.Ordinal);

@@ -14,8 +14,7 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
 {
     private const int MaxLookups = 20;
 
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan s_certificateTimeout = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan s_dnsTimeout = TimeSpan.FromSeconds(2);
 
@@ -39,15 +38,13 @@ public sealed class RouteReadiness(DockerApi api, Action<string> report)
             : plan.StartsEdges;
         var portTimeout = RouteWatch.ProbeTimeout - plan.RouteWait;
         var poller = new Poller(TimeProvider.System) { Interval = s_poll };
-        for (var isReported = false; ; addresses = await read())
+        for (var status = new Stacks.StatusLine(report, TimeProvider.System); ; addresses = await read())
         {
             rows = [.. addresses.Rows.Where(row => deployed.Contains(row.Service))];
             var elapsed = poller.Elapsed;
             if (!(elapsed < portTimeout && probed.Count > 0 && IsProbing()) && !(elapsed < s_certificateTimeout && rows.Exists(IsOrdered)))
                 break;
-            if (elapsed > s_silence && !isReported)
-                report("Waiting for the routes and their certificates");
-            isReported |= elapsed > s_silence;
+            status.Show("Waiting for the routes and their certificates");
             await poller.NextAsync(cancellation);
         }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Skep.Stacks;
@@ -27,7 +26,7 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
         await _connection.WriteAsync(Encoding.ASCII.GetBytes(lines), cancellation);
         var port = new byte[5];
         await _connection.ReadExactlyAsync(port, cancellation);
-        _repository = $"127.0.0.1:{int.Parse(port, CultureInfo.InvariantCulture)}/{PushReceiver.Repository}";
+        _repository = $"127.0.0.1:{int.Parse(port, CultureInfo.InvariantCulture)}/{ExportTags.Repository}";
     }
 
     /// <param name="ids">Each is pushed as soon as it arrives.</param>
@@ -38,7 +37,7 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
         async Task PushAllAsync(CancellationToken stop)
         {
             await Parallel.ForEachAsync(ids, new ParallelOptions { MaxDegreeOfParallelism = PushesAtOnce, CancellationToken = stop },
-                async (id, either) => await PushAsync(id, tags[id] = RandomNumberGenerator.GetHexString(16, lowercase: true), either));
+                async (id, either) => await PushAsync(tags[id] = await ExportTags.AddAsync(engine, id, _repository), either));
             await _connection.WriteAsync("\n"u8.ToArray(), stop);
         }
         await Concurrently.ForEachAsync<Func<CancellationToken, Task>>(
@@ -72,9 +71,8 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
         await _file.FlushAsync(cancellation);
     }
 
-    private async Task PushAsync(string id, string tag, CancellationToken cancellation)
+    private async Task PushAsync(string tag, CancellationToken cancellation)
     {
-        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(_repository)}&tag={tag}", cancellation);
         try
         {
             // Engines want credentials, even empty ones.
@@ -85,7 +83,7 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
         }
         finally
         {
-            await engine.EnsureDeletedAsync($"/images/{_repository}:{tag}?noprune=1", CancellationToken.None);
+            await ExportTags.RemoveAsync(engine, $"{_repository}:{tag}");
         }
     }
 }

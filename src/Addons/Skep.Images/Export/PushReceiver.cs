@@ -17,7 +17,7 @@ namespace Skep.Images.Export;
 /// </summary>
 public sealed class PushReceiver
 {
-    internal const string Repository = "skep-export";
+    private const string Repository = ExportTags.Repository;
 
     /// <summary>The classic image store skips a small layer only if it has pushed it to the same address before.</summary>
     private const int PreferredPort = 9330;

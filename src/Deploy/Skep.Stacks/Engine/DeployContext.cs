@@ -18,7 +18,7 @@ public sealed record DeployContext(DockerApi Api, TimeProvider Clock, IDeployPro
         RegistryCredentials.FindAsync;
 
     /// <summary>Null if the nodes cannot be asked for the output of health checks.</summary>
-    public INodeEngines? Engines { get; init; }
+    public Func<INodeEngines>? OpenEngines { get; init; }
 
     /// <summary>When this command first saw each version of a lease. All its steps share this, so it waits only once.</summary>
     internal ConcurrentDictionary<(string Id, ulong Version), long> SeenLeases { get; } = [];

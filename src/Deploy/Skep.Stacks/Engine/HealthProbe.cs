@@ -11,16 +11,17 @@ internal sealed class HealthProbe(DeployContext context, DeployPlan plan)
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <returns>Nothing if no health check is known.</returns>
-    public async Task<IReadOnlyList<string>> DescribeAsync(Types.Task task)
+    public async Task<IReadOnlyList<string>> DescribeAsync(Types.Task task, bool onlyIfRun = false)
     {
         var container = await InspectAsync(task);
         var test = (container?["Config"]?["Healthcheck"]?["Test"] as JsonArray)?.Select(word => $"{word}").ToList()
             ?? task.Spec.ContainerSpec?.Healthcheck?.Test;
-        if (test is not [_, _, ..])
+        var last = (container?["State"]?["Health"]?["Log"] as JsonArray)?.LastOrDefault();
+        if (test is not [_, _, ..] || (onlyIfRun && container is not null && last is null))
             return [];
         var environment = plan.Services.SelectMany(step => step.Spec.TaskTemplate.ContainerSpec?.Env ?? []).ToList();
         string Shown(string text) => LastWords.Plain(HealthCheckText.Redact(text, environment));
-        var result = container?["State"]?["Health"]?["Log"] is JsonArray and [.., { } last]
+        var result = last is not null
             ? $"exit code {last["ExitCode"]}: {(Shown($"{last["Output"]}") is [_, ..] output ? output : "no output")}"
             : container is null ? "unknown, because reading it needs an admin's access to the node"
             : "it has not run yet";
@@ -29,8 +30,9 @@ internal sealed class HealthProbe(DeployContext context, DeployPlan plan)
 
     private async Task<JsonNode?> InspectAsync(Types.Task task)
     {
-        if (context.Engines is not { } engines || task.Status.ContainerStatus?.ContainerID is not [_, ..] id)
+        if (task.Status.ContainerStatus?.ContainerID is not [_, ..] id || context.OpenEngines?.Invoke() is not { } engines)
             return null;
+        using var connections = engines as IDisposable;
         using var limit = new CancellationTokenSource(Timeout, context.Clock);
         try
         {

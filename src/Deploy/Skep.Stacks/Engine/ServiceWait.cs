@@ -20,7 +20,7 @@ internal sealed class ServiceWait(
 
     private static readonly TimeSpan SlowCheckTime = TimeSpan.FromSeconds(15);
 
-    private readonly HashSet<string> _reportedChecks = [];
+    private readonly Dictionary<string, TimeSpan> _nextProbes = [];
     private readonly ClusterReader _reader = new(context, plan.Project);
     private readonly long _began = context.Clock.GetTimestamp();
     private readonly Dictionary<string, Types.ServiceSpec> _specs = [];
@@ -120,7 +120,7 @@ internal sealed class ServiceWait(
             }
             if (open.Count == 0)
                 return;
-            context.Progress.Waiting(string.Join("; ", open.Select(StateOf)));
+            context.Progress.Waiting(StateOf(open));
             await (meanwhile?.Invoke() ?? Task.CompletedTask);
             var isUrgent = meanwhile is not null && context.Clock.GetElapsedTime(progressedAt) < QuickPollTime;
             await (isUrgent ? leases.PauseAsync(QuickPoll, cancellation) : leases.PauseAsync(cancellation));
@@ -178,14 +178,20 @@ internal sealed class ServiceWait(
     /// <summary>Shows a health check that keeps failing once, so that nobody must wait for the timeout to see why.</summary>
     private async Task ReportSlowCheckAsync(ServiceStep step, IEnumerable<Types.Task> tasks)
     {
-        if (plan.Release.IsAddon || tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is not { } slow
-            || !_reportedChecks.Add(step.Name))
+        var now = context.Clock.GetElapsedTime(_began);
+        if (plan.Release.IsAddon || now < _nextProbes.GetValueOrDefault(step.Name)
+            || tasks.FirstOrDefault(task => task.IsWanted() && task.Status.State == TaskState.Starting) is not { } slow)
             return;
-        foreach (var line in await new HealthProbe(context, plan).DescribeAsync(slow))
+        var lines = await new HealthProbe(context, plan).DescribeAsync(slow, onlyIfRun: true);
+        _nextProbes[step.Name] = lines.Count > 0 ? TimeSpan.MaxValue : now + SlowCheckTime;
+        foreach (var line in lines)
             context.Progress.Report($"{step.Name}: {line}");
+        await leases.KeepAsync(CancellationToken.None);
     }
 
-    private string StateOf(ServiceStep step) => $"{step.Name}: {_watches[step.Name].Progress.Describe(step.Wanted.IsJob)}";
+    private string StateOf(List<ServiceStep> steps) => string.Join("; ", steps
+        .GroupBy(step => _watches[step.Name].Progress.Describe(step.Wanted.IsJob), step => step.Name)
+        .Select(names => $"{string.Join(", ", names)}: {names.Key}"));
 
     private static string OutcomeOf(ServiceStep step, Types.Service service, ServiceProgress progress) => (step.Wanted.IsJob, progress) switch
     {

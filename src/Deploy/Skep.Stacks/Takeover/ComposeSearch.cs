@@ -12,7 +12,7 @@ namespace Skep.Stacks.Takeover;
 /// Finds where docker compose has a project. It always asks the manager's engine and the nodes that have a volume which
 /// no release has used. Before the first deployment, it also asks the other nodes of a small cluster.
 /// </summary>
-internal sealed class ComposeSearch(DeployContext context, INodeEngines engines, Deployment deployment)
+internal sealed class ComposeSearch(DeployContext context, INodeEngines engines, Deployment deployment, ProjectRecords project)
 {
     private const int MaxGuessedNodes = 16;
 
@@ -24,13 +24,12 @@ internal sealed class ComposeSearch(DeployContext context, INodeEngines engines,
     {
         if (await _api.NamespaceAsync(cancellation) is [_, ..])
             return new(deployment.Name, [], []);
-        var services = (await new ClusterReader(context, deployment.Name).ServicesAsync(cancellation))
+        var services = project.Services
             .Where(service => !ProjectServices.IsInOtherNamespace(service.Spec.Name))
             .ToList();
-        var releases = await new ReleaseStore(_api).ReadAsync(deployment.Name, cancellation);
+        var (_, releases, records) = project;
         // An interrupted first deployment leaves services too, and the next one continues its takeover.
         var isDeployed = services.Count > 0 && (releases.Current is not null || releases.Latest is null);
-        var records = await new VolumeRecordStore(_api).ReadAllAsync(cancellation);
         var unknown = deployment.Services
             .SelectMany(service => service.Spec.TaskTemplate.LocalVolumes().Intersect(service.Data))
             .Except(services.SelectMany(service => service.Spec.TaskTemplate.Sources()))

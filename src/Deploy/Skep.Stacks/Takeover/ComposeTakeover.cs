@@ -20,10 +20,10 @@ public sealed class ComposeTakeover : IPreparation
 
     /// <summary>Changes nothing.</summary>
     public static async Task<ComposeTakeover> FindAsync(
-        DeployContext context, INodeEngines engines, Deployment deployment, CancellationToken cancellation)
+        DeployContext context, INodeEngines engines, Deployment deployment, Records.ProjectRecords project, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var search = new ComposeSearch(context, engines, deployment);
+        var search = new ComposeSearch(context, engines, deployment, project);
         return new(context, await search.RunAsync(cancellation), search.Engines);
     }
 

@@ -8,7 +8,6 @@ using Skep.Planning;
 using Skep.Planning.Specs;
 using Skep.Stacks;
 using Skep.Stacks.Engine;
-using Skep.View;
 
 namespace Skep.Operations.Builds;
 
@@ -107,7 +106,7 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
         foreach (var same in _missing.GroupBy(image => image.Archive, image => TitleOf(image.Name, image.Tag)))
         {
             var size = same.Key.Parts.Where(part => part.From >= 0).Sum(part => part.Size);
-            lines.Add($"push    {string.Join(", ", same)}  (at most {Quantities.Size(size)})");
+            lines.Add($"push    {string.Join(", ", same)}  (at most {PushProgress.Size(size)})");
         }
         return Task.FromResult<IEnumerable<string>>(lines);
     }
@@ -128,9 +127,9 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
             foreach (var (name, tag, archive) in same)
                 await _store.PushAsync(archive, name, tag, isDeployed: true, progress: null, stop);
         }, cancellation);
-        await status.DuringAsync(pushes, () => $"pushing: {Quantities.Size(_store.SentBytes)} uploaded");
+        await status.DuringAsync(pushes, () => $"pushing: {PushProgress.Size(_store.SentBytes)} uploaded");
         if (AreMissing)
-            status.Report($"pushed {string.Join(", ", _missing.Select(one => one.Name))}, uploaded {Quantities.Size(_store.SentBytes)}");
+            status.Report($"pushed {string.Join(", ", _missing.Select(one => one.Name))}, uploaded {PushProgress.Size(_store.SentBytes)}");
         _missing.Clear();
     }
 
@@ -170,7 +169,7 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
         {
             built.AddRange(twins[build.Key].Select(twin => (twin with { Hash = build.Hash }, image.Id)));
             if (twins[build.Key].Any(twin => stored(twin.Key).WithId(image.Id) is null))
-                await _export!.AddAsync(image.Id, cancellation);
+                await _export!.AddAsync(image.Id);
         }
         return built;
     }

@@ -9,11 +9,8 @@ namespace Skep.Operations.Builds;
 /// <summary>Exports images while others are being built: only their new layers if the engine allows that, or else whole.</summary>
 internal sealed class ImageExport : IAsyncDisposable
 {
-    private const string HeldRepository = "skep-export";
-
-    private readonly string _run = $"{Guid.NewGuid():N}";
     private readonly Channel<string> _queue = Channel.CreateUnbounded<string>();
-    private readonly HashSet<string> _ids = [];
+    private readonly Dictionary<string, string> _tags = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly OperationContext _context;
     private readonly LocalDocker _docker;
@@ -29,11 +26,11 @@ internal sealed class ImageExport : IAsyncDisposable
     }
 
     /// <summary>The image gets a temporary tag, because an engine may delete it when the next build takes its name.</summary>
-    public async Task AddAsync(string id, CancellationToken cancellation)
+    public async Task AddAsync(string id)
     {
-        if (!_ids.Add(id))
+        if (_tags.ContainsKey(id))
             return;
-        await _docker.Api.PostAsync($"/images/{id}/tag?repo={HeldRepository}&tag={_run}-{_ids.Count}", cancellation);
+        _tags[id] = await ExportTags.AddAsync(_docker.Api, id, ExportTags.Repository);
         _queue.Writer.TryWrite(id);
     }
 
@@ -45,13 +42,13 @@ internal sealed class ImageExport : IAsyncDisposable
         try
         {
             return await status.DuringAsync(_running.WaitAsync(cancellation),
-                () => $"exporting new layers: {View.Quantities.Size(_layers?.ReceivedBytes ?? 0)}");
+                () => $"exporting new layers: {PushProgress.Size(_layers?.ReceivedBytes ?? 0)}");
         }
-        catch (Exception e) when (e is CommandException or IOException or InvalidDataException)
+        catch (Exception e) when (e is CommandException or IOException or InvalidDataException or FormatException)
         {
-            if (_ids.Count > 0)
+            if (_tags.Count > 0)
                 status.Report($"note: exporting whole images, because the export of single layers failed: {e.Message}");
-            foreach (var id in _ids)
+            foreach (var id in _tags.Keys)
                 _saved[id] = await status.DuringAsync(_docker.SaveAsync(id, cancellation), () => "exporting the images");
             return _saved;
         }
@@ -75,16 +72,9 @@ internal sealed class ImageExport : IAsyncDisposable
 
     private async Task UntagAsync()
     {
-        try
-        {
-            for (var number = 1; number <= _ids.Count; number++)
-                await _docker.Api.EnsureDeletedAsync($"/images/{HeldRepository}:{_run}-{number}?noprune=1", CancellationToken.None);
-        }
-        catch (CommandException e)
-        {
-            _context.Warn($"cannot remove the temporary tags of {HeldRepository}: {e.Message}");
-        }
-        _ids.Clear();
+        foreach (var tag in _tags.Values)
+            await ExportTags.RemoveAsync(_docker.Api, $"{ExportTags.Repository}:{tag}");
+        _tags.Clear();
     }
 
     private async Task<Dictionary<string, ImageArchive>> RunAsync(
@@ -93,6 +83,7 @@ internal sealed class ImageExport : IAsyncDisposable
         var tag = await new SystemImageLoader(_docker.Api, SystemImage.Find(), _context.Report).LoadOnManagerAsync(cancellation);
         _layers = new(_docker.Api, SystemImage.NameOf(tag), await known(cancellation));
         await _layers.StartAsync(cancellation);
+        await ExportTags.RemoveOldAsync(_docker.Api, cancellation);
         return await _layers.RunAsync(_queue.Reader.ReadAllAsync(cancellation), cancellation);
     }
 }

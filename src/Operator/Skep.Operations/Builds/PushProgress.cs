@@ -19,4 +19,6 @@ public sealed class PushProgress(string name, TextWriter output) : IProgress<lon
     }
 
     public static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.0} MB");
+
+    internal static string Size(long bytes) => bytes < 999_000 ? $"{(bytes + 999) / 1000} kB" : Megabytes(bytes);
 }

@@ -9,6 +9,7 @@ using Skep.Operations.Sources;
 using Skep.Planning;
 using Skep.Planning.Releases;
 using Skep.Stacks.Engine;
+using Skep.Stacks.Records;
 using Skep.Stacks.Takeover;
 
 namespace Skep.Operations.Deploy;
@@ -49,10 +50,12 @@ public static class DeployOperation
         await images.BuildAsync(outline.Services, api, context.Host, request.Rebuilds, cancellation);
 
         using var engines = new NodeEngines(context, api);
+        var records = await ProjectRecords.ReadAsync(api, project.Name, cancellation);
         var takeover = await ComposeTakeover.FindAsync(
-            new(api, context.Clock, new LineProgress(context.Report)), engines, outline, cancellation);
+            new(api, context.Clock, new LineProgress(context.Report)), engines, outline, records, cancellation);
         var translator = new ProjectTranslator(api, registry, files, context.Output)
         {
+            Records = records,
             FindUnpushed = images.FindUnpushed,
             FromCompose = takeover.Plan.Data,
         };
@@ -75,8 +78,7 @@ public static class DeployOperation
         try
         {
             var printer = new PlanPrinter(context);
-            var engine = new DeployEngine(
-                await ProjectContext.WithUserAsync(ProjectContext.Of(context, api, printer) with { Engines = engines }, cancellation));
+            var engine = await ProjectContext.EngineOfAsync(context, api, printer, cancellation);
             var plan = takeover.Finish(await engine.DeployAsync(deployment, options, cancellation));
             if (plan.IsEmpty && options is { IsDryRun: false, IsGitOps: false } && PlanText.WhyNotRunning(plan) is { } reason)
                 throw new CommandException(reason);

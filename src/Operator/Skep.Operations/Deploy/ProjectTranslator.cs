@@ -23,6 +23,8 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
     private Deployment? _deployment;
     private bool _hasRegistry = true;
 
+    public required ProjectRecords Records { get; init; }
+
     public required Func<string, ImageArchive?> FindUnpushed { get; init; }
 
     /// <inheritdoc cref="ProjectState.FromCompose"/>
@@ -31,14 +33,13 @@ internal sealed class ProjectTranslator(DockerApi api, StoreService store, IProj
     /// <param name="select">Chooses the services to deploy.</param>
     public async Task<Deployment> TranslateAsync(Project project, Func<Deployment, Deployment> select, CancellationToken cancellation)
     {
-        var running = await api.Services.ListAsync(cancellation, Filter.Stack(project.Name));
-        var releases = await new ReleaseStore(api).ReadAsync(project.Name, cancellation);
+        var (running, releases, volumes) = Records;
         _state = new()
         {
             Running = running.ToDictionary(service => service.Spec.Name, service => service.Spec),
             Released = (releases.Current?.Content?.Services ?? []).ToDictionary(service => service.Name, service => service.Spec),
             FromCompose = FromCompose,
-            Volumes = (await new VolumeRecordStore(api).ReadAllAsync(cancellation)).Keys.ToHashSet(),
+            Volumes = volumes.Keys.ToHashSet(),
         };
         Deployment Translate(ProjectState state) => _deployment = select(Translation.Of(project, files, _state = state));
         var deployment = Translate(_state);

@@ -39,7 +39,7 @@ internal sealed class PublishedPorts(OperationContext context, DockerApi api)
             .Where(port => ServiceSpecs.ProtocolOf(port) == "tcp").Take(MaxPortsPerService);
         var warnings = await Task.WhenAll(ports.Select(async port => await RefusesAsync(host, (int)port.PublishedPort, cancellation)
             ? $"port {port.PublishedPort} of {node.Description.Hostname} refuses connections. Check that {step.Name} listens "
-                + $"on 0.0.0.0:{port.TargetPort}, and that no firewall rejects this machine"
+                + $"on 0.0.0.0:{port.TargetPort}, and that no firewall rejects this machine. See also: skep doctor"
             : null));
         return warnings.OfType<string>();
     }

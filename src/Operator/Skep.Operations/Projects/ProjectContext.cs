@@ -10,6 +10,7 @@ public static class ProjectContext
     public static DeployContext Of(OperationContext context, DockerApi api, IDeployProgress progress) =>
         new(api, context.Clock, progress)
         {
+            OpenEngines = () => new Containers.NodeEngines(context, api),
             FindCredentials = (registry, cancellation) => registry == BuiltInRegistry.Address
                 ? context.RegistryOf(api).CredentialsAsync(cancellation)
                 : RegistryCredentials.FindAsync(registry, cancellation),

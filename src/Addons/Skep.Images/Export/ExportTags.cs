@@ -1,0 +1,43 @@
+using System.Globalization;
+using System.Security.Cryptography;
+
+namespace Skep.Images.Export;
+
+/// <summary>The temporary tags of an export. Each begins with its time, so that those of a killed command can be found.</summary>
+public static class ExportTags
+{
+    public const string Repository = "skep-export";
+
+    private static readonly TimeSpan MaxAge = TimeSpan.FromHours(1);
+
+    /// <returns>The new tag.</returns>
+    public static async Task<string> AddAsync(DockerApi engine, string id, string repository)
+    {
+        var tag = $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(repository)}&tag={tag}", CancellationToken.None);
+        return tag;
+    }
+
+    public static async Task RemoveAsync(DockerApi engine, string name)
+    {
+        try
+        {
+            await engine.DeleteAsync($"/images/{name}?noprune=1", CancellationToken.None);
+        }
+        catch (CommandException)
+        {
+            // A later export tries again.
+        }
+    }
+
+    public static async Task RemoveOldAsync(DockerApi engine, CancellationToken cancellation)
+    {
+        var limit = (DateTimeOffset.UtcNow - MaxAge).ToUnixTimeSeconds();
+        bool IsOld(string name) => name.Split('/')[^1].Split(':') is [Repository, var tag] && tag.Split('-') is [var time, { Length: 16 }]
+            && long.TryParse(time, CultureInfo.InvariantCulture, out var seconds) && seconds < limit;
+        var images = await engine.ListAsync<Types.ImageSummary>(
+            "/images/json", cancellation, Filter.Reference(Repository), Filter.Reference($"127.0.0.1:*/{Repository}"));
+        foreach (var name in images.SelectMany(image => image.RepoTags ?? []).Where(IsOld))
+            await RemoveAsync(engine, name);
+    }
+}
