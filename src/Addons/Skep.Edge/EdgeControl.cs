@@ -61,6 +61,7 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
     private async Task LookAsync(CertificateKeeper keeper, CancellationToken cancellation)
     {
         var (faults, hasBox) = (new HashSet<string>(), false);
+        var stopped = new StoppedServices(api);
         var socket = new ManagerSocketWatch(TimeProvider.System);
         for (var isSilent = false; ; await _events.WaitAsync(keeper.IsBusy || _edges.AreAwaited ? ShortPause : Pause, cancellation))
         {
@@ -70,8 +71,9 @@ public sealed class EdgeControl(DockerApi api, byte[] key, Authority authority, 
                     await _store.NeedBoxAsync(cancellation);
                 hasBox = true;
                 var all = await api.Services.ListAsync(cancellation);
-                var services = all.Select(service => service.Spec)
-                    .Select(spec => RoutedService.Of(spec.Name, spec.Labels, spec.Mode.Replicated?.Replicas == 0)).OfType<RoutedService>()
+                var idle = await stopped.ReadAsync(all, cancellation);
+                var services = all.Select(service => RoutedService.Of(service.Spec.Name, service.Spec.Labels, idle.Contains(service.ID)))
+                    .OfType<RoutedService>()
                     .OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
                 var routed = services.Select(service => service.Name).ToHashSet();
                 _stored = await _store.ReadAsync(cancellation);

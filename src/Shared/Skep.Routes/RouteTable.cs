@@ -138,7 +138,7 @@ public sealed record RouteFault(string Service, string Text)
 /// <summary>A service with those of its labels that are about routes.</summary>
 public sealed record RoutedService(string Name, Dictionary<string, string> Labels)
 {
-    /// <summary>Whether it wants no tasks.</summary>
+    /// <summary>Whether it was scaled to 0, and no task has started since.</summary>
     public bool IsStopped { get; init; }
 
     /// <returns>Null if it has no such labels, or has the full name of a service in a namespace, which has its own edges.</returns>
