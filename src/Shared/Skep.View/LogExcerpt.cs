@@ -33,6 +33,12 @@ public static partial class LogExcerpt
         return [.. lines.Take(LastLines).Concat(errors).Reverse()];
     }
 
+    /// <summary>The last lines, after the last errors from before them, which a long stack trace would hide.</summary>
+    public static IReadOnlyList<string> WithEarlierErrors(IReadOnlyList<string> log, int count) =>
+        log.SkipLast(count).Where(line => line is not [' ', ..] && Error().IsMatch(line)).TakeLast(EarlierErrors).ToList() is [_, ..] errors
+            ? [.. errors, "…", .. log.TakeLast(count)]
+            : [.. log.TakeLast(count)];
+
     [GeneratedRegex(@"(panic|fatal|emerg|critical|error|exception)\b", RegexOptions.IgnoreCase)]
     private static partial Regex Error();
 }

@@ -23,7 +23,7 @@ internal sealed class ServiceFailure(
     private const string CleanExits = "its tasks exit with code 0, as servers do that are stopped for a failed health check. "
         + "Try the check's command in the container";
 
-    private const string NotHealthy = "its health check has not passed. If it needs more time to start, raise --timeout";
+    private const string NotHealthy = "its health check has not passed. Fix the check, or raise --timeout if the start is only slow";
 
     /// <param name="when">Empty unless it has timed out.</param>
     public async Task<ServiceFailedException> ExplainAsync(
@@ -75,7 +75,7 @@ internal sealed class ServiceFailure(
         };
     }
 
-    /// <param name="excerpt">What the managers have kept of the logs. It may have errors from before the last lines.</param>
+    /// <param name="excerpt">What the managers have kept of the logs, for a container that is gone.</param>
     private async Task<IReadOnlyList<string>> DetailsAsync(Types.Task? task, IReadOnlyList<string> excerpt)
     {
         if (task is null)
@@ -88,7 +88,7 @@ internal sealed class ServiceFailure(
         string[] next = plan.Release.IsAddon ? []
             : step.Action is ServiceAction.Create or ServiceAction.Replace ? ["Fix the cause, and deploy again: skep deploy"]
             : [$"For the whole log: skep logs {step.Name}"];
-        return [.. excerpt.Except(log), .. log, .. check, .. next];
+        return [.. log.Count > 0 ? log : excerpt, .. check, .. next];
     }
 
     /// <summary>What skep why says, without what concerns earlier deployments or the managers' own rollback.</summary>

@@ -8,6 +8,7 @@ namespace Skep.Stacks.Engine;
 public static class TaskLog
 {
     private const int Lines = 20;
+    private const int SearchedLines = 500;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -19,18 +20,16 @@ public static class TaskLog
         var lines = new List<LogLine>();
         try
         {
-            await foreach (var line in await context.Api.Logs.OpenAsync(LogRequest.OfTask(task) with { Tail = Lines }, limit.Token))
+            await foreach (var line in await context.Api.Logs.OpenAsync(LogRequest.OfTask(task) with { Tail = SearchedLines }, limit.Token))
                 lines.Add(line);
         }
         catch (Exception e) when (e is CommandException or IOException or OperationCanceledException)
         {
             // Its node may be gone, and its log with it.
         }
-        return
-        [
-            .. lines.OrderBy(line => line.Time, StringComparer.Ordinal)
-                .Select(line => LastWords.Plain(Encoding.UTF8.GetString(line.Text.Span)))
-                .Where(line => line.Length > 0),
-        ];
+        var texts = lines.OrderBy(line => line.Time, StringComparer.Ordinal)
+            .Select(line => LastWords.Plain(Encoding.UTF8.GetString(line.Text.Span)))
+            .Where(line => line.Length > 0);
+        return LogExcerpt.WithEarlierErrors([.. texts], Lines);
     }
 }
