@@ -38,6 +38,28 @@ public sealed class EverydayLoopTests(SecondCluster second) : SecondClusterTest(
         await Cluster.MakeAnew();
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("2.26", false)]
+    [InlineData("5", true)]
+    public async Task Another_build_that_takes_the_name_of_an_image_is_not_deployed(string? compose, bool hasBuildx)
+    {
+        using var ann = new Workstation(Cluster) { Compose = compose, HasBuildx = hasBuildx };
+        ann.Write("compose.yaml", $"{Quick}\nservices: {{ web: {{ <<: *quick, build: ./app }} }}");
+        ann.Write("compose.override.yaml", "services: { web: { build: { args: [WHO] } } }");
+        ann.Write(".env", $"WHO=ann{compose}");
+        ann.Write("app/Dockerfile", "FROM box:1\nARG WHO\nENV WHO=$WHO\nCMD [\"sleep\", \"1d\"]");
+        ann.Write("bin/docker", """
+            #!/bin/sh
+            PATH=${PATH#*:}
+            case " $* " in *' build '*) docker "$@" && docker tag box:1 shop-web ;; *) exec docker "$@" ;; esac
+            """);
+        await ann.RunAsync($"skep image up --every-node --image {await Monitoring.LoadAgentAsync(Cluster.Hosts)}");
+        await ann.RunAsync("chmod +x bin/docker; PATH=$PWD/bin:$PATH; cd app; skep deploy -y");
+        Assert.Equal($"ann{compose}\n", await ann.RunAsync("skep exec web sh -c 'echo $WHO' </dev/null"));
+        await Cluster.MakeAnew();
+    }
+
     [Fact]
     public async Task A_failure_shows_its_log_its_health_check_and_a_closed_port()
     {
@@ -55,8 +77,8 @@ public sealed class EverydayLoopTests(SecondCluster second) : SecondClusterTest(
         var closed = await DeployAsync("command: sleep 1d, ports: [{ target: 80, published: 8099, mode: host }]");
         Assert.Contains("port 8099 of h1 refuses connections", closed.OrFail().Out, StringComparison.Ordinal);
 
-        var crash = await DeployAsync("restart: always, command: sh -c 'echo the cause; seq 15; exit 3'");
-        Assert.Matches("(?s)the cause.*15.*skep logs shop_web", crash.Err);
+        var crash = await DeployAsync("restart: always, command: sh -c 'echo Error the cause; seq 70; exit 3'");
+        Assert.Matches("(?s)the cause.* 51.* 70.*skep logs shop_web", crash.Err);
         await Cluster.MakeAnew();
     }
 }

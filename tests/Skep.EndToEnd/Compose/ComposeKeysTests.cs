@@ -78,7 +78,7 @@ public sealed class ComposeKeysTests
             var project = ProjectOf([.. cases[Support.Same], .. cases[Support.Noted]], round);
             var plan = (await ours.DeployAsync(project, "--profile", "on")).OrFail().Out;
             if (round == "1")
-                Assert.All(cases[Support.Noted], one => Assert.Contains($"note: services.{one.Service}.{one.Key}", plan, StringComparison.Ordinal));
+                Assert.All(cases[Support.Noted], one => Assert.Matches($"note: ([^ ]+, )*services.{one.Service}.{one.Key}", plan));
             foreach (var one in cases[Support.Same])
             {
                 var expected = await ProbeAsync(cluster, ["h3"], $"com.docker.compose.service={one.Service}", one, round);

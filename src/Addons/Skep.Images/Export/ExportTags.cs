@@ -8,15 +8,10 @@ public static class ExportTags
 {
     public const string Repository = "skep-export";
 
-    private static readonly TimeSpan MaxAge = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxAge = TimeSpan.FromHours(3);
 
-    /// <returns>The new tag.</returns>
-    public static async Task<string> AddAsync(DockerApi engine, string id, string repository)
-    {
-        var tag = $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
-        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(repository)}&tag={tag}", CancellationToken.None);
-        return tag;
-    }
+    public static string Next() =>
+        $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
 
     public static async Task RemoveAsync(DockerApi engine, string name)
     {

@@ -37,7 +37,7 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
         async Task PushAllAsync(CancellationToken stop)
         {
             await Parallel.ForEachAsync(ids, new ParallelOptions { MaxDegreeOfParallelism = PushesAtOnce, CancellationToken = stop },
-                async (id, either) => await PushAsync(tags[id] = await ExportTags.AddAsync(engine, id, _repository), either));
+                async (id, either) => await PushAsync(id, tags[id] = ExportTags.Next(), either));
             await _connection.WriteAsync("\n"u8.ToArray(), stop);
         }
         await Concurrently.ForEachAsync<Func<CancellationToken, Task>>(
@@ -71,8 +71,9 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
         await _file.FlushAsync(cancellation);
     }
 
-    private async Task PushAsync(string tag, CancellationToken cancellation)
+    private async Task PushAsync(string id, string tag, CancellationToken cancellation)
     {
+        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(_repository)}&tag={tag}", CancellationToken.None);
         try
         {
             // Engines want credentials, even empty ones.

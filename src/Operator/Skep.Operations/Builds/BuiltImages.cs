@@ -165,11 +165,12 @@ internal sealed class BuiltImages : IPreparation, IAsyncDisposable
         foreach (var same in twins.Values.Where(same => same.Count() > 1))
             _context.Report($"{string.Join(", ", same.Select(build => build.Key))} have the same build, which runs once");
         List<(ImageBuild, string)> built = [];
-        await foreach (var (build, image) in builder.BuildAsync([.. twins.Values.Select(same => same.First())], rebuilds, cancellation))
+        var images = builder.BuildAsync([.. twins.Values.Select(same => same.First())], rebuilds, _export!.NewName, cancellation);
+        await foreach (var (build, image) in images)
         {
             built.AddRange(twins[build.Key].Select(twin => (twin with { Hash = build.Hash }, image.Id)));
             if (twins[build.Key].Any(twin => stored(twin.Key).WithId(image.Id) is null))
-                await _export!.AddAsync(image.Id);
+                _export.Add(image.Id);
         }
         return built;
     }

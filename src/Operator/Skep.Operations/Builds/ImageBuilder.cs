@@ -33,10 +33,11 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     public Task<ImageBuild> PrepareAsync(string key, string platform, CancellationToken cancellation) =>
         PrepareAsync(key, platform, dependents: [], cancellation);
 
-    /// <summary>Builds images after their bases, and yields each while the engine has it under its name.</summary>
+    /// <summary>Builds images after their bases.</summary>
+    /// <param name="newName">Gives each a second name, because a colleague's build on the same engine may take the first.</param>
     /// <param name="isFresh">Whether to pull the base images, and use no cache.</param>
     public async IAsyncEnumerable<(ImageBuild Build, LocalImage Image)> BuildAsync(
-        IReadOnlyList<ImageBuild> wanted, bool isFresh, [EnumeratorCancellation] CancellationToken cancellation)
+        IReadOnlyList<ImageBuild> wanted, bool isFresh, Func<string> newName, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (wanted.Count == 0)
             yield break;
@@ -48,9 +49,10 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
                 + $"on {engine.Name} ({engine.Platform})");
             foreach (var batch in Batches(all))
             {
-                await RunAsync(batch, engine, isFresh, cancellation);
+                var names = batch.ToDictionary(build => build.Key, _ => newName());
+                await RunAsync(batch, names, engine, isFresh, cancellation);
                 foreach (var build in samePlatforms.Where(build => batch.Exists(built => built.Key == build.Key)))
-                    yield return (await ConfirmHashAsync(build, cancellation), await CheckAsync(build, engine, cancellation));
+                    yield return (await ConfirmHashAsync(build, cancellation), await CheckAsync(build, names[build.Key], engine, cancellation));
             }
         }
     }
@@ -106,14 +108,16 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         return all.GroupBy(build => (build.Depth, Turn(build))).OrderBy(batch => batch.Key).Select(batch => batch.ToList());
     }
 
-    private async Task RunAsync(List<ImageBuild> batch, LocalEngine engine, bool isFresh, CancellationToken cancellation)
+    private async Task RunAsync(
+        List<ImageBuild> batch, Dictionary<string, string> names, LocalEngine engine, bool isFresh, CancellationToken cancellation)
     {
         if (isFresh)
             await PullBasesAsync(batch, cancellation);
         List<string> options = [.. compose.Options];
         using var copies = VariableFiles.Of(options, compose.Sources.Folder);
         string[] cache = isFresh ? ["--no-cache"] : [];
-        var start = ComposeProgram.StartInfo([.. options, "build", .. cache, .. batch.Select(build => build.Key)]);
+        using var tags = new BuildTagsFile(names);
+        var start = tags.StartInfo(compose.Sources, options, ["build", .. cache, .. batch.Select(build => build.Key)]);
         // Attestations have the time in them, so that no two images would be the same.
         start.Environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1";
         // A build for the engine's own platform names none: the classic builder would refuse some local base images.
@@ -143,11 +147,10 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
         }
     }
 
-    private async Task<LocalImage> CheckAsync(ImageBuild build, LocalEngine engine, CancellationToken cancellation)
+    private async Task<LocalImage> CheckAsync(ImageBuild build, string name, LocalEngine engine, CancellationToken cancellation)
     {
-        var name = builds.ImageOf(build.Key);
         var image = await docker.FindAsync(name, cancellation)
-            ?? throw new CommandException($"the engine on {engine.Name} has no image {name} after its build");
+            ?? throw new CommandException($"the engine on {engine.Name} has no image of {build.Key} after its build");
         if (builds.PlatformsOf(build.Key).Count == 0 && image.Platform != build.Platforms[0])
         {
             throw new CommandException($"the image of {build.Key} is for {image.Platform}, but its nodes are "

@@ -10,7 +10,8 @@ namespace Skep.Operations.Builds;
 internal sealed class ImageExport : IAsyncDisposable
 {
     private readonly Channel<string> _queue = Channel.CreateUnbounded<string>();
-    private readonly Dictionary<string, string> _tags = [];
+    private readonly HashSet<string> _ids = [];
+    private readonly List<string> _names = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly OperationContext _context;
     private readonly LocalDocker _docker;
@@ -25,13 +26,17 @@ internal sealed class ImageExport : IAsyncDisposable
         _running = RunAsync(known, _stop.Token);
     }
 
-    /// <summary>The image gets a temporary tag, because an engine may delete it when the next build takes its name.</summary>
-    public async Task AddAsync(string id)
+    /// <summary>A name for one image that no other build uses. It is removed after the export.</summary>
+    public string NewName()
     {
-        if (_tags.ContainsKey(id))
-            return;
-        _tags[id] = await ExportTags.AddAsync(_docker.Api, id, ExportTags.Repository);
-        _queue.Writer.TryWrite(id);
+        _names.Add($"{ExportTags.Repository}:{ExportTags.Next()}");
+        return _names[^1];
+    }
+
+    public void Add(string id)
+    {
+        if (_ids.Add(id))
+            _queue.Writer.TryWrite(id);
     }
 
     /// <returns>The archives by ID. They are valid until this is disposed.</returns>
@@ -46,9 +51,9 @@ internal sealed class ImageExport : IAsyncDisposable
         }
         catch (Exception e) when (e is CommandException or IOException or InvalidDataException or FormatException)
         {
-            if (_tags.Count > 0)
+            if (_ids.Count > 0)
                 status.Report($"note: exporting whole images, because the export of single layers failed: {e.Message}");
-            foreach (var id in _tags.Keys)
+            foreach (var id in _ids)
                 _saved[id] = await status.DuringAsync(_docker.SaveAsync(id, cancellation), () => "exporting the images");
             return _saved;
         }
@@ -72,9 +77,9 @@ internal sealed class ImageExport : IAsyncDisposable
 
     private async Task UntagAsync()
     {
-        foreach (var tag in _tags.Values)
-            await ExportTags.RemoveAsync(_docker.Api, $"{ExportTags.Repository}:{tag}");
-        _tags.Clear();
+        foreach (var name in _names)
+            await ExportTags.RemoveAsync(_docker.Api, name);
+        _names.Clear();
     }
 
     private async Task<Dictionary<string, ImageArchive>> RunAsync(

@@ -11,10 +11,10 @@ internal sealed class ProjectSources
 
     private const string StandardInput = "-";
     internal const string FileVariable = "COMPOSE_FILE";
-    private const string SeparatorVariable = "COMPOSE_PATH_SEPARATOR";
+    internal const string SeparatorVariable = "COMPOSE_PATH_SEPARATOR";
 
     private static readonly string[] s_usual = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-    private static readonly string[] s_additions = ["compose.override.yaml", "compose.override.yml", "docker-compose.override.yml", "docker-compose.override.yaml"];
+    private static readonly string[] s_additions = ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
     /// <summary>Standard input can be read only once, and Compose runs several times.</summary>
     private static readonly Lazy<string> s_input = new(Console.In.ReadToEnd);
@@ -26,6 +26,7 @@ internal sealed class ProjectSources
         var current = WorkingDirectory.Current;
         for (var folder = current; files.Count == 0 && folder is not null; folder = Path.GetDirectoryName(folder))
             files = UsualFilesIn(folder);
+        Names = files;
         Input = files.Contains(StandardInput) ? s_input.Value : null;
         Files = [.. files.Where(file => file != StandardInput).Select(file => Path.GetFullPath(file, current))];
         Folder = Files.Count > 0 ? Path.GetDirectoryName(Files[0])! : current;
@@ -37,6 +38,9 @@ internal sealed class ProjectSources
 
     /// <summary>The paths of the files that docker compose reads first.</summary>
     public IReadOnlyList<string> Files { get; }
+
+    /// <summary>The same as they were given, with - and URLs.</summary>
+    public IReadOnlyList<string> Names { get; }
 
     /// <summary>The text of -f -; null without that option.</summary>
     public string? Input { get; }
