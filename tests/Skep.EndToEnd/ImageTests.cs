@@ -41,7 +41,7 @@ public sealed class ImageTests(SecondCluster second) : SecondClusterTest(second)
 
             Write("page", "second\n");
             var second = (await DeployAsync()).OrFail().Out;
-            Assert.Contains(" 0.0 MB of ", second, StringComparison.Ordinal);
+            Assert.Matches(@"uploaded [1-4]?\d kB", second);
             await Eventually.SeeAsync("the second page on both nodes", 20, async () => (await Cluster.Docker("service logs --raw shop_web")).Lines.Count(line => line == "second"), count => count == 2);
 
             // A node whose images were pruned gets what it needs again.
