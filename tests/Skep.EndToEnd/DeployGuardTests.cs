@@ -199,6 +199,8 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
             name: kept
             services: { web: { build: ., stop_signal: KILL, deploy: { {{Quick}}, placement: { constraints: [node.hostname==h2] } } } }
             """;
+        // Earlier tests leave images in the registry's volumes.
+        await Cluster.MakeAnew();
         await SkepTool.Run("-H", Admin, "image", "up", "--every-node", "--image", await Monitoring.LoadAgentAsync(Cluster.Hosts));
         foreach (var release in Enumerable.Range(1, 12))
         {
@@ -207,8 +209,7 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
         }
 
         await SkepTool.Run("-H", Admin, "image", "rm", "--unused", "--yes");
-        var images = JsonNode.Parse((await SkepTool.Run("-H", Admin, "image", "ls", "--json")).Out)!.AsArray();
-        Assert.Equal(10, images.Count(image => (string?)image!["name"] == "kept/web"));
+        Assert.Equal(10, JsonNode.Parse((await SkepTool.Run("-H", Admin, "image", "ls", "--json")).Out)!.AsArray().Count);
         await Cluster.Engine("h2", "image prune -af");
         await SkepTool.Run("-H", Admin, "rollback", "kept", "--to", "3", "--yes");
 
@@ -226,12 +227,11 @@ public sealed class DeployGuardTests(SecondCluster second) : ThirdClusterTest(se
     }
 
     /// <summary>The specs of all services, and the versions of all configs, which hold the records.</summary>
-    /// <remarks>The proxy writes its probes at any time, and a helper that inspects a volume needs the trusted CAs.</remarks>
+    /// <remarks>The proxy writes its probes at any time.</remarks>
     private async Task<string[]> VersionsAsync() =>
     [
         .. (await EngineHttp.ListAsync(Admin, "/services")).Select(service => service!["Spec"]!.ToJsonString()).Order(),
         .. (await EngineHttp.ListAsync(Admin, "/configs")).Where(config => (string?)config!["Spec"]!["Name"] != "skep-edge_probes")
-            .Where(config => !$"{config!["Spec"]!["Name"]}".StartsWith("skep-volumes_trusted-ca", StringComparison.Ordinal))
             .Select(config => $"{config!["Spec"]!["Name"]} {config["Version"]!["Index"]}").Order(),
     ];
 
