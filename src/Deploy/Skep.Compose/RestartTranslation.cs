@@ -34,7 +34,15 @@ internal static class RestartTranslation
     public static RestartPolicy PolicyOf(ServiceContext context, bool isJob, bool isScheduled)
     {
         if (context.Service.Deploy?.RestartPolicy is { } given)
-            return new() { Condition = ConditionOf(given.Condition), Delay = ComposeValue.Duration(given.Delay), MaxAttempts = given.MaxAttempts, Window = ComposeValue.Duration(given.Window) };
+        {
+            return new()
+            {
+                Condition = ConditionOf(given.Condition),
+                Delay = ComposeValue.Duration(given.Delay),
+                MaxAttempts = given.MaxAttempts,
+                Window = ComposeValue.Duration(given.Window),
+            };
+        }
         return context.Service.Restart?.Split(':') switch
         {
             ["no"] => new() { Condition = "none" },

@@ -35,8 +35,8 @@ internal static class UnprotectedVolumes
             context.Note("volumes", $"each update empties {paths}. To keep its data, mount a named volume there");
             return false;
         }
-        context.Note("volumes", $"the data in {paths} has no named volume: it survives updates on the service's node, but has no backup, and "
-            + "is left behind if the task moves. For data that matters, mount a named volume there");
+        context.Note("volumes", $"the data in {paths} has no named volume: it survives updates on the service's node, "
+            + "but has no backup, and is left behind if the task moves. For data that matters, mount a named volume there");
         if (context.Running is not null && known.Count == 0)
             context.Warn("volumes", $"this update empties {paths} a last time. To keep its data, first copy it with skep service cp");
         anonymous.AddRange(declared.Select(path => new Mount { Type = "volume", Target = path }));

@@ -15,7 +15,8 @@ internal static class UnusedKeys
     {
         ["devices"] = "a service gets no devices of its node: run this container with 'docker run' on the node that has them",
         ["gpus"] = InsteadOfGpus,
-        ["privileged"] = "services cannot be privileged. Add the capabilities that you need with cap_add, or run this container with 'docker run' on its node",
+        ["privileged"] = "services cannot be privileged. Add the capabilities that you need with cap_add, "
+            + "or run this container with 'docker run' on its node",
         ["ipc"] = "containers of a service share no memory with others: let them talk over the network",
         ["pid"] = "a service does not see the processes of others",
         ["volumes_from"] = "name the volumes in both services; they are then placed on one node",
@@ -56,7 +57,8 @@ internal static class UnusedKeys
         foreach (var name in Said(service))
         {
             if (s_shares.Contains(name))
-                findings.Note($"{place}.{name}", "Swarm services do not support this key, so it is ignored. Set limits in deploy.resources");
+                findings.Note($"{place}.{name}",
+                    "Swarm services do not support this key, so it is ignored. Set limits in deploy.resources");
             else
                 findings.Refuse($"{place}.{name}", s_instead.GetValueOrDefault(name, "a service of a cluster cannot have this: leave it out"));
         }

@@ -30,10 +30,10 @@ public static class RejoinedHost
             return false;
         // A node that has just died still counts as ready.
         await Helper.InspectAsync(context, node, places[0].Volumes, cancellation);
-        var services = places.SelectMany(place => place.Services).Where(service => service.Replicas > 0).ToList();
+        var services = places.SelectMany(place => place.Services).ToList();
         for (var poller = new Poller(context.Clock, context.Timeout); !poller.HasTimedOut; await poller.NextAsync(cancellation))
         {
-            if (services.Count == 0 || await new ServicePlaces(context).AreRunningAsync(services, cancellation))
+            if (await new ServicePlaces(context).AreRunningAsync(services, cancellation))
                 return true;
             context.Show($"waiting for the services on {node.Description.Hostname}");
         }

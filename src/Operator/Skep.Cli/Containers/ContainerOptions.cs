@@ -42,7 +42,8 @@ internal sealed class ContainerOptions(bool hasVerbose = true)
     public ContainerFinder Finder(ParseResult arguments) =>
         new(ContextOf(arguments), Project.Of(arguments), arguments.GetValue(_node));
 
-    public async Task<TaskContainer> FindAsync(ParseResult arguments, string name, CancellationToken cancellation, bool needsHost = false) =>
+    public async Task<TaskContainer> FindAsync(
+        ParseResult arguments, string name, CancellationToken cancellation, bool needsHost = false) =>
         Announce(arguments, await Finder(arguments).FindAsync(name, needsHost, onlyExecs: false, cancellation), isInteractive: false);
 
     /// <param name="isInteractive">True when somebody will type into the container, and so should know which of several tasks it is.</param>

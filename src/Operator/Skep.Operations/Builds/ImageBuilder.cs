@@ -39,8 +39,6 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
     public async IAsyncEnumerable<(ImageBuild Build, LocalImage Image)> BuildAsync(
         IReadOnlyList<ImageBuild> wanted, bool isFresh, Func<string> newName, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        if (wanted.Count == 0)
-            yield break;
         var engine = await docker.EngineAsync(cancellation);
         foreach (var samePlatforms in wanted.GroupBy(build => string.Join(", ", build.Platforms)))
         {
@@ -52,7 +50,8 @@ internal sealed class ImageBuilder(ComposeProject compose, ProjectBuilds builds,
                 var names = batch.ToDictionary(build => build.Key, _ => newName());
                 await RunAsync(batch, names, engine, isFresh, cancellation);
                 foreach (var build in samePlatforms.Where(build => batch.Exists(built => built.Key == build.Key)))
-                    yield return (await ConfirmHashAsync(build, cancellation), await CheckAsync(build, names[build.Key], engine, cancellation));
+                    yield return (await ConfirmHashAsync(build, cancellation),
+                        await CheckAsync(build, names[build.Key], engine, cancellation));
             }
         }
     }

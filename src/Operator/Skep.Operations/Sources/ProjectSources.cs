@@ -14,7 +14,8 @@ internal sealed class ProjectSources
     internal const string SeparatorVariable = "COMPOSE_PATH_SEPARATOR";
 
     private static readonly string[] s_usual = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-    private static readonly string[] s_additions = ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
+    private static readonly string[] s_additions =
+        ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
     /// <summary>Standard input can be read only once, and Compose runs several times.</summary>
     private static readonly Lazy<string> s_input = new(Console.In.ReadToEnd);
