@@ -58,6 +58,10 @@ internal static class SessionMessages
             VXLANUDPPort = node.VXLANUDPPort,
             Certificate = new Certificate { Role = NodeRole.Worker, Status = node.Certificate?.Status },
         };
+        // An engine ignores a node that equals the last one, and may miss the state between two requests to renew.
+        // So each request names the certificate to replace.
+        if (node.Certificate?.Status?.State == IssuanceStatus.Types.State.Rotate)
+            copy.Certificate.Csr = node.Certificate.Csr;
         copy.Spec.DesiredRole = NodeRole.Worker;
         copy.Attachments.AddRange(node.Attachments.Select(EngineNames.Of));
         if (node.Move != Node.Types.Move.Settled)
