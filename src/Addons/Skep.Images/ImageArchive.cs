@@ -60,7 +60,6 @@ public sealed class ImageArchive : IDisposable
             archive._entries[NameOf(digest)] = (-1, size);
         await archive.ListAsync(cancellation);
         var root = new Manifest(archive.Read(TagFolder + tag));
-        // Every user of the engine's host can reach the receiver.
         if (root.Digest != id && (root.IsIndex || root.Needs.First() != id))
             throw new InvalidDataException($"the engine has pushed another image than {id}");
         archive.ReadLayout(Manifest.IndexOf([root.Describe(platform: null)]));

@@ -3,11 +3,22 @@ namespace Skep.Images;
 /// <summary>Sends a <see cref="StoreClient"/>'s requests to a manager, which passes on those that the user's role allows.</summary>
 internal sealed class ManagerRegistry(DockerApi api) : HttpMessageHandler
 {
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(15);
+
     /// <summary>Stock managers and those of 0.2.0 have no relay.</summary>
     public static async Task<bool> AnswersAsync(DockerApi api, CancellationToken cancellation)
     {
-        using var answer = await api.ForwardAsync(HttpMethod.Get, "/skep/registry", body: null, cancellation);
-        return answer.IsSuccessStatusCode;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ProbeTimeout);
+        try
+        {
+            using var answer = await api.ForwardAsync(HttpMethod.Get, "/skep/registry", body: null, limit.Token);
+            return answer.IsSuccessStatusCode;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

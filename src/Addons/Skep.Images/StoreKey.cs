@@ -9,6 +9,7 @@ namespace Skep.Images;
 public sealed class StoreKey(byte[] key)
 {
     public const string User = BuiltInRegistry.User;
+    internal const string Challenge = "Basic realm=\"skep\"";
     private const int Length = 32;
 
     public string ReadPassword { get; } = BuiltInRegistry.PasswordOf(key, BuiltInRegistry.Reading);
@@ -16,7 +17,7 @@ public sealed class StoreKey(byte[] key)
     /// <summary>How a request may read and change everything.</summary>
     public AuthenticationHeaderValue Writer => Header(WritePassword);
 
-    private string WritePassword { get; } = BuiltInRegistry.PasswordOf(key, BuiltInRegistry.Writing);
+    internal string WritePassword { get; } = BuiltInRegistry.PasswordOf(key, BuiltInRegistry.Writing);
 
     public static byte[] Make() => RandomNumberGenerator.GetBytes(Length);
 

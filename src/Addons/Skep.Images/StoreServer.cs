@@ -70,7 +70,7 @@ public sealed class StoreServer : IAsyncDisposable
         if (access == StoreAccess.None || (access == StoreAccess.Read && !(isRead && request.Path.StartsWithSegments("/v2"))))
         {
             response.StatusCode = StatusCodes.Status401Unauthorized;
-            response.Headers.WWWAuthenticate = "Basic realm=\"skep\"";
+            response.Headers.WWWAuthenticate = StoreKey.Challenge;
             return;
         }
         try

@@ -4,7 +4,7 @@ namespace Skep.Images.Export;
 public static class KnownLayers
 {
     /// <summary>Each costs a request.</summary>
-    private const int MaxImages = 24;
+    private const int MaxManifests = 32;
 
     /// <param name="records">The newest first. The newest of each name are read.</param>
     /// <param name="names">Those of the new images, which come first.</param>
@@ -13,19 +13,18 @@ public static class KnownLayers
         StoreClient store, IEnumerable<ImageRecord> records, IReadOnlyCollection<string> names, CancellationToken cancellation)
     {
         var layers = new Dictionary<string, long>();
-        async Task AddAsync(string name, string digest)
+        var newest = records.DistinctBy(record => record.Name).OrderByDescending(record => names.Contains(record.Name));
+        var unread = new Stack<(string Name, string Digest)>(
+            newest.DistinctBy(record => record.Digest).Select(record => (record.Name, record.Digest!)).Reverse());
+        for (var count = 0; count < MaxManifests && unread.TryPop(out var next); count++)
         {
-            var manifest = new Manifest(await store.ReadAsync(name, $"manifests/{digest}", cancellation));
+            var manifest = new Manifest(await store.ReadAsync(next.Name, $"manifests/{next.Digest}", cancellation));
+            foreach (var image in manifest.IsIndex ? manifest.Needs : [])
+                unread.Push((next.Name, image));
             // The first part of an image is its config, which a plan must read.
             foreach (var (part, size) in manifest.IsIndex ? [] : manifest.Parts.Skip(1))
-                layers[part] = size;
-            foreach (var image in manifest.IsIndex ? manifest.Needs : [])
-                await AddAsync(name, image);
+                layers.TryAdd(part, size);
         }
-
-        var newest = records.DistinctBy(record => record.Name).OrderByDescending(record => names.Contains(record.Name));
-        foreach (var record in newest.DistinctBy(record => record.Digest).Take(MaxImages))
-            await AddAsync(record.Name, record.Digest!);
         return layers;
     }
 }

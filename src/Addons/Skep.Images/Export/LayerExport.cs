@@ -14,19 +14,20 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
 
     private readonly RelayContainers _container = new(engine, systemImage) { Command = "receive", NeedsDisk = true };
     private readonly FileStream _file = ImageArchive.CreateTemporaryFile();
+    private readonly byte[] _key = StoreKey.Make();
     private Stream _connection = Stream.Null;
-    private string _repository = "";
+    private string _address = "";
 
     public long ReceivedBytes { get; private set; }
 
     public async Task StartAsync(CancellationToken cancellation)
     {
         _connection = await _container.OpenAsync(cancellation);
-        var lines = string.Concat(known.Select(layer => $"{layer.Key} {layer.Value}\n")) + "\n";
+        var lines = $"{Convert.ToHexString(_key)}\n{string.Concat(known.Select(layer => $"{layer.Key} {layer.Value}\n"))}\n";
         await _connection.WriteAsync(Encoding.ASCII.GetBytes(lines), cancellation);
         var port = new byte[5];
         await _connection.ReadExactlyAsync(port, cancellation);
-        _repository = $"127.0.0.1:{int.Parse(port, CultureInfo.InvariantCulture)}/{ExportTags.Repository}";
+        _address = $"127.0.0.1:{int.Parse(port, CultureInfo.InvariantCulture)}";
     }
 
     /// <param name="ids">Each is pushed as soon as it arrives.</param>
@@ -73,18 +74,19 @@ public sealed class LayerExport(DockerApi engine, string systemImage, IReadOnlyD
 
     private async Task PushAsync(string id, string tag, CancellationToken cancellation)
     {
-        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(_repository)}&tag={tag}", CancellationToken.None);
+        var repository = $"{_address}/{ExportTags.Repository}";
+        await engine.PostAsync($"/images/{id}/tag?repo={Uri.EscapeDataString(repository)}&tag={tag}", CancellationToken.None);
         try
         {
-            // Engines want credentials, even empty ones.
-            using var body = new ByteArrayContent([]) { Headers = { { "X-Registry-Auth", "e30=" } } };
-            var messages = await engine.UploadAsync($"/images/{_repository}/push?tag={tag}", body, cancellation);
+            var credentials = new RegistryCredentials(_address, StoreKey.User, new StoreKey(_key).WritePassword);
+            using var body = new ByteArrayContent([]) { Headers = { { "X-Registry-Auth", credentials.Header } } };
+            var messages = await engine.UploadAsync($"/images/{repository}/push?tag={tag}", body, cancellation);
             if (messages.TrimEnd().Split('\n')[^1] is ['{', ..] last && JsonNode.Parse(last)?["errorDetail"]?["message"] is { } error)
                 throw new CommandException($"{error}");
         }
         finally
         {
-            await ExportTags.RemoveAsync(engine, $"{_repository}:{tag}");
+            await ExportTags.RemoveAsync(engine, $"{repository}:{tag}");
         }
     }
 }

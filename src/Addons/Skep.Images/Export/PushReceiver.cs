@@ -20,21 +20,26 @@ public sealed class PushReceiver
     private const string Repository = ExportTags.Repository;
 
     /// <summary>The classic image store skips a small layer only if it has pushed it to the same address before.</summary>
-    private const int PreferredPort = 9330;
+    private const int PreferredPort = 9332;
 
     private readonly ConcurrentDictionary<string, long> _sizes = new();
     private readonly ConcurrentDictionary<string, FileStream> _uploads = new();
     private readonly AsyncLock _writing = new();
     private readonly TarWriter _archive;
+    private readonly StoreKey _key;
 
-    private PushReceiver(TarWriter archive) => _archive = archive;
+    private PushReceiver(TarWriter archive, StoreKey key) => (_archive, _key) = (archive, key);
 
-    /// <param name="input">A line "DIGEST SIZE" for each known layer, and an empty line. One more line ends the run.</param>
+    /// <param name="input">
+    /// This run's key in hex, a line "DIGEST SIZE" for each known layer, and an empty line. One more line ends the run.
+    /// </param>
     /// <param name="output">Gets the port in five digits, and then the archive.</param>
     public static async Task RunAsync(TextReader input, Stream output, CancellationToken cancellation)
     {
+        if (await input.ReadLineAsync(cancellation) is not [_, ..] key)
+            return;
         await using var archive = new TarWriter(output, TarEntryFormat.Pax);
-        var receiver = new PushReceiver(archive);
+        var receiver = new PushReceiver(archive, new(Convert.FromHexString(key)));
         while ((await input.ReadLineAsync(cancellation))?.Split(' ') is [var digest, var size])
             receiver._sizes[digest] = long.Parse(size, CultureInfo.InvariantCulture);
         await using var server = await receiver.ListenAsync(PreferredPort, cancellation);
@@ -66,6 +71,11 @@ public sealed class PushReceiver
 
     private async Task<int> AnswerAsync(HttpRequest request, HttpResponse response)
     {
+        if (_key.AccessOf(request.Headers.Authorization) != StoreAccess.Write)
+        {
+            response.Headers.WWWAuthenticate = StoreKey.Challenge;
+            return StatusCodes.Status401Unauthorized;
+        }
         switch (request.Method, request.Path.Value!.Trim('/').Split('/'))
         {
             case ("GET", ["v2"]):
