@@ -26,6 +26,9 @@ internal sealed class HelperServices(
     public async Task<IHelperConnection> StartAsync(HelperSpec spec, CancellationToken cancellation)
     {
         var program = await ProgramAsync(cancellation);
+        // Only restic needs them, and their config outlives the helper.
+        if (spec.Repositories.Count == 0)
+            program = program with { TrustedCertificates = null };
         for (var attempt = 1; ; attempt++)
         {
             try
