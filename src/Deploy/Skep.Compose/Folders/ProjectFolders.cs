@@ -92,16 +92,20 @@ internal sealed class ProjectFolders
     /// <summary>Compose mounts an empty folder for a missing path. Here, one checkout would do that to everybody's code.</summary>
     private void CheckMissing(MountedPath path, IGrouping<string, Use> uses, Findings findings)
     {
-        var asCode = uses.Where(use => path is ShippedPath || use.HasShippedFiles).ToList();
-        if (asCode.Count == 0 || Look(uses.Key) is not null)
+        var needing = uses.Where(use => path is ShippedPath || use.HasShippedFiles || use.MustExist).ToList();
+        if (needing.Count == 0 || Look(uses.Key) is not null)
             return;
-        foreach (var use in asCode)
+        foreach (var use in needing)
         {
             var (place, problem) = ($"services.{use.Key}.volumes", $"{path.Name} does not exist here");
             if (use.HasShippedFiles)
             {
                 findings.Refuse(place, $"{problem}, and an empty folder would replace the files at {use.Mounted.Target}. "
                     + "Restore it, or remove the mount. To deploy an empty folder, create it");
+            }
+            else if (use.MustExist)
+            {
+                findings.Refuse(place, $"{problem}. Create it, or set bind.create_host_path to true");
             }
             else
             {
@@ -203,6 +207,9 @@ internal sealed class ProjectFolders
 
         public Mount? LastMount => Last?.Mounts().FirstOrDefault(mount => mount.Target.TrimEnd('/') == Target)
             ?? (Adopted is null ? null : new() { Type = "bind", Source = Adopted });
+
+        /// <summary>Once it is deployed, the folder is in the cluster, and a checkout need not have it.</summary>
+        public bool MustExist => Mounted.Bind is { CreateHostPath: false } && LastMount is null;
 
         public bool WasShipped => LastMount is { } mount
             ? mount is { Type: "tmpfs", ReadOnly: true } || Docker.VolumeLabels.IsFiles(mount.Source)

@@ -228,6 +228,16 @@ public sealed class ProjectFoldersTests
     }
 
     [Fact]
+    public void A_missing_path_that_must_not_be_created_is_refused()
+    {
+        var web = $$"""
+            "web": { "image": "web:1", "volumes": [{ "type": "bind", "source": "{{_project.Folder}}/data", "target": "/d", "bind": {} }] }
+            """;
+        Assert.Contains(_project.Translate(web).Findings, finding => finding.IsRefusal);
+        Assert.DoesNotContain(_project.Add("data/").Translate(web).Findings, finding => finding.IsRefusal);
+    }
+
+    [Fact]
     public void Files_in_a_data_folder_get_a_note_until_it_is_listed()
     {
         var web = Service("web", "dist:/www");
