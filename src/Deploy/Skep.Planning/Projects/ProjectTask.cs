@@ -32,8 +32,11 @@ public sealed record ProjectTask(Service Service, SwarmTask? Task, string State)
 
     private static IEnumerable<ProjectTask> RowsOf(Service service, IEnumerable<SwarmTask> tasks, bool all)
     {
-        var slots = tasks.Where(task => task.Status.Message != JobPlaceholder.Message)
-            .Where(task => !task.HasEnded() || task.DesiredState != TaskState.Remove)
+        var real = tasks.Where(task => task.Status.Message != JobPlaceholder.Message)
+            .Where(task => !task.HasEnded() || task.DesiredState != TaskState.Remove).ToList();
+        var lastRun = real.Max(task => task.JobIteration?.Index);
+        var slots = real
+            .Where(task => all || !task.HasEnded() || task.JobIteration?.Index == lastRun)
             .OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .GroupBy(ServiceProgress.SlotOf)
             .OrderBy(slot => slot.Key.Slot)

@@ -33,6 +33,25 @@ public sealed class ProjectCommandPlanTests : PlanFixture
     }
 
     [Fact]
+    public void Only_the_last_run_of_a_job_is_listed()
+    {
+        Run(Wanted("job").Spec);
+        Tasks.Clear();
+        foreach (var run in (ulong[])[1, 2])
+        {
+            Tasks.Add(new()
+            {
+                ServiceID = "job",
+                NodeID = $"n{run}",
+                JobIteration = new() { Index = run },
+                Status = new() { State = TaskState.Complete },
+            });
+        }
+        Assert.Equal("n2", Assert.Single(ProjectTask.Of(Services, Cluster.Tasks, all: false)).Task!.NodeID);
+        Assert.Equal(2, ProjectTask.Of(Services, Cluster.Tasks, all: true).Count);
+    }
+
+    [Fact]
     public void A_one_off_container_has_no_name_port_or_label_of_its_service_and_no_image_volume()
     {
         var service = With(Wanted("db", "data"), spec =>
