@@ -38,20 +38,20 @@ internal static class WhyCommand
     private static async Task<IReadOnlyList<Problem>> ExplainAsync(
         DockerApi api, ServiceNames names, string name, CancellationToken cancellation)
     {
-        TaskChoice choice;
         try
         {
-            choice = await TaskChoice.FindAsync(api, name, cancellation);
-        }
-        // A service of that name comes first. Without a quorum, only the verdict can be read.
-        catch (CommandException e) when (e is NoSuchTaskException or DockerException { IsUnavailable: true })
-        {
-            if (await ProjectStatus.FindAsync(api, name, cancellation) is { } project)
+            if (await api.Services.FindByNameAsync(name, cancellation) is null
+                && await ProjectStatus.FindAsync(api, name, cancellation) is { } project)
                 return ProjectStatus.Why(project);
-            if (e is not NoSuchTaskException)
-                throw;
-            choice = await TaskChoice.FindAsync(api, await names.ExpandAsync(name, allowsProject: false, cancellation), cancellation);
         }
+        // Without a quorum, only the health status can be read.
+        catch (DockerException e) when (e.IsUnavailable)
+        {
+            if (await ProjectStatus.FindAsync(api, name, cancellation) is not { } project)
+                throw;
+            return ProjectStatus.Why(project);
+        }
+        var choice = await TaskChoice.FindAsync(api, await names.ExpandAsync(name, allowsProject: false, cancellation), cancellation);
         if (!choice.IsService && choice.Tasks.Count == 0)
             throw new CommandException($"{choice.ServiceName} has no task '{choice.Name}'. See: docker service ps {choice.ServiceName}");
         var view = await ClusterViews.OpenAsync(api, cancellation);

@@ -68,7 +68,8 @@ public sealed class ServiceNames(OperationContext context, DockerApi api, Projec
             if (Match(project, string.Join('.', parts[..count]), services) is { } service)
                 return string.Join('.', [service.Spec.Name, .. parts[count..]]);
         }
-        return isChosen && !await IsTaskAsync(name, cancellation)
+        var isMeant = isChosen || await choice.FindServiceAsync(project, name, cancellation) is not null;
+        return isMeant && !await IsTaskAsync(name, cancellation)
             ? throw await NotFoundAsync(project, name, services, cancellation)
             : name;
     }
