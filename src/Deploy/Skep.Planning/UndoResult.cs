@@ -14,6 +14,8 @@ public sealed record UndoResult(string Text, IReadOnlyList<string> Differences)
         ArgumentNullException.ThrowIfNull(cluster);
         var current = cluster.Releases.Current;
         var differences = DifferencesOf(cluster).Order(StringComparer.Ordinal).ToList();
+        if (before.Services.Count == 0 && cluster.Services.Count == 0)
+            return new($"No service of {project} is left in the cluster", differences);
         bool IsJob(string name) => (cluster.FindService(name)?.Spec ?? current?.FindService(name)?.Spec)?.IsJob() == true
             && current?.FindService(name)?.IsJob != false;
         var jobs = differences.FindAll(name => current is not null && IsJob(name));
@@ -22,7 +24,6 @@ public sealed record UndoResult(string Text, IReadOnlyList<string> Differences)
         var text = (current, others) switch
         {
             (null, _) when before.Services.Count > 0 => "Rolled back to what ran before",
-            (null, "") => $"No service of {project} is left in the cluster",
             (null, _) => $"Still deployed: {others}",
             (_, "") => $"Rolled back to release {current.Number}",
             _ => $"Rolled back, but these services differ from release {current.Number}: {others}",

@@ -170,4 +170,12 @@ public sealed class ReleaseTests : PlanFixture
         Assert.StartsWith(beginning, name, StringComparison.Ordinal);
         Assert.Matches("^[a-z0-9][a-z0-9_.-]{0,62}[a-z]$", name);
     }
+
+    [Fact]
+    public void An_undo_after_skep_down_does_not_miss_the_removed_services()
+    {
+        Deploy(Wanted("web"));
+        Services.Clear();
+        Assert.Equal("No service of shop is left in the cluster", UndoResult.Of("shop", Cluster, Cluster).Text);
+    }
 }
