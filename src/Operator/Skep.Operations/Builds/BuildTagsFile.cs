@@ -20,8 +20,10 @@ internal sealed class BuildTagsFile : IDisposable
 
     public ProcessStartInfo StartInfo(ProjectSources sources, List<string> options, string[] command)
     {
+        // After -f -, Compose would take this file's folder for the project's.
+        string[] folder = sources.Files.Count == 0 ? ["--project-directory", sources.Folder] : [];
         if (options.Contains("-f"))
-            return ComposeProgram.StartInfo([.. options, "-f", _path, .. command]);
+            return ComposeProgram.StartInfo([.. folder, .. options, "-f", _path, .. command]);
         // A first -f would change which .env is read.
         var start = ComposeProgram.StartInfo([.. options, .. command]);
         start.Environment[ProjectSources.SeparatorVariable] = "\n";
