@@ -180,7 +180,7 @@ internal static class NetworkChecks
                     + "left, new tasks cannot start",
                     network.Name.StartsWith($"{Routes.EdgeNames.Stack}_", StringComparison.Ordinal)
                         ? "each node with a reverse proxy takes two. Run it on fewer: skep edge up --constraint "
-                        + "node.labels.edge==true. Or recreate the network, as the ingress guide describes"
+                        + "node.labels.edge==true. Or recreate the network, as docs/reference/ingress.md describes"
                         : "create a network with a larger subnet (docker network create -d overlay --subnet "
                         + "10.20.0.0/20 NAME), and move the services to it");
         }
