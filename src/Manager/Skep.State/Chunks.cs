@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Skep.State;
 
 /// <summary>An array that grows by chunks. Growing copies nothing and wastes at most one chunk. Chunks are small, so the garbage collector frees them early.</summary>
@@ -12,7 +14,11 @@ internal sealed class Chunks<T> where T : struct
 
     private Chunks(Chunks<T> other) => _chunks = [.. other._chunks.Select(chunk => (T[])chunk.Clone())];
 
-    public ref T this[int index] => ref _chunks[index >> Shift][index & (Size - 1)];
+    public ref T this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ref _chunks[index >> Shift][index & (Size - 1)];
+    }
 
     /// <summary>Makes room for an index. New items are zero.</summary>
     public void Reach(int index)

@@ -285,15 +285,15 @@ public sealed class ClusterState
 
     private void AllocateTask(AllocateTask allocate, List<Change> changes)
     {
-        var task = GetTask(allocate.TaskId);
-        Put(new TaskChange(task, task with
+        var task = GetTask(allocate.TaskId, out var at);
+        Replace(at, task, task with
         {
             Attachments = OwnAttachments(allocate.Attachments),
             Endpoint = Services.GetValueOrDefault(task.ServiceId)?.Endpoint,
             Status = _allocatedStatus ??= StatusNow(Wire.TaskState.Pending, "pending task scheduling"),
             Version = Version,
             UpdatedAt = Time,
-        }), changes);
+        }, changes);
     }
 
     private void AssignTask(AssignTask assign, List<Change> changes)
@@ -320,22 +320,27 @@ public sealed class ClusterState
 
     private void Assign(TaskRecord task, int at, string nodeId, IReadOnlyList<Wire.GenericResource> genericResources, TaskStatusRecord status, List<Change> changes)
     {
-        // This bypasses Put, which would look the task up again. A burst spends most of its time here.
         var assigned = task with { NodeId = nodeId, GenericResources = genericResources, Status = status, Version = Version, UpdatedAt = Time };
-        Tasks.Replace(at, task, assigned);
-        changes.Add(new TaskChange(task, assigned));
+        Replace(at, task, assigned, changes);
+    }
+
+    /// <summary>Unlike Put, it does not look the task up again.</summary>
+    private void Replace(int at, TaskRecord old, TaskRecord task, List<Change> changes)
+    {
+        Tasks.Replace(at, old, task);
+        changes.Add(new TaskChange(old, task));
     }
 
     private void SetTaskDesiredState(SetTaskDesiredState set, List<Change> changes)
     {
-        var task = GetTask(set.TaskId);
-        Put(new TaskChange(task, task with { DesiredState = set.DesiredState, Version = Version, UpdatedAt = Time }), changes);
+        var task = GetTask(set.TaskId, out var at);
+        Replace(at, task, task with { DesiredState = set.DesiredState, Version = Version, UpdatedAt = Time }, changes);
     }
 
     private void SetTaskStatus(SetTaskStatus set, List<Change> changes)
     {
-        var task = GetTask(set.TaskId);
-        Put(new TaskChange(task, task with { Status = NewStatus(set.Status), Version = Version, UpdatedAt = Time }), changes);
+        var task = GetTask(set.TaskId, out var at);
+        Replace(at, task, task with { Status = NewStatus(set.Status), Version = Version, UpdatedAt = Time }, changes);
     }
 
     private void RemoveTasks(RemoveTasks remove, List<Change> changes)
@@ -344,7 +349,7 @@ public sealed class ClusterState
             Put(new TaskChange(GetTask(id), null), changes);
     }
 
-    /// <summary>Every change of the state is made here or in <see cref="Assign"/>.</summary>
+    /// <summary>Every change of the state is made here or in <see cref="Replace"/>.</summary>
     private void Put(Change change)
     {
         switch (change)

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Runtime.CompilerServices;
 using Google.Protobuf.WellKnownTypes;
 
 namespace Skep.State;
@@ -11,11 +9,10 @@ namespace Skep.State;
 /// </remarks>
 public sealed class TaskStatusRecord
 {
-    private const int ContainerIdDigits = 64;
     private const int NoTime = -1; // nanoseconds are never negative
 
     private readonly Wire.TaskStatus? _whole;
-    private readonly ContainerId _container; // all zero: none
+    private readonly ContainerId _container;
     private readonly long _seconds;
     private readonly int _nanos = NoTime;
     private readonly int _pid;
@@ -40,9 +37,9 @@ public sealed class TaskStatusRecord
         Err = error;
         if (status.Timestamp is { } time)
             (_seconds, _nanos) = (time.Seconds, time.Nanos);
-        if (status.Container is { ContainerId.Length: ContainerIdDigits } container && Convert.FromHexString(container.ContainerId, _container, out _, out _) == OperationStatus.Done)
-            (_pid, _exitCode) = (container.Pid, container.ExitCode);
-        if (!FromFields(new()).Equals(status))
+        if (status.Container is { } container)
+            (_container, _pid, _exitCode) = (ContainerId.Parse(container.ContainerId), container.Pid, container.ExitCode);
+        if (!FromFields(new(), status.Container?.ContainerId).Equals(status))
             _whole = status;
     }
 
@@ -66,12 +63,12 @@ public sealed class TaskStatusRecord
     /// <summary>True if the status has the same content as this record.</summary>
     public bool Says(Wire.TaskStatus status) => State == status.State && (_whole ?? FromFields(new())).Equals(status);
 
-    private Wire.TaskStatus FromFields(Wire.TaskStatus status)
+    /// <param name="containerId">Its text, if the caller has it already.</param>
+    private Wire.TaskStatus FromFields(Wire.TaskStatus status, string? containerId = null)
     {
         (status.State, status.Message, status.Err) = (State, Message, Err);
         status.Timestamp = _nanos == NoTime ? null : Filled(status.Timestamp ?? new());
-        ReadOnlySpan<byte> id = _container;
-        status.Container = id.ContainsAnyExcept((byte)0) ? Filled(status.Container ?? new(), id) : null;
+        status.Container = _container.IsEmpty ? null : Filled(status.Container ?? new(), containerId ?? _container.ToString());
         return status;
     }
 
@@ -81,15 +78,9 @@ public sealed class TaskStatusRecord
         return time;
     }
 
-    private Wire.ContainerStatus Filled(Wire.ContainerStatus container, ReadOnlySpan<byte> id)
+    private Wire.ContainerStatus Filled(Wire.ContainerStatus container, string id)
     {
-        (container.ContainerId, container.Pid, container.ExitCode) = (Convert.ToHexStringLower(id), _pid, _exitCode);
+        (container.ContainerId, container.Pid, container.ExitCode) = (id, _pid, _exitCode);
         return container;
-    }
-
-    [InlineArray(ContainerIdDigits / 2)]
-    private struct ContainerId
-    {
-        private byte _first;
     }
 }

@@ -16,7 +16,7 @@ public sealed class NodeAllowances
     private static readonly TimeSpan LongestAhead = TimeSpan.FromSeconds((double)Burst / BytesPerSecond);
 
     private readonly ConcurrentDictionary<string, Account> _accounts = new();
-    private int _lookAgainAt = 1_000;
+    private long _forgetAtTicks;
 
     /// <summary>Records the data that a node makes managers store.</summary>
     /// <param name="bytes">The approximate size, or an equivalent for other work.</param>
@@ -24,7 +24,7 @@ public sealed class NodeAllowances
     /// <returns>How long the node must wait for it.</returns>
     public TimeSpan Spend(string nodeId, int bytes, TimeSpan now)
     {
-        if (_accounts.Count > _lookAgainAt)
+        if (now.Ticks >= _forgetAtTicks)
             ForgetPaid(now);
         var ahead = _accounts.GetOrAdd(nodeId, static _ => new Account()).Spend(now, TimeSpan.FromSeconds((double)bytes / BytesPerSecond));
         return ahead > LongestAhead ? ahead - LongestAhead : TimeSpan.Zero;
@@ -32,12 +32,12 @@ public sealed class NodeAllowances
 
     private void ForgetPaid(TimeSpan now)
     {
+        _forgetAtTicks = (now + LongestAhead).Ticks;
         foreach (var (nodeId, account) in _accounts)
         {
             if (account.PaidAt <= now)
                 _accounts.TryRemove(nodeId, out _);
         }
-        _lookAgainAt = (2 * _accounts.Count) + 1_000;
     }
 
     /// <summary>The time up to which a node has used its allowance.</summary>
