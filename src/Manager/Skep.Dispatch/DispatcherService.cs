@@ -100,7 +100,7 @@ public sealed class DispatcherService(IManager manager, NodeSessions sessions, N
         // An engine removes every task that is not in the first message. So the message must not come from a state that lags behind, nor from a manager
         // that wrongly believes it leads: this state must first have everything that was committed when the engine asked.
         await CatchUpAsync(ended.Token);
-        await stream.WriteAsync(set.NextMessage(AssignmentsMessage.Types.Type.Complete, manager.Store.Read(set.Everything)), ended.Token);
+        await SendEverythingAsync(stream, set, ended.Token);
         while (await _schedule.WaitAsync(sender))
         {
             IEnumerable<string[]> parts;
@@ -151,6 +151,23 @@ public sealed class DispatcherService(IManager manager, NodeSessions sessions, N
         if (reached is not null)
             session.ManagerBeside = (manager.Self.Id, reached.ToString());
         return session;
+    }
+
+    private async Task SendEverythingAsync(IServerStreamWriter<OutgoingAssignments> stream, AssignmentSet set, CancellationToken ended)
+    {
+        await _schedule.WaitToBeginAsync();
+        Task sending;
+        try
+        {
+            if (ended.IsCancellationRequested)
+                throw SessionInvalid();
+            sending = stream.WriteAsync(set.NextMessage(AssignmentsMessage.Types.Type.Complete, manager.Store.Read(set.Everything)), ended);
+        }
+        finally
+        {
+            _ = _schedule.FinishAsync();
+        }
+        await sending;
     }
 
     private async Task SendAsync(IServerStreamWriter<OutgoingAssignments> stream, AssignmentSet set, string[] taskIds, CancellationToken cancellation)

@@ -2,7 +2,7 @@ namespace Skep.Dispatch.Assignments;
 
 /// <summary>
 /// Decides when each assignments stream sends its next message. A message waits a while for more news, and longer during a burst. Only a few streams make their
-/// messages at the same time, in the order in which they are due.
+/// messages at the same time: urgent ones first, and otherwise in the order in which they are due.
 /// </summary>
 /// <remarks>
 /// One change by the leader may concern thousands of nodes. With one timer for each stream, 5,000 work items stood in the thread pool's queue at once, and API
@@ -20,6 +20,7 @@ internal sealed class SendSchedule : IDisposable
     private readonly Lock _lock = new();
     private readonly PriorityQueue<Place, (TimeSpan Due, long Number)> _later = new();
     private readonly Queue<Place> _due = [];
+    private readonly Queue<Place> _urgent = [];
     private readonly ITimer _timer;
     private TimeSpan? _wakeAt; // null: the timer is off
     private long _scheduled;
@@ -63,6 +64,15 @@ internal sealed class SendSchedule : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="WaitAsync"/>, for a stream's first message.</summary>
+    /// <remarks>It has all tasks of a node, and after a manager's death hundreds of streams begin together.</remarks>
+    public Task WaitToBeginAsync()
+    {
+        var sender = new Sender();
+        Note(sender, isUrgent: false);
+        return WaitAsync(sender);
+    }
+
     /// <summary>The caller has made its message, so the next sender may begin.</summary>
     /// <returns>Completes when the next sender has been told.</returns>
     public Task FinishAsync()
@@ -70,7 +80,7 @@ internal sealed class SendSchedule : IDisposable
         lock (_lock)
         {
             _free++;
-            if (_due.Count == 0)
+            if (_due.Count + _urgent.Count == 0)
                 return Task.CompletedTask;
         }
         // If the next sender continued on this thread, it would run before everything that waits in the thread pool, and so would every sender after it.
@@ -123,7 +133,7 @@ internal sealed class SendSchedule : IDisposable
                     break;
                 }
                 _later.Dequeue();
-                _due.Enqueue(place);
+                (place.Sender.IsUrgent ? _urgent : _due).Enqueue(place);
             }
             Start();
         }
@@ -137,7 +147,7 @@ internal sealed class SendSchedule : IDisposable
 
     private void Start()
     {
-        while (_free > 0 && _due.TryDequeue(out var place))
+        while (_free > 0 && (_urgent.TryDequeue(out var place) || _due.TryDequeue(out place)))
         {
             var sender = place.Sender;
             if (sender.Start is not { } start || place.Number != sender.Number)

@@ -11,10 +11,10 @@ namespace Skep.Dispatch.Statuses;
 public sealed class StatusIntake : IAsyncDisposable
 {
     /// <summary>
-    /// How many statuses may wait before nodes must wait: some seconds of the leader's work. An engine that waits reports less, because a task's later state
-    /// replaces the one that was not reported yet.
+    /// How many statuses may wait before nodes must wait: one turn of the leader. An engine that waits reports less,
+    /// because a task's later state replaces the one that was not reported yet.
     /// </summary>
-    private const int MaxWaiting = 20_000;
+    private const int MaxWaiting = 4_000;
 
     /// <summary>How often the leader may fail at a status that comes alone. More tries would never end: something is wrong with the status or with the leader.</summary>
     private const int MostTries = 10;
@@ -110,7 +110,7 @@ public sealed class StatusIntake : IAsyncDisposable
 
     /// <summary>Makes few inputs, whatever the number of nodes. One node's statuses stay together unless they are too many for one input.</summary>
     private IEnumerable<TaskStatusReports> InputsOf(IEnumerable<KeyValuePair<(string NodeId, string TaskId), Wire.TaskStatus>> statuses) => statuses
-        .OrderBy(status => status.Key.NodeId, StringComparer.Ordinal)
+        .GroupBy(status => status.Key.NodeId).SelectMany(node => node)
         .Chunk(_options.MaxStatusesPerInput)
         .Select(part => new TaskStatusReports([.. part.GroupBy(status => status.Key.NodeId).Select(node =>
             new TaskStatusReport(node.Key, [.. node.Select(status => KeyValuePair.Create(status.Key.TaskId, status.Value))]))]));

@@ -39,6 +39,19 @@ public sealed class SendScheduleTests : IDisposable
     }
 
     [Fact]
+    public async Task Urgent_news_overtakes_the_streams_that_are_due()
+    {
+        var waiting = Enumerable.Range(0, 3).Select(_ => NoteAndWait()).ToList();
+        Advance(Batching + 10);
+        var sender = new SendSchedule.Sender();
+        _schedule.Note(sender, isUrgent: true);
+        waiting.Add(_schedule.WaitAsync(sender));
+        Advance(10);
+        await _schedule.FinishAsync();
+        Assert.Equal([true, true, false, true], waiting.Select(MaySend));
+    }
+
+    [Fact]
     public async Task Few_streams_work_at_a_time_in_the_order_in_which_their_news_came()
     {
         var waiting = Enumerable.Range(0, 5).Select(_ => NoteAndWait()).ToList();
