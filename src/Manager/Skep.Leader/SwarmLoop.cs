@@ -12,6 +12,9 @@ public sealed class SwarmLoop
     /// </summary>
     public const int DefaultBudget = 1_000;
 
+    /// <summary>A rule that has read about this many tasks without changing them goes on in the next turn, where it can.</summary>
+    public const int ReadsPerTurn = 5_000;
+
     /// <summary>Small services get a reserve beside the budget: the budget divided by this number.</summary>
     private const int ReservePart = 10;
 

@@ -73,6 +73,12 @@ public sealed record TaskRecord
     /// <summary>True if the observed state is final: the task does not run and never will again.</summary>
     public bool IsTerminal => Status.State > Wire.TaskState.Running;
 
+    /// <summary>True if the task is on a node, starts or runs there as desired, and counts no restarts.</summary>
+    /// <remarks>Most tasks are steady, and need nothing from a new leader while their nodes and services are in order.</remarks>
+    public bool IsSteady =>
+        DesiredState == Wire.TaskState.Running && State is >= Wire.TaskState.Assigned and <= Wire.TaskState.Running
+        && Restarts is not { Total: > 0 };
+
     /// <summary>Docker's name of the task: web.1.ID, or web.NODE.ID in a global service.</summary>
     public string Name => NameIn(Spec.ServiceAnnotations.Name);
 

@@ -35,6 +35,15 @@ public sealed class TaskTable
 
     public IReadOnlyCollection<TaskRecord> All => new AllTasks(this);
 
+    /// <summary>The tasks that are not <see cref="TaskRecord.IsSteady"/>. The others are not read.</summary>
+    public IEnumerable<TaskRecord> Unsteady => With(Traits.Unsteady);
+
+    /// <summary>The tasks with a network. The others are not read.</summary>
+    public IEnumerable<TaskRecord> Attached => With(Traits.Attached);
+
+    /// <summary>The IDs of the nodes that have tasks, including removed nodes.</summary>
+    public IEnumerable<string> NodeIds => _byNode.Keys;
+
     public TaskRecord? Find(string id) => Find(id, out _);
 
     public IReadOnlyCollection<TaskRecord> OnNode(string nodeId) => _byNode.TryGetValue(nodeId, out var places) ? new SomeTasks(this, places) : [];
@@ -53,9 +62,35 @@ public sealed class TaskTable
         : [];
 
     /// <summary>The tasks of one slot, oldest first. These are few: the present task, and its predecessors kept as history.</summary>
-    public IReadOnlyList<TaskRecord> InSlot(string serviceId, SlotKey slot)
+    public IReadOnlyList<TaskRecord> InSlot(string serviceId, SlotKey slot) => SlotAt(FirstInSlot(serviceId, slot));
+
+    /// <summary>The tasks of each slot of a service.</summary>
+    public IEnumerable<IReadOnlyList<TaskRecord>> BySlot(string serviceId) =>
+        _byService.GetValueOrDefault(serviceId)?.Places.Where(place => _places[place].IsFirstInSlot).Select(SlotAt) ?? [];
+
+    /// <summary>Counts the slots that hold just one steady task, without reading it, and lists the others.</summary>
+    public (int Steady, List<IReadOnlyList<TaskRecord>> Others) SplitSlots(string serviceId)
     {
-        var first = FirstInSlot(serviceId, slot);
+        var (steady, others) = (0, new List<IReadOnlyList<TaskRecord>>());
+        foreach (var at in _byService.GetValueOrDefault(serviceId)?.Places ?? [])
+        {
+            ref var place = ref _places[at];
+            if (!place.IsFirstInSlot)
+                continue;
+            if (place.NextInSlot == Nowhere && (place.Traits & Traits.Unsteady) == 0)
+                steady++;
+            else
+                others.Add(SlotAt(at));
+        }
+        return (steady, others);
+    }
+
+    /// <summary>A task for each spec and endpoint that the service's steady tasks have. Its other fields may be out of date.</summary>
+    public IEnumerable<TaskRecord> SteadySamples(string serviceId) =>
+        _byService.GetValueOrDefault(serviceId)?.Steady.Select(group => group.Sample) ?? [];
+
+    private IReadOnlyList<TaskRecord> SlotAt(int first)
+    {
         if (first == Nowhere)
             return [];
         if (_places[first].NextInSlot == Nowhere)
@@ -99,10 +134,13 @@ public sealed class TaskTable
             RemoveFromNode(old, at);
             AddToNode(task, at);
         }
-        var (was, now) = (TaskCounts.Of(place.Task!), TaskCounts.Of(task));
-        place.Task = task;
-        if (was != now && _byService.TryGetValue(task.ServiceId, out var service))
-            service.Counts = service.Counts.Subtract(was).Add(now);
+        var before = place.Task!;
+        (place.Task, place.Traits) = (task, TraitsOf(task));
+        if (!ServicePlaces.CountTheSame(before, task) && _byService.TryGetValue(task.ServiceId, out var service))
+        {
+            service.Remove(before);
+            service.Add(task);
+        }
         if (slotChanges)
             AddToSlot(task, at);
     }
@@ -119,12 +157,24 @@ public sealed class TaskTable
             var moved = TakeOut(service.Places, _places[at].InService);
             if (moved != Nowhere)
                 _places[moved].InService = _places[at].InService;
-            service.Counts = service.Counts.Subtract(TaskCounts.Of(_places[at].Task!));
+            service.Remove(_places[at].Task!);
             if (service.Places.Count == 0)
                 _byService.Remove(task.ServiceId);
         }
         _places[at] = new Place { NextInSlot = _free };
         _free = at;
+    }
+
+    private static Traits TraitsOf(TaskRecord task) =>
+        (task.IsSteady ? Traits.None : Traits.Unsteady) | (task.Attachments.Count > 0 ? Traits.Attached : Traits.None);
+
+    private IEnumerable<TaskRecord> With(Traits traits)
+    {
+        for (var at = 0; at < _used; at++)
+        {
+            if ((_places[at].Traits & traits) != 0)
+                yield return _places[at].Task!;
+        }
     }
 
     private void Add(TaskRecord task)
@@ -140,15 +190,15 @@ public sealed class TaskTable
             _places.Reach(at);
         }
         _byId.Add(HashOf(task.Id), at);
-        _places[at] = new Place { Task = task, NextInSlot = Nowhere };
+        _places[at] = new Place { Task = task, Traits = TraitsOf(task), NextInSlot = Nowhere };
         AddToNode(task, at);
         if (task.ServiceId.Length == 0)
             return;
         if (!_byService.TryGetValue(task.ServiceId, out var service))
-            _byService[task.ServiceId] = service = new ServicePlaces([]);
+            _byService[task.ServiceId] = service = new();
         _places[at].InService = service.Places.Count;
         service.Places.Add(at);
-        service.Counts = service.Counts.Add(TaskCounts.Of(task));
+        service.Add(task);
         AddToSlot(task, at);
     }
 
@@ -233,16 +283,6 @@ public sealed class TaskTable
         return moved;
     }
 
-    /// <summary>The places of a service's tasks.</summary>
-    private sealed class ServicePlaces(List<int> places)
-    {
-        public List<int> Places => places;
-
-        public TaskCounts Counts { get; set; }
-
-        public ServicePlaces Clone() => new([.. places]) { Counts = Counts };
-    }
-
     /// <summary>One place of the array, with its task.</summary>
     private struct Place
     {
@@ -259,6 +299,17 @@ public sealed class TaskTable
         public int NextInSlot;
 
         public bool IsFirstInSlot;
+
+        public Traits Traits;
+    }
+
+    /// <summary>What a scan can tell without reading the task, which costs two cache misses.</summary>
+    [Flags]
+    private enum Traits : byte
+    {
+        None = 0,
+        Unsteady = 1,
+        Attached = 2,
     }
 
     private sealed class AllTasks(TaskTable table) : IReadOnlyCollection<TaskRecord>

@@ -19,7 +19,7 @@ public static class AddressUse
         var used = new Dictionary<string, long>();
         foreach (var (network, _) in state.Services.Values.SelectMany(Of).Concat(state.Nodes.Values.SelectMany(Of)))
             CollectionsMarshal.GetValueRefOrAddDefault(used, network, out _)++;
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Attached)
         {
             foreach (var attachment in Of(task))
                 CollectionsMarshal.GetValueRefOrAddDefault(used, attachment.NetworkId, out _) += attachment.Addresses.Count;
@@ -35,7 +35,7 @@ public static class AddressUse
         if (!NetworkKinds.IsAllocatedOverlay(network))
             return [];
         var addresses = new NetworkAddresses(network.Ipam.Configs);
-        foreach (var address in state.Tasks.All.SelectMany(Of).Where(attachment => attachment.NetworkId == network.Id).SelectMany(attachment => attachment.Addresses)
+        foreach (var address in state.Tasks.Attached.SelectMany(Of).Where(attachment => attachment.NetworkId == network.Id).SelectMany(attachment => attachment.Addresses)
             .Concat(state.Services.Values.SelectMany(Of).Concat(state.Nodes.Values.SelectMany(Of)).Where(use => use.NetworkId == network.Id).Select(use => use.Address)))
             addresses.Take(address, out _);
         return addresses.Subnets;

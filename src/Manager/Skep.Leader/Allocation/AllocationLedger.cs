@@ -67,7 +67,7 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
             UpdateService(null, service);
         foreach (var node in state.Nodes.Values)
             UpdateNode(null, node);
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Attached)
             UpdateTask(null, task);
         RestRemovedSubnets(state);
         foreach (var addresses in _networks.Values)
@@ -95,7 +95,7 @@ internal sealed class AllocationLedger(Action<string> addressFreed, Action portF
     private void RestRemovedSubnets(ClusterState state)
     {
         HashSet<string> removed = [];
-        foreach (var attachment in state.Tasks.All.SelectMany(t => t.Attachments))
+        foreach (var attachment in state.Tasks.Attached.SelectMany(t => t.Attachments))
         {
             if (state.Networks.ContainsKey(attachment.NetworkId) || !removed.Add(attachment.NetworkId))
                 continue;

@@ -64,9 +64,9 @@ public sealed class AllocationRule : IRule
             _services.Add(service.Id);
         foreach (var nodeId in state.Nodes.Keys.Order(StringComparer.Ordinal))
             _nodes.Add(nodeId);
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Attached)
             _nodeNetworks.Update(null, task, _nodes.Add);
-        foreach (var task in state.Tasks.All.Where(IsNew).OrderBy(t => t.CreatedAt).ThenBy(t => t.Id, StringComparer.Ordinal))
+        foreach (var task in state.Tasks.Unsteady.Where(IsNew).OrderBy(t => t.CreatedAt).ThenBy(t => t.Id, StringComparer.Ordinal))
             AddNew(task);
     }
 

@@ -41,8 +41,10 @@ public sealed class ConstraintEnforcementRule : IRule
 
     public void Run(Turn turn)
     {
-        while (!turn.Exhausted && _nodes.TryTake(out var id))
+        var read = 0;
+        while (!turn.Exhausted && read < SwarmLoop.ReadsPerTurn && _nodes.TryTake(out var id))
         {
+            read += turn.State.Tasks.OnNode(id).Count;
             if (turn.State.Nodes.TryGetValue(id, out var node) && node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Active)
                 Enforce(turn, node);
         }
@@ -58,8 +60,11 @@ public sealed class ConstraintEnforcementRule : IRule
         var memory = node.Description?.Resources?.MemoryBytes ?? 0;
         var generic = new GenericResources();
         var constraints = new Dictionary<Wire.Placement, IReadOnlyList<Constraint>>(ReferenceEqualityComparer.Instance);
+        bool IsInQuestion(TaskRecord task) => task.Spec.Spec.Resources?.Reservations is not null || task.GenericResources.Count > 0
+            || !Matches(turn.State, task, node, role, constraints);
+        var tasks = turn.State.Tasks.OnNode(node.Id).Where(IsInQuestion).Where(IsActive);
         // The oldest tasks come first, so that the newest must go if the node has become smaller.
-        foreach (var task in turn.State.Tasks.OnNode(node.Id).Where(IsActive).OrderBy(t => t.CreatedAt).ThenBy(t => t.Id, StringComparer.Ordinal).ToList())
+        foreach (var task in tasks.OrderBy(t => t.CreatedAt).ThenBy(t => t.Id, StringComparer.Ordinal).ToList())
         {
             var reserved = task.Spec.Spec.Resources?.Reservations;
             if (!Matches(turn.State, task, node, role, constraints)

@@ -33,7 +33,7 @@ public sealed class GlobalServices(RestartSupervisor restarts, UpdateSupervisor 
         _global.Clear();
         foreach (var service in state.Services.Values)
             NoteService(service);
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Unsteady)
             NoteTask(task);
     }
 

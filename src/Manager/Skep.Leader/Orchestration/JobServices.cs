@@ -42,7 +42,7 @@ public sealed class JobServices(RestartSupervisor restarts) : IRule
             NoteService(service);
         if (_services.Count == 0)
             return;
-        foreach (var task in state.Tasks.All)
+        foreach (var task in NodeStates.TasksInQuestion(state))
             NoteTask(task);
     }
 

@@ -14,11 +14,8 @@ public sealed class RemovedServices : IRule
     {
         _services.Clear();
         _tasks.Clear();
-        foreach (var task in state.Tasks.All)
-        {
-            if (task.ServiceId.Length > 0 && task.DesiredState < Wire.TaskState.Remove && !state.Services.ContainsKey(task.ServiceId))
-                _tasks.Enqueue(task.Id);
-        }
+        foreach (var serviceId in state.Tasks.ByService.Select(tasks => tasks.First().ServiceId).Except(state.Services.Keys))
+            _services.Enqueue(serviceId);
     }
 
     public void Note(Change change)

@@ -30,7 +30,7 @@ public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervi
         _plans.Clear();
         foreach (var service in state.Services.Values)
             NoteService(service);
-        foreach (var task in state.Tasks.All)
+        foreach (var task in NodeStates.TasksInQuestion(state))
             NoteTask(task);
     }
 
@@ -108,31 +108,28 @@ public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervi
             _plans[serviceId].Remove([.. state.Tasks.OfService(serviceId).Where(task => task.Slot > mode.Replicas)]);
             return;
         }
-        var occupied = new List<IReadOnlyList<TaskRecord>>();
-        var vacant = new List<SlotKey>();
-        foreach (var slot in state.Tasks.SlotsOf(serviceId))
-        {
-            var tasks = restarts.UpdatableTasks(service, state.Tasks.InSlot(serviceId, slot));
-            if (tasks.Count > 0)
-                occupied.Add(tasks);
-            else
-                vacant.Add(slot);
-        }
+        IEnumerable<IReadOnlyList<TaskRecord>> Occupied(IEnumerable<IReadOnlyList<TaskRecord>> slots) =>
+            slots.Select(slot => restarts.UpdatableTasks(service, slot)).Where(tasks => tasks.Count > 0);
+        var (steady, others) = state.Tasks.SplitSlots(serviceId);
+        var vacant = others.Where(slot => restarts.UpdatableTasks(service, slot).Count == 0).Select(slot => slot[0].SlotKey).ToList();
+        var count = (ulong)(steady + others.Count - vacant.Count);
+        var all = Occupied(state.Tasks.BySlot(serviceId));
+        var updatable = updates.ConcernsSteadyTasks(service) ? all : Occupied(others);
         var plan = new ScalePlan();
-        if ((ulong)occupied.Count > mode.Replicas)
+        if (count > mode.Replicas)
         {
-            occupied = RemovalOrder.KeepFirst(occupied);
-            vacant.AddRange(occupied.Skip((int)mode.Replicas).Select(slot => slot[0].SlotKey));
-            occupied.RemoveRange((int)mode.Replicas, occupied.Count - (int)mode.Replicas);
+            var ordered = RemovalOrder.KeepFirst([.. all]);
+            vacant.AddRange(ordered.Skip((int)mode.Replicas).Select(slot => slot[0].SlotKey));
+            updatable = ordered.Take((int)mode.Replicas);
         }
-        else
+        else if (count < mode.Replicas)
         {
-            plan.Create([.. occupied.Select(slot => slot[0].Slot)], mode.Replicas - (ulong)occupied.Count);
+            plan.Create([.. all.Select(slot => slot[0].Slot)], mode.Replicas - count);
         }
         foreach (var slot in vacant.Where(slot => !plan.Creates(slot.Slot)))
             plan.Remove(state.Tasks.InSlot(serviceId, slot));
         if (!plan.IsDone)
             _plans[serviceId] = plan;
-        updates.Update(service, occupied);
+        updates.Update(service, updatable);
     }
 }

@@ -12,11 +12,11 @@ internal sealed class RestartHistory
     public void Rebuild(ClusterState state)
     {
         _byService.Clear();
-        foreach (var service in state.Services.Values)
-        {
-            foreach (var slot in state.Tasks.SlotsOf(service.Id))
-                RebuildSlot(service.Id, slot, state.Tasks.InSlot(service.Id, slot));
-        }
+        var slots = state.Tasks.Unsteady
+            .Where(task => task.Spec.Spec.Restart is { MaxAttempts: > 0 } && state.Services.ContainsKey(task.ServiceId))
+            .Select(task => (task.ServiceId, task.SlotKey));
+        foreach (var (serviceId, slot) in slots.Distinct())
+            RebuildSlot(serviceId, slot, state.Tasks.InSlot(serviceId, slot));
     }
 
     public void Forget(string serviceId) => _byService.Remove(serviceId);

@@ -36,7 +36,7 @@ public sealed class RestartSupervisor : IRule
         _stopped.Clear();
         _lostNodes.Clear();
         _history.Rebuild(state);
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Unsteady)
         {
             if (task.DesiredState == Wire.TaskState.Ready && !task.IsTerminal)
                 StartLater(task.Id, StoppingTasks(state, task.ServiceId, task.SlotKey), task.CreatedAt, ServiceDefaults.RestartDelayOf(task.Spec.Spec));

@@ -36,6 +36,9 @@ internal sealed class TaskComparison
     /// <summary>True if the slot must be changed: its only task is outdated, or it has more than one.</summary>
     public bool IsOutdated(IReadOnlyList<TaskRecord> slot) => slot.Count > 1 || (slot.Count == 1 && IsOutdated(slot[0]));
 
+    /// <summary>True if no task with this spec and endpoint is outdated, on whichever node.</summary>
+    public bool IsCurrent(TaskRecord task) => Difference(task.Spec) == SpecDifference.None && !EndpointDiffers(task);
+
     public bool IsOutdated(TaskRecord task)
     {
         var difference = Difference(task.Spec);

@@ -24,7 +24,7 @@ public sealed class TaskReaper : IRule
         _state = state;
         _slots.Clear();
         _tasks.Clear();
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Unsteady)
         {
             if (IsRemovable(task))
                 _tasks.Add(task.Id);

@@ -23,6 +23,7 @@ internal sealed class NodeLoad(Wire.Node node)
     private Dictionary<(string ServiceId, ulong Version), List<DateTimeOffset>>? _failures;
     private long _nanoCpus;
     private long _memoryBytes;
+    private Func<IEnumerable<TaskRecord>>? _unread;
 
     public Wire.Node Node { get; set; } = node;
 
@@ -38,7 +39,33 @@ internal sealed class NodeLoad(Wire.Node node)
     public bool IsReady =>
         Node.Status?.State == Wire.NodeStatus.Types.State.Ready && Node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Active && Node.Move == Wire.Node.Types.Move.Settled;
 
-    public int TasksOf(string serviceId) => _tasksOfService.GetValueOrDefault(serviceId);
+    /// <summary>Keeps only the number of tasks, until something else is asked.</summary>
+    /// <param name="held">The tasks that hold resources here at that time.</param>
+    public void Defer(int tasks, Func<IEnumerable<TaskRecord>> held) => (Tasks, _unread) = (tasks, held);
+
+    /// <summary>Reads the deferred tasks. Every change of the state so far must have been noted.</summary>
+    public NodeLoad Read()
+    {
+        if (_unread is not { } held)
+            return this;
+        (Tasks, _unread) = (0, null);
+        foreach (var task in held())
+            Add(task);
+        return this;
+    }
+
+    /// <summary>Follows a change of the state: 1 adds the task, and -1 removes it.</summary>
+    public void Note(TaskRecord task, int sign)
+    {
+        if (_unread is not null)
+            Tasks += task.IsWanted ? sign : 0;
+        else if (sign > 0)
+            Add(task);
+        else
+            Remove(task);
+    }
+
+    public int TasksOf(string serviceId) => Read()._tasksOfService.GetValueOrDefault(serviceId);
 
     public void Add(TaskRecord task) => Add(task, task.GenericResources);
 
@@ -58,6 +85,7 @@ internal sealed class NodeLoad(Wire.Node node)
 
     public bool HasEnough(Wire.Resources reserved)
     {
+        Read();
         var all = Node.Description?.Resources;
         if (reserved.NanoCpus > (all?.NanoCpus ?? 0) - _nanoCpus || reserved.MemoryBytes > (all?.MemoryBytes ?? 0) - _memoryBytes)
             return false;
@@ -72,6 +100,7 @@ internal sealed class NodeLoad(Wire.Node node)
     /// <summary>What is missing here for a reservation, such as "200 MiB of memory".</summary>
     public string ShortfallOf(Wire.Resources reserved)
     {
+        Read();
         var all = Node.Description?.Resources;
         var missing = new List<string>();
         if (reserved.NanoCpus - ((all?.NanoCpus ?? 0) - _nanoCpus) is > 0 and var cpus)
@@ -95,9 +124,9 @@ internal sealed class NodeLoad(Wire.Node node)
     };
 
     public List<Wire.GenericResource> ChooseGeneric(RepeatedField<Wire.GenericResource> asked) =>
-        _generic.Choose(Node.Description?.Resources?.Generic ?? NoResources, asked);
+        Read()._generic.Choose(Node.Description?.Resources?.Generic ?? NoResources, asked);
 
-    public bool UsesHostPort(Wire.PortConfig port) => _hostPorts is not null && _hostPorts.GetValueOrDefault((port.Protocol, port.PublishedPort)) > 0;
+    public bool UsesHostPort(Wire.PortConfig port) => Read()._hostPorts?.GetValueOrDefault((port.Protocol, port.PublishedPort)) > 0;
 
     public void AddFailure(TaskSpecRecord spec, DateTimeOffset time)
     {
@@ -121,6 +150,7 @@ internal sealed class NodeLoad(Wire.Node node)
 
     private void Change(TaskRecord task, int sign)
     {
+        Read();
         if (task.IsWanted)
         {
             Tasks += sign;

@@ -5,6 +5,7 @@ internal sealed class NodeLoads
 {
     private readonly Dictionary<string, NodeLoad> _byId = [];
     private readonly List<NodeLoad> _sorted = [];
+    private readonly Queue<NodeLoad> _unread = [];
     private Dictionary<string, List<NodeLoad>>? _byOwner;
 
     /// <summary>Sorted by id, so that equal states lead to equal choices.</summary>
@@ -14,6 +15,9 @@ internal sealed class NodeLoads
     public IReadOnlyList<NodeLoad> Of(string? owner) =>
         owner is null ? _sorted : (_byOwner ??= _sorted.GroupBy(load => load.Node.Owner).ToDictionary(nodes => nodes.Key, nodes => nodes.ToList())).GetValueOrDefault(owner) ?? [];
 
+    /// <summary>True until <see cref="ReadSome"/> has been through all nodes.</summary>
+    public bool HasUnread => _unread.Count > 0;
+
     public NodeLoad? Find(string nodeId) => _byId.GetValueOrDefault(nodeId);
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
@@ -21,14 +25,28 @@ internal sealed class NodeLoads
         _byId.Clear();
         _sorted.Clear();
         _byOwner = null;
+        _unread.Clear();
+        var idle = state.Tasks.Unsteady.Where(task => !(Holds(task) && task.IsWanted)).CountBy(task => task.NodeId).ToDictionary();
         foreach (var node in state.Nodes.Values.OrderBy(node => node.Id, StringComparer.Ordinal))
-            _sorted.Add(Add(state, node));
+        {
+            var load = _byId[node.Id] = new(node) { Role = NodeRoles.Of(state, node) };
+            load.Defer(state.Tasks.OnNode(node.Id).Count - idle.GetValueOrDefault(node.Id), () => state.Tasks.OnNode(node.Id).Where(Holds));
+            _sorted.Add(load);
+            _unread.Enqueue(load);
+        }
         // Only the failures that are still in the history are known, which is better than none.
-        foreach (var task in state.Tasks.All)
+        foreach (var task in state.Tasks.Unsteady)
         {
             if (IsFailure(task) && now - task.UpdatedAt < NodeLoad.FailureWindow)
                 Find(task.NodeId)?.AddFailure(task.Spec, task.UpdatedAt);
         }
+    }
+
+    /// <summary>Reads one turn's share of the tasks that <see cref="Rebuild"/> has only counted.</summary>
+    public void ReadSome()
+    {
+        for (var read = 0; read < SwarmLoop.ReadsPerTurn && _unread.TryDequeue(out var load);)
+            read += load.Read().Tasks;
     }
 
     /// <summary>One node, with the resources that its tasks hold.</summary>
@@ -78,9 +96,9 @@ internal sealed class NodeLoads
         if (held == holds && (!held || (old!.NodeId == task!.NodeId && old.IsWanted == task.IsWanted)))
             return LoadChange.None;
         if (held)
-            Find(old!.NodeId)?.Remove(old);
+            Find(old!.NodeId)?.Note(old, -1);
         if (holds)
-            Find(task!.NodeId)?.Add(task);
+            Find(task!.NodeId)?.Note(task, 1);
         return held ? LoadChange.Freer : LoadChange.Fuller;
     }
 

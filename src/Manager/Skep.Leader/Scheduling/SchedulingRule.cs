@@ -56,7 +56,7 @@ public sealed class SchedulingRule : IRule
 
     public bool HasWork =>
         _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
-        || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
+        || _nodes.HasUnread || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
         || (_recordsChanged && _withVolumes.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
 
     public DateTimeOffset? NextDue
@@ -92,7 +92,7 @@ public sealed class SchedulingRule : IRule
         _retry = _recordsChanged = _placesChanged = false;
         _doubtEnds = FormerLeader == 0 ? null : now + DoubtTime;
         _nodes.Rebuild(state, now);
-        foreach (var task in OldestFirst(state.Tasks.All))
+        foreach (var task in OldestFirst(state.Tasks.Unsteady))
         {
             if (PendingGroup.IsWaiting(task))
                 Add(task);
@@ -151,7 +151,9 @@ public sealed class SchedulingRule : IRule
             else
                 Queue(group);
         }
-        while (nodes > 0 && _plan.Count < turn.Budget && _queue.TryDequeue(out var group))
+        // A large group looks at every node, and must not read all their tasks in one turn.
+        _nodes.ReadSome();
+        while (!_nodes.HasUnread && nodes > 0 && _plan.Count < turn.Budget && _queue.TryDequeue(out var group))
         {
             group.IsQueued = false;
             // Other waiting groups are tried in the next turn.

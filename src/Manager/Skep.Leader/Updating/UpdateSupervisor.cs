@@ -71,9 +71,13 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
 
     internal bool IsUpdating(string serviceId) => _updates.ContainsKey(serviceId);
 
+    /// <summary>False if <see cref="Update"/> would pass over every slot that holds just one steady task.</summary>
+    internal bool ConcernsSteadyTasks(Wire.Service service) => IsUpdating(service.Id) || IsUnfinished(service)
+        || !_state.Tasks.SteadySamples(service.Id).All(new TaskComparison(_state, service).IsCurrent);
+
     /// <summary>Updates those of the slots that are outdated, as the service's update policy says.</summary>
     /// <param name="slots">The occupied slots of the service, each with its <see cref="RestartSupervisor.UpdatableTasks"/>.</param>
-    internal void Update(Wire.Service service, IReadOnlyList<IReadOnlyList<TaskRecord>> slots)
+    internal void Update(Wire.Service service, IEnumerable<IReadOnlyList<TaskRecord>> slots)
     {
         // An update to the same spec continues, unless it was requested again.
         if (_updates.TryGetValue(service.Id, out var present) && present.Spec.Equals(service.Spec) && service.UpdateStatus is not null)
@@ -85,7 +89,7 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
         var comparison = new TaskComparison(_state, service);
         // A label or another number of replicas changes no task: the update goes on with the slots that are under way, and with its delays.
         var earlier = present?.LeadsTo(service) == true ? present : null;
-        var unfinished = earlier is not null || state is Wire.UpdateStatus.Types.UpdateState.Updating or Wire.UpdateStatus.Types.UpdateState.RollbackStarted;
+        var unfinished = earlier is not null || IsUnfinished(service);
         // Slots that were being updated come first, and are waited for like the others. So an update that a new leader continues never has more slots under way than allowed.
         var queue = new Queue<SlotKey>(slots
             .Where(slot => comparison.IsOutdated(slot) || (unfinished && IsUnderWay(comparison, slot)))
@@ -97,6 +101,9 @@ public sealed class UpdateSupervisor(RestartSupervisor restarts) : IRule
         _updates[service.Id] = new ServiceUpdate(service, queue, restarts, earlier);
         _ready.Add(service.Id);
     }
+
+    private static bool IsUnfinished(Wire.Service service) =>
+        service.UpdateStatus?.State is Wire.UpdateStatus.Types.UpdateState.Updating or Wire.UpdateStatus.Types.UpdateState.RollbackStarted;
 
     /// <summary>True if the slot has its new task, and that task does not run yet.</summary>
     private static bool IsUnderWay(TaskComparison comparison, IReadOnlyList<TaskRecord> slot) => slot.Any(task =>
