@@ -35,7 +35,8 @@ public static class AddressUse
         if (!NetworkKinds.IsAllocatedOverlay(network))
             return [];
         var addresses = new NetworkAddresses(network.Ipam.Configs);
-        foreach (var address in state.Tasks.Attached.SelectMany(Of).Where(attachment => attachment.NetworkId == network.Id).SelectMany(attachment => attachment.Addresses)
+        foreach (var address in state.Tasks.Attached.SelectMany(Of)
+            .Where(attachment => attachment.NetworkId == network.Id).SelectMany(attachment => attachment.Addresses)
             .Concat(state.Services.Values.SelectMany(Of).Concat(state.Nodes.Values.SelectMany(Of)).Where(use => use.NetworkId == network.Id).Select(use => use.Address)))
             addresses.Take(address, out _);
         return addresses.Subnets;

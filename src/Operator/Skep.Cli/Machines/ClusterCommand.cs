@@ -55,7 +55,11 @@ internal static class ClusterCommand
     {
         var name = new Argument<string>("NAME") { Description = "Cluster name" };
         var driver = new Option<string>("--driver") { Description = $"Provider driver: {string.Join(", ", MachineDrivers.Names)}", Required = true };
-        var define = new Option<string[]>("--define") { Description = "Driver setting; see docs/reference/machines.md", HelpName = "key=value" };
+        var define = new Option<string[]>("--define")
+        {
+            Description = "Driver setting; see docs/reference/machines.md",
+            HelpName = "key=value",
+        };
         var save = new Option<bool>("--save-secrets")
         {
             Description = "Store tokens in the template (default: read them from the environment each time)",
