@@ -16,6 +16,7 @@ internal sealed class RaftCore
     // repeated soon: it promises nothing, and any answer counts. A real vote has the full time-out, because its answers may be slow.
     private bool _lostLeader;
     private long _ticks;
+    private ulong? _yieldedInTerm;
 
     public RaftCore(RaftConfig config, RaftLog log, HardState hardState, Membership membership)
     {
@@ -327,6 +328,13 @@ internal sealed class RaftCore
         {
             Vote = message.From;
             _timer.Restart();
+        }
+        else if (granted && Role == Role.PreCandidate && message.From < Id && _yieldedInTerm != Term)
+        {
+            // Two members that grant each other's pre-vote would split the vote, so the higher id withdraws. It does so
+            // once in a term, because the other one may be unable to win.
+            _yieldedInTerm = Term;
+            BecomeFollower(Term, NodeId.None);
         }
     }
 }

@@ -268,6 +268,34 @@ public class ElectionTests
         Assert.NotEqual(1UL, cluster.Leader.Id);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Members_that_stand_at_the_same_moment_do_not_split_the_vote(int voters)
+    {
+        var cluster = Cluster.Led(voters);
+        cluster[1].Crash();
+        foreach (var member in cluster.Members.Where(member => member.IsUp))
+            member.Node.Campaign();
+        cluster.Settle();
+        Assert.Equal(2UL, cluster.Leader?.Id);
+    }
+
+    [Fact]
+    public void A_candidate_that_hears_nobody_cannot_keep_the_others_from_an_election()
+    {
+        var cluster = Cluster.Of(3);
+        for (var round = 0; round < 2; round++)
+        {
+            cluster[1].Node.Campaign();
+            cluster[2].Node.Campaign();
+            cluster.Work(1);
+            cluster.Settle(2, 3);
+            cluster.Drop(1);
+        }
+        Assert.Equal(2UL, cluster.Leader?.Id);
+    }
+
     // The other one's log is behind, so only the first can win; but it asked while the other still trusted the leader.
     [Fact]
     public void Who_asked_before_others_noticed_that_the_leader_died_asks_again_soon()
