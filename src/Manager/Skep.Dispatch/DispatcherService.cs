@@ -20,7 +20,10 @@ public sealed class DispatcherService(
     Func<bool> hasTimeToSpare, DispatchOptions options, TimeProvider time, ILogger<DispatcherService> logger)
     : DispatcherBase, IDisposable
 {
-    /// <summary>How many bytes a new session takes from the node's allowance: any change of its description writes the whole description.</summary>
+    /// <summary>
+    /// How many bytes a new stream takes from the node's allowance. A session may write the node's whole description, and
+    /// a stream of assignments begins with all its tasks, in a queue that all nodes share.
+    /// </summary>
     private const int ArrivalCost = 64 << 10;
 
     private readonly NodeAllowances _allowances = new();
@@ -105,6 +108,7 @@ public sealed class DispatcherService(
     public override async Task Assignments(AssignmentsRequest request, IServerStreamWriter<OutgoingAssignments> stream, ServerCallContext context)
     {
         var nodeId = context.GetNode().NodeId;
+        await ChargeArrivalAsync(nodeId, context);
         var session = sessions.Get(nodeId, request.SessionId);
         var sender = new SendSchedule.Sender();
         using var feed = feeds.Open(nodeId, ofTasks: true, isUrgent => _schedule.Note(sender, isUrgent));
@@ -154,9 +158,12 @@ public sealed class DispatcherService(
         return reports;
     }
 
+    private Task ChargeArrivalAsync(string nodeId, ServerCallContext context) =>
+        Task.Delay(_allowances.Spend(nodeId, ArrivalCost, time.GetElapsedTime(0)), time, context.CancellationToken);
+
     private async Task<NodeSession> OpenSessionAsync(string nodeId, SessionRequest request, ServerCallContext context)
     {
-        await Task.Delay(_allowances.Spend(nodeId, ArrivalCost, time.GetElapsedTime(0)), time, context.CancellationToken);
+        await ChargeArrivalAsync(nodeId, context);
         var reached = (context as ServerCall)?.Connection.ReachedFromWithin;
         // Other nodes reach an engine on this host by the address of this manager.
         var own = reached is null ? null : manager.Store.Read(state => state.Managers.GetValueOrDefault(manager.Self.Id)?.Addr);
