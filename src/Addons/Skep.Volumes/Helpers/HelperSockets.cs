@@ -19,6 +19,9 @@ public static class HelperSockets
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>The kernel would wait two minutes for an address that drops packets.</summary>
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(10);
+
     internal static async Task<Stream> GreetAsync(HelperKey key, Stream connection, byte role, CancellationToken cancellation)
     {
         var secure = await key.ConnectAsync(connection, cancellation);
@@ -32,18 +35,22 @@ public static class HelperSockets
         for (var poller = new Poller(TimeProvider.System) { Interval = RetryInterval }; ; await poller.NextAsync(cancellation))
         {
             var client = Watched(new TcpClient());
+            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            attempt.CancelAfter(s_connectTimeout);
             try
             {
-                await client.ConnectAsync(name, Port, cancellation);
+                await client.ConnectAsync(name, Port, attempt.Token);
                 return client.GetStream();
             }
-            catch (SocketException e)
+            catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
                 // It has no address yet, or does not listen.
                 client.Dispose();
+                cancellation.ThrowIfCancellationRequested();
+                var reason = e is SocketException ? e.Message : "Connection timed out";
                 if (poller.Elapsed > StartTimeout)
                     throw new CommandException($"{name} has ended, "
-                        + $"or cannot be reached over the cluster's network ({e.Message}). See: skep doctor");
+                        + $"or cannot be reached over the cluster's network ({reason}). See: skep doctor");
             }
         }
     }
