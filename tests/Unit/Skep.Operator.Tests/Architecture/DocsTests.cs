@@ -109,6 +109,8 @@ public sealed partial class DocsTests
     [InlineData("status --json", null)]
     [InlineData("-H unix:///run/skep.sock backup verify FILE", null)]
     [InlineData("lab c1m --managers 3 [--json]", null)]
+    [InlineData("run -u root web ls -R", null)]
+    [InlineData("run -R web ls", "run has no option '-R'")]
     [InlineData("stauts", "skep has no command 'stauts'")]
     [InlineData("lab c9m", "lab has no command 'c9m'")]
     [InlineData("status --yaml", "status has no option '--yaml'")]
@@ -166,6 +168,11 @@ public sealed partial class DocsTests
             else if (command.Arguments.Count == 0)
             {
                 return $"{name} has no command '{word}'";
+            }
+            else if (name is "run" or "exec")
+            {
+                // What follows the service is the container's command.
+                break;
             }
         }
         return null;
