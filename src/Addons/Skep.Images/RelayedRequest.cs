@@ -23,7 +23,8 @@ internal sealed class RelayedRequest(DockerApi api, string image, StoreKey key)
                 [_, "200", var rest] => rest.Split("\r\n\r\n", 2)[^1],
                 [_, "404", _] => null,
                 [_, var status, _] => throw new CommandException($"it answered with status {status}"),
-                _ => throw new CommandException($"port {StoreService.Port} of the manager's node does not answer"),
+                _ => throw new CommandException(
+                    $"the registry does not answer on port {StoreService.Port} of this manager. If that lasts, run: skep image up"),
             };
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)

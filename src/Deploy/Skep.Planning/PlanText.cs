@@ -107,6 +107,7 @@ public static partial class PlanText
             VolumeState.Empty when volume.WasEmpty => $"is empty, and will be created on {node}",
             VolumeState.OtherCopy when volume.WasEmpty && node == volume.OldRecord?.Hostname => $"is empty on {node}",
             VolumeState.New when volume.OldRecord is { } old => $"is not on {old.Hostname}, and will be created empty on {node}",
+            VolumeState.New when volume.MayExist => $"will be on {node}. It starts empty, unless {node} already has this volume",
             VolumeState.New => $"is new, and will be created on {node}",
             VolumeState.Empty => $"will start EMPTY on {node}; its present data is left behind",
             VolumeState.OtherCopy => $"will be the copy on {node}; other copies are left behind",

@@ -36,7 +36,8 @@ public static class LoneCluster
             var options = new ReplicaOptions { Directory = directory, NodeId = file.RaftId, Cipher = LogCiphers.Present(keys), OlderCiphers = LogCiphers.Older(keys) };
             var last = OfflineLog.Replay(options, new SwarmStateMachine(store), logger);
             if (store.Read(state => state.Cluster) is null)
-                throw new InvalidDataException($"{directory} holds no cluster yet: this manager was joining one and had not got its state");
+                throw new InvalidDataException($"{directory} holds no cluster yet, because this manager was still joining. "
+                    + "Use another manager's data directory, or a backup");
             logger.StateRead(last);
             return store;
         }

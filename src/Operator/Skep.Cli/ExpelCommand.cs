@@ -8,6 +8,18 @@ namespace Skep.Cli;
 /// <summary>skep expel [NODE] removes a manager that is no longer trusted, and replaces the root CA, the join tokens and the unlock key.</summary>
 internal static class ExpelCommand
 {
+    private const string BackupAdvice =
+        "the backup key and the storage's credentials: skep volume enable-backups --to NEW_STORAGE --key-file NEW_KEY";
+
+    /// <summary>Users must not edit these secrets, so each has a command instead.</summary>
+    private static readonly (string Prefix, string Advice)[] s_ownSecrets =
+    [
+        ("skep-backup_", BackupAdvice),
+        ("skep-volumes_", BackupAdvice),
+        (Wire.FollowedRepository.Prefix, "the tokens and keys for GitOps: repeat skep deploy --follow with new ones"),
+        ($"{Routes.EdgeNames.Stack}_", "the private keys of your TLS certificates: skep edge certificate order HOSTNAME --force"),
+    ];
+
     public static Command Create(Option<string?> host)
     {
         var node = new Argument<string?>("NODE")
@@ -53,13 +65,18 @@ internal static class ExpelCommand
         ["secrets_it_could_read"] = Json.Array(result.Secrets),
     };
 
-    private static IEnumerable<string> Advice(IReadOnlyList<string> secrets)
+    internal static IEnumerable<string> Advice(IReadOnlyList<string> secrets)
     {
         const int MaxNames = 10;
         yield return "Whoever controlled a manager could also read the following, so replace them yourself:";
-        if (secrets.Count > 0)
-            yield return $"  the contents of secrets: {Amounts.Shorten(secrets, MaxNames)}{(secrets.Count > MaxNames ? " (docker secret ls)" : "")}";
+        var byAdvice = secrets.ToLookup(name =>
+            Array.Find(s_ownSecrets, own => name.StartsWith(own.Prefix, StringComparison.Ordinal)).Advice ?? "");
+        if (byAdvice[""].ToList() is [_, ..] names)
+            yield return $"  the contents of secrets: {Amounts.Shorten(names, MaxNames)}. See: docker secret ls";
+        foreach (var own in byAdvice.Where(group => group.Key.Length > 0))
+            yield return $"  {own.Key}";
         yield return "  credentials in the environment and configs of services, and in backups stored on that host";
-        yield return "  (the keys of encrypted overlay networks rotate automatically within 36 hours)";
+        yield return "The keys of encrypted overlay networks rotate automatically within 36 hours.";
+        yield return "The CA of the Docker API is not rotated. If you use TLS access, limit port 2376 to known addresses.";
     }
 }

@@ -35,6 +35,9 @@ public sealed record AddressRow(string Address, string Rule, string ServiceId, s
     public bool UsesInternalCa { get; init; }
 
     [System.Text.Json.Serialization.JsonIgnore]
+    public bool HasCustomCertificate { get; init; }
+
+    [System.Text.Json.Serialization.JsonIgnore]
     public bool IsHttps { get; init; }
 
     /// <summary>Whether the certificate of one of its hostnames is on its way.</summary>
@@ -139,6 +142,7 @@ public sealed partial class Addresses
                     CertificateProblem = ofCertificate,
                     ShadowedBy = shadowed.GetValueOrDefault(route),
                     UsesInternalCa = UsesInternalCa(route),
+                    HasCustomCertificate = own.Exists(name => _certificates.Find(name, _now)?.By == KeptCertificate.Own),
                     IsHttps = route.IsHttps,
                     IsOrdered = own.Exists(IsOrdered),
                 };

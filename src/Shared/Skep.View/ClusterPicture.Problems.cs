@@ -90,7 +90,8 @@ public abstract partial class ClusterPicture
         var ofTasks = HealthReport.Conditions.Where(condition => condition.Kind is "release" or "add-on")
             .SelectMany(condition => condition.Causes).Where(cause => cause.Subject.Id == service.Id)
             .ToHashSet(ReferenceEqualityComparer.Instance);
-        var doubts = conditions.Where(condition => condition.State == Condition.Unknown).Select(condition => condition.Evidence).Distinct();
+        var doubts = conditions.Where(condition => condition.State == Condition.Unknown).Select(condition => condition.Evidence)
+            .Except([ServiceProblems.NoTaskYet(service)]);
         var others = conditions.Select(condition =>
             condition with { Causes = [.. condition.Causes.Where(cause => !ofTasks.Contains(cause))] });
         return new HealthReport([.. others]).Problems

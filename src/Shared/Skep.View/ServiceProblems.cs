@@ -85,6 +85,8 @@ public static class ServiceProblems
         return Status(service, runs, $"{Called(task)} {(runs ? $"is running on {task.Node}" : $"is {task.State}")}.");
     }
 
+    internal static string NoTaskYet(ServiceRow service) => $"{service.Name} has no running task yet. See: skep why {service.Name}";
+
     private static Problem Status(ServiceRow service, bool isGood, string text) =>
         new(Cause.Status, isGood ? Severity.Good : Severity.Warning, Subject.Of(service), text, Remedy.None);
 

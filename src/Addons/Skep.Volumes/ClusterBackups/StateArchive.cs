@@ -40,7 +40,7 @@ public static class StateArchive
     {
         using var tar = new TarReader(archive, leaveOpen: true);
         TarEntry Next(string name) => tar.GetNextEntry() is { DataStream: not null } entry && entry.Name == name ? entry
-            : throw new InvalidDataException($"the backup of the cluster has no {name}. Use another snapshot");
+            : throw new InvalidDataException($"the backup of the cluster has no {name}. Choose another backup with --snapshot");
         var summary = JsonSerializer.Deserialize(Next(SummaryFile).DataStream!, RecoveryJson.Default.ClusterSummary)!;
         if (folder is not null)
             Next(StateFile).ExtractToFile(Path.Combine(folder, StateFile), overwrite: true);

@@ -211,7 +211,12 @@ internal sealed class VolumePlacement
                 Lineage = isAtHome && old?.Doubt == VolumeDoubt.None ? old.Lineage : null,
                 Generation = isAtHome && state == VolumeState.New ? old?.Generation ?? 0 : 0,
             };
-        return new(name, state, node.Hostname) { OldRecord = old, NewRecord = isKnown ? record : null };
+        return new(name, state, node.Hostname)
+        {
+            OldRecord = old,
+            NewRecord = isKnown ? record : null,
+            MayExist = _cluster.Namespace.Length > 0,
+        };
     }
 
     /// <summary>A drained manager has run no task, so it does not count.</summary>

@@ -31,6 +31,9 @@ public sealed record VolumeStep(string Name, VolumeState State, string Hostname)
     /// <summary>Whether its present copy was found empty.</summary>
     public bool WasEmpty { get; init; }
 
+    /// <summary>A namespace cannot search the nodes, so its new volume may be one that an admin has restored.</summary>
+    public bool MayExist { get; init; }
+
     public bool ChangesRecord => OldRecord != NewRecord;
 
     /// <summary>Whether its services have not been seen to start on its data, so that the deployment forgives no crash.</summary>

@@ -48,7 +48,8 @@ internal static class EdgeCommand
                 Console.WriteLine(new JsonArray([.. addresses.Rows.Select(RoutesCommand.ToJson)]).ToJsonString());
                 return;
             }
-            TextTable.Write(["RULE", "SERVICE", "PORT", "CERTIFICATE"], addresses.Rows.Select(address => (string[])[address.Rule, address.Service, RoutesCommand.PortOf(address), address.Certificate]));
+            TextTable.Write(["RULE", "SERVICE", "PORT", "CERTIFICATE"], addresses.Rows.Select(address =>
+                (string[])[address.Rule, address.Service, RoutesCommand.PortOf(address), RoutesCommand.CertificateOf(address)]));
             await RoutesCommand.ShowProblemsAsync(api, addresses, services, cancellation);
         }));
         return command;

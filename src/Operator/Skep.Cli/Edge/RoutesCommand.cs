@@ -28,12 +28,16 @@ internal static class RoutesCommand
                 Console.WriteLine(new JsonArray([.. addresses.Rows.Select(ToJson)]).ToJsonString());
                 return;
             }
-            TextTable.Write(["ADDRESS", "SERVICE", "PORT", "TASKS", "CERTIFICATE"], addresses.Rows.Select(address => (string[])[address.Address, address.Service, PortOf(address), $"{address.Running} of {address.Wanted}", address.Certificate]));
+            TextTable.Write(["ADDRESS", "SERVICE", "PORT", "TASKS", "CERTIFICATE"], addresses.Rows.Select(address => (string[])
+                [address.Address, address.Service, PortOf(address), $"{address.Running} of {address.Wanted}", CertificateOf(address)]));
             await ShowProblemsAsync(api, addresses, services, cancellation);
         });
     }
 
     public static string PortOf(AddressRow address) => address.Port > 0 ? $"{address.Port}" : "none";
+
+    public static string CertificateOf(AddressRow address) =>
+        address.Certificate + (address.HasCustomCertificate ? " (custom)" : address.UsesInternalCa ? " (internal CA)" : "");
 
     public static async Task ShowProblemsAsync(DockerApi api, Addresses addresses, IReadOnlyList<Types.Service> services,
         CancellationToken cancellation)

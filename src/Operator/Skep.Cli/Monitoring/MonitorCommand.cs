@@ -66,7 +66,7 @@ internal static class MonitorCommand
         {
             Description =
                 $"Publish ports {MonitorStack.PrometheusPort} and {MonitorStack.GrafanaPort} on their nodes. Prometheus "
-                + "has no authentication",
+                + "has no authentication, and Grafana starts with the login admin/admin",
         };
         var subnet = new Option<string?>("--subnet")
         {

@@ -35,6 +35,7 @@ public static class Checks
         new("add-on versions", false, UpkeepChecks.Addons),
         new("neighbour tables", true, HostChecks.Neighbours),
         new("firewall backend", true, HostChecks.Firewall),
+        new("IPVS", true, IpvsChecks.Find),
         new("exposed ports", true, ExposureChecks.Ports),
         new("unencrypted traffic", false, ExposureChecks.ClearText),
         new("WireGuard peers and firewall rules", true, ExposureChecks.Members),

@@ -26,6 +26,7 @@ public sealed record HostSigns
         echo "bridge=$(ip -4 route show dev docker_gwbridge 2>/dev/null | cut -d' ' -f1 | tr '\n' ' ')"
         echo "elsewhere=$(ip -4 route show 2>/dev/null | awk '!/docker_gwbridge/ { print ($1 ~ /^[0-9]/ ? $1 : $2) }' | grep '^[0-9]' | tr '\n' ' ')"
         echo "thresholds=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh[123] 2>/dev/null | tr '\n' ' ')"
+        [ -e /proc/net/ip_vs ] || modprobe -qn ip_vs 2>/dev/null || echo "ipvs=missing"
         if grep -qsE '"firewall-backend" *: *"nftables"' /etc/docker/daemon.json || tr '\0' ' ' 2>/dev/null <"/proc/$dockerd/cmdline" | grep -qE 'firewall-backend[= ]nftables'; then
             # From 29.6 on, this feature lets such an engine be in a cluster.
             grep -qsE '"swarm-nftables" *: *true' /etc/docker/daemon.json || echo "nftables=true"
@@ -71,6 +72,8 @@ public sealed record HostSigns
     /// <summary>Whether the engine is told to make its firewall rules with nftables, and not that clusters may do so.</summary>
     public bool WantsNftables { get; init; }
 
+    public bool LacksIpvs { get; init; }
+
     /// <summary>A route that takes all or a part of docker_gwbridge's subnet to another device; null if there is none.</summary>
     public string? BridgeOverlap { get; init; }
 
@@ -112,6 +115,7 @@ public sealed record HostSigns
             Mtu = (int?)Number("mtu"),
             Thresholds = [.. Numbers("thresholds").Select(number => (int)number)],
             WantsNftables = values.ContainsKey("nftables"),
+            LacksIpvs = values.GetValueOrDefault("ipvs") == "missing",
             BridgeOverlap = (from bridge in AddressPools.Parse(Words("bridge"))
                              from route in AddressPools.Parse(Words("elsewhere"))
                              where route.PrefixLength >= bridge.PrefixLength && bridge.Contains(route.BaseAddress)

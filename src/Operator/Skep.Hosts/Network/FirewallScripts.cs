@@ -40,7 +40,8 @@ internal static class FirewallScripts
         END
             systemctl enable --quiet skep-firewall
         fi
-        said=$(nft -f "$new" 2>&1) || fail "nftables rejected the firewall's rules: $(echo "$said" | head -n 1)"
+        said=$(nft -f "$new" 2>&1) || fail "nftables rejected the firewall's rules: $(echo "$said" | head -n 1). \
+        Check that 'nft list ruleset' works there. After a kernel update, the host may need a reboot"
         sync "$new"
         mv "$new" {{Rules}}
         systemctl start skep-firewall

@@ -85,7 +85,8 @@ public sealed record Mesh(IPNetwork Subnet, int Mtu, IReadOnlyList<MeshPeer> Pee
             if (taken.Add(new(bytes)))
                 return new(bytes);
         }
-        throw new CommandException($"the WireGuard subnet {subnet} has no free address");
+        throw new CommandException($"the WireGuard subnet {subnet} has no free address. "
+            + "Remove a host from cluster.yaml. For a new cluster, choose a larger subnet there: wireguard: 198.19.0.0/16");
     }
 
     /// <summary>Networks keep the MTU that they were created with, so the first hosts decide it for good.</summary>

@@ -97,7 +97,7 @@ internal static class MeshScripts
         [ -s "$order" ] || { printf '[Unit]\nBefore=docker.service skepd.service\n' >"$order"; systemctl daemon-reload; }
         umask 077
         cat >"$files.peers"
-        [ "$(sha256sum <"$files.peers" | cut -d' ' -f1)" = "$5" ] || fail "the list of peers arrived incomplete"
+        [ "$(sha256sum <"$files.peers" | cut -d' ' -f1)" = "$5" ] || fail "the list of WireGuard peers arrived incomplete"
         former=$(sed -n 's/^# self //p' "$files.conf" 2>/dev/null || true)
         {
             printf '# Written by skep apply, from cluster.yaml.\n# self %s %s\n' "$1" "$3"

@@ -36,6 +36,11 @@ public sealed record MonitorRequest() : AddonRequest(Addon.Monitor)
             DockerRoot = DockerRoot ?? former.DockerRoot,
             MetricsPort = MetricsPort ?? former.MetricsPort,
         };
+        if (options is { Publish: true, Grafana: not null } && former is not { Publish: true, Grafana: not null })
+        {
+            context.Report($"warning: Grafana starts with the login admin/admin, and port {MonitorStack.GrafanaPort} will be public. "
+                + "Sign in at once, and change the password");
+        }
         Task<ServiceImage> ImageAsync() => context.RegistryOf(api).EnsureImageAsync(Image, cancellation, IsDryRun);
         return [await stack.UpAsync(options, ImageAsync, IsDryRun, cancellation)];
     }

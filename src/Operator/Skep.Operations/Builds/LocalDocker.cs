@@ -55,8 +55,8 @@ public sealed class LocalDocker(string? address, DockerApi? cluster) : IDisposab
             throw new CommandException(address is not null
                 ? $"cannot build: {(address.Length > 0 ? address : "this machine's Docker Engine")} does not answer. "
                     + $"To build elsewhere, set {HostVariable}. Docker says: {errors}"
-                : "cannot build: the docker command reaches no engine, and -H only says where to deploy. "
-                    + $"To build on a manager, choose the cluster with a Docker context or DOCKER_HOST. Docker says: {errors}");
+                : "cannot build: the engine of your Docker context or DOCKER_HOST does not answer. Start that engine, "
+                    + $"or choose another context (-H only says where to deploy). Docker says: {errors}");
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed class ReleaseConditions(HealthFacts facts)
 
     private string? DoubtOf(ServiceRow service) =>
         facts.Data.Paused(service.Id) is { } paused ? paused.Text
-        : !service.IsWhole && service.Running == 0 ? $"{service.Name} has no running task yet."
+        : !service.IsWhole && service.Running == 0 ? ServiceProblems.NoTaskYet(service)
         : _onSilentNodes.Contains(service.Id)
             ? $"The tasks of {service.Name} on {ServiceProblems.Names([.. _onSilentNodes[service.Id].Distinct()])} may have stopped."
         : (!service.IsWhole || service.Update is "updating" or "rollback_started") && SlowStart(service) is { } began

@@ -159,7 +159,7 @@ internal sealed class RouteConditions(
         if (service is { Wanted: 0, Mode: "replicated", IsJob: false })
             return ([Stopped(service, $"{row.Address} does not answer", requests)], null);
         if (requests is null)
-            return ([], $"{service.Name} has no running task yet.");
+            return ([], ServiceProblems.NoTaskYet(service));
         var why = ServiceProblems.Of(facts.CaseOf(service) with { IsVerbose = true })
             .FirstOrDefault(problem => problem.Severity != Severity.Good);
         var text = $"{service.Name} has no running task, and {Describe(requests)}.";

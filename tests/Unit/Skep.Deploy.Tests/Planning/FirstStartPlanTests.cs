@@ -71,6 +71,15 @@ public sealed class FirstStartPlanTests : PlanFixture
     }
 
     [Fact]
+    public void A_namespace_does_not_call_a_volume_new_that_it_cannot_search_for()
+    {
+        var project = Project(Wanted("db", "data"));
+        Assert.Contains("is new", PlanText.Lines(Planner.Plan(project, Cluster, new())).Last(), StringComparison.Ordinal);
+        var ofTeam = Planner.Plan(project, Cluster with { Namespace = "team" }, new());
+        Assert.EndsWith("already has this volume", PlanText.Lines(ofTeam).Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_task_on_a_paused_node_is_not_stopped_if_no_node_can_take_the_next()
     {
         var web = Placed(Wanted("web"), "node.hostname==w1");

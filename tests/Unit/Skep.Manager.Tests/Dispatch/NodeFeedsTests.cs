@@ -60,6 +60,19 @@ public sealed class NodeFeedsTests : IAsyncDisposable
         Assert.Equal(2, _urgent);
     }
 
+    [Theory]
+    [InlineData("n1", 1)]
+    [InlineData("n2", 0)]
+    public void Bulk_reports_yield_only_to_an_urgent_task_on_a_node_with_many_tasks(string node, int expected)
+    {
+        var yields = 0;
+        _feeds.UrgentTaskChanged += () => yields++;
+        _manager.Commit(Batches.Tasks("web", [.. Enumerable.Range(2, 200)]));
+        _manager.Commit([.. Enumerable.Range(2, 200).Select(slot => Batches.Assign($"web-{slot}", "n1"))]);
+        _manager.Commit(Batches.Service("api", "box:1"), Batches.Tasks("api", 1), Batches.Assign("api-1", node));
+        Assert.Equal(expected, yields);
+    }
+
     [Fact]
     public void A_node_is_told_of_what_it_is_itself_by_a_feed_of_that_alone()
     {

@@ -17,6 +17,16 @@ public sealed class AddressesTests
         Assert.Equal([("http://plain.example.com", "http only"), ("https://app.example.com", "until 2027-02-20"), ("https://new.example.com/api", "is ordered")], addresses.Rows.Select(address => (address.Address, address.Certificate)).Order());
     }
 
+    [Theory]
+    [InlineData(KeptCertificate.Own, true, false)]
+    [InlineData(KeptCertificate.Internal, false, true)]
+    [InlineData("https://acme.example.com", false, false)]
+    public void A_route_knows_where_its_certificate_is_from(string issuer, bool isCustom, bool isInternal)
+    {
+        var row = Assert.Single(Of("app.example.com:8000", Certificate("app.example.com", endsIn: 60, issuer)).Rows);
+        Assert.Equal((isCustom, isInternal), (row.HasCustomCertificate, row.UsesInternalCa));
+    }
+
     [Fact]
     public void A_name_without_certificate_says_why()
     {

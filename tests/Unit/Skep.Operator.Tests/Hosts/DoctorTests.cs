@@ -50,6 +50,8 @@ public sealed class DoctorTests
                 node => node with { IsReady = false }),
             "w1", "WireGuard tunnel of w1 is down", "ssh w1 sudo systemctl restart wg-quick@skep0"),
         ["a VPN's route"] = (seen => Signs(seen, "w1", signs => signs with { BridgeOverlap = "172.18.0.0/17" }), "w1", "docker_gwbridge", "ip route del 172.18.0.0/17"),
+        ["a virtual IP without IPVS"] = (
+            seen => Signs(seen, "w1", signs => signs with { LacksIpvs = true }), "w1", "This can affect web", "endpoint_mode: dnsrr"),
         ["nftables"] = (seen => Signs(seen, "w1", signs => signs with { WantsNftables = true }), "w1", "nftables", "daemon.json"),
         ["an old certificate"] = (seen => Signs(seen, "w1", signs => signs with { Certificates = [new CertificateLife(Now.AddDays(-89), Now.AddDays(1))] }), "w1", "expires on 2026-12-18", "docker swarm ca --rotate"),
         ["an old CA"] = (seen => Cluster(seen, cluster => cluster with { RootEnd = Now.AddDays(-1) }), "managers", "expired on 2026-12-16", "docker swarm ca --rotate"),
@@ -106,6 +108,9 @@ public sealed class DoctorTests
         // Odd engines among themselves, or without encrypted networks, understand each other.
         Assert.Empty(Checks.Run(Node(Healthy(), "w1", node => node with { EngineVersion = "25.0.14" })));
         Assert.Empty(Checks.Run(Encrypted(Node(Healthy(), "w1", node => node with { EngineVersion = "26.1.5+dfsg1" }))));
+        // A virtual IP that no other service can use needs no IPVS.
+        Assert.Empty(Checks.Run(
+            Web(Signs(Healthy(), "w1", signs => signs with { LacksIpvs = true }), web => web.TaskTemplate.Networks = [])));
         // skep drains managers for good.
         Assert.Empty(Checks.Run(Node(Healthy(), "m1", node => node with { Labels = new Dictionary<string, string> { [NodeFacts.HostLabel] = "m1", [NodeFacts.DrainedLabel] = "active" } })));
         // A host of a simulated cloud has an address of the loopback.
