@@ -24,6 +24,7 @@ internal static class PlanChecks
         .. Networks(plan, cluster),
         .. AddressChecks.Of(plan, cluster),
         .. NameChecks.Of(plan),
+        .. CiphertextChecks.Of(plan),
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
