@@ -44,7 +44,8 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     public async Task PutAsync(KeptCertificate about, string pem, CancellationToken cancellation)
     {
         var forgotten = DateTimeOffset.UtcNow - Memory;
-        var former = (await ConfigsAsync(cancellation)).Where(config => KeptCertificate.Read(config.Spec.Labels) is { } old && (old.Until < forgotten || old.Names.All(name => about.Names.Contains(name, StringComparer.OrdinalIgnoreCase)))).ToList();
+        var configs = await ConfigsAsync(cancellation);
+        var former = configs.Where(config => KeptCertificate.Read(config.Spec.Labels) is { } old && (old.Until < forgotten || old.Names.All(name => about.Names.Contains(name, StringComparer.OrdinalIgnoreCase)))).ToList();
         var labels = Labels();
         about.Write(labels);
         var name = string.Create(
@@ -53,6 +54,18 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
             new() { Name = name, Labels = labels, Data = SealedCertificate.Seal(key, pem) }, cancellation);
         foreach (var old in former)
             await api.Configs.DeleteAsync(old.ID, cancellation);
+        foreach (var other in about.By == KeptCertificate.Own ? [] : configs.Except(former))
+            await WithdrawAsync(other, about.Names, cancellation);
+    }
+
+    /// <summary>Stops using a certificate for some of its names. A custom one would otherwise hide their new certificates.</summary>
+    private async Task WithdrawAsync(Types.Config config, IReadOnlyList<string> names, CancellationToken cancellation)
+    {
+        if (config.Spec.Labels is not { } labels || KeptCertificate.Read(labels) is not { } old
+            || !old.Names.Intersect(names, StringComparer.OrdinalIgnoreCase).Any())
+            return;
+        (old with { Host = string.Join(' ', old.Names.Except(names, StringComparer.OrdinalIgnoreCase)) }).Write(labels);
+        await api.Configs.ReplaceAsync(config.ID, config.Version.Index, new() { Name = config.Spec.Name, Labels = labels }, cancellation);
     }
 
     /// <summary>The certificates that have exactly this name among theirs, with the IDs of their configs.</summary>
