@@ -136,7 +136,8 @@ public sealed class StoreService(DockerApi api, string? host, Action<string> say
 
     /// <summary>Runs a command of skep image in the manager's own network.</summary>
     internal Stream RunOnManager(string image, string command) => DockerStream.Open(
-        host, "run", "-i", "--rm", "--network", "host", "--userns", "host", "--log-driver", "none", "--read-only",
+        api.Endpoint ?? DockerEndpoint.Find(host),
+        "run", "-i", "--rm", "--network", "host", "--userns", "host", "--log-driver", "none", "--read-only",
         "--cap-drop", "ALL", image, "image", command);
 
     /// <summary>Only admins of the whole cluster get the key, and may run the relay on the manager's engine.</summary>

@@ -26,6 +26,9 @@ internal sealed class AnyManager(
     private Task<int>? _choice;
     private int _current;
 
+    /// <summary>The place of the manager that is in use.</summary>
+    public int Current => _current;
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         while (true)

@@ -37,6 +37,7 @@ public sealed class DockerApi : IDisposable
     private readonly HttpClient _uploads;
     private readonly string _host;
     private readonly Ssh? _ssh;
+    private Func<DockerEndpoint>? _endpoint;
     private Types.SystemVersion? _pinnedVersion;
     private Types.SystemVersion? _lastVersion;
 
@@ -49,6 +50,9 @@ public sealed class DockerApi : IDisposable
         _host = host;
         _ssh = ssh;
     }
+
+    /// <summary>Where requests go now, whatever the Docker context says meanwhile; null for a connection without an address.</summary>
+    public DockerEndpoint? Endpoint => _endpoint?.Invoke();
 
     public ServiceClient Services => new(this);
 
@@ -91,15 +95,17 @@ public sealed class DockerApi : IDisposable
         if (managers.Count == 1)
         {
             var (address, handler) = ConnectionsTo(endpoint, ssh);
-            return new DockerApi(handler, endpoint.Address, address, own, headers);
+            return new DockerApi(handler, endpoint.Address, address, own, headers) { _endpoint = () => endpoint };
         }
-        return new DockerApi(new AnyManager([.. managers.Select(manager => ConnectionsTo(endpoint with { Address = manager }, ssh))], (former, found) =>
+        var endpoints = managers.Select(manager => endpoint with { Address = manager }).ToList();
+        var any = new AnyManager([.. endpoints.Select(one => ConnectionsTo(one, ssh))], (former, found) =>
         {
             Console.Error.WriteLine(
                 $"skep: {managers[former]} is not responding as a manager, or reaches no leader. "
                 + $"Switched skep and docker to {managers[found]}");
             endpoint.Lead([managers[found], .. managers.Where((_, index) => index != found)]);
-        }, TimeProvider.System), endpoint.Address, ssh: own, headers: headers);
+        }, TimeProvider.System);
+        return new DockerApi(any, endpoint.Address, ssh: own, headers: headers) { _endpoint = () => endpoints[any.Current] };
     }
 
     /// <summary>Where requests to an endpoint go, and the connections that lead there.</summary>

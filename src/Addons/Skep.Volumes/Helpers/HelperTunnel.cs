@@ -23,9 +23,10 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
 
     private readonly string _name = $"{VolumeProgram.Stack}_tunnel-{context.NewId()}";
+    private readonly DockerEndpoint _manager = context.Api.Endpoint ?? DockerEndpoint.Find(host);
 
     /// <summary>Starts the container, which ends when the stream is disposed. It is usable after <see cref="JoinAsync"/>.</summary>
-    public ProcessStream Open(string helper) => DockerStream.Open(host, "run", "-i", "--rm", "--name", _name,
+    public ProcessStream Open(string helper) => DockerStream.Open(_manager, "run", "-i", "--rm", "--name", _name,
         "--network", "none", "--log-driver", "none", "--read-only", "--cap-drop", "ALL", image, "volume", "connect", "--to", helper);
 
     /// <summary>Returns early if docker run has failed. The stream then reports why.</summary>
@@ -59,6 +60,8 @@ internal sealed class HelperTunnel(DeployContext context, string? host, string i
         {
             if (await context.Api.Containers.ListRunningAsync(cancellation, Filter.Name(_name)) is [_, ..])
                 return true;
+            if (context.Api.Endpoint is { } current && current != _manager)
+                throw new TunnelException($"{_manager.Address} stopped responding while the helper container started");
             if (poller.HasTimedOut)
             {
                 throw new CommandException($"the helper container {_name} does not start on the manager's node. "
