@@ -9,7 +9,8 @@ namespace Skep.Cli;
 internal static class ExpelCommand
 {
     private const string BackupAdvice =
-        "the backup key and the storage's credentials: skep volume enable-backups --to NEW_STORAGE --key-file NEW_KEY";
+        "the backup key and the storage's credentials: write a new key file, then run "
+        + "skep volume enable-backups --to NEW_STORAGE --key-file FILE";
 
     /// <summary>Users must not edit these secrets, so each has a command instead.</summary>
     private static readonly (string Prefix, string Advice)[] s_ownSecrets =
@@ -17,7 +18,9 @@ internal static class ExpelCommand
         ("skep-backup_", BackupAdvice),
         ("skep-volumes_", BackupAdvice),
         (Wire.FollowedRepository.Prefix, "the tokens and keys for GitOps: repeat skep deploy --follow with new ones"),
-        ($"{Routes.EdgeNames.Stack}_", "the private keys of your TLS certificates: skep edge certificate order HOSTNAME --force"),
+        ($"{Routes.EdgeNames.Stack}_", "the private keys of your TLS certificates: skep edge certificate order HOSTNAME --force. "
+            + "The proxy's internal CA is not rotated, so remove its root from your clients"),
+        ($"{Docker.ExecAgent.Stack}_", $"the keys of the exec agents, which start again on demand: docker stack rm {Docker.ExecAgent.Stack}"),
     ];
 
     public static Command Create(Option<string?> host)
