@@ -47,6 +47,12 @@ public sealed record DispatchOptions
     /// <summary>How long changes are gathered before a node is told (stock: 100 ms).</summary>
     public TimeSpan AssignmentBatching { get; init; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>
+    /// How long the network attachment of a plain container is held back, as stock's batching does. The session stream must
+    /// bring the node's own address first: an engine waits for that only with service tasks, and fails an attachment.
+    /// </summary>
+    public TimeSpan AttachmentDelay { get; init; } = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The longest time between two messages to a node during a burst, see <see cref="SendSchedule"/>. Tasks of small services do not wait for it.</summary>
     public TimeSpan BurstInterval { get; init; } = TimeSpan.FromSeconds(1);
 

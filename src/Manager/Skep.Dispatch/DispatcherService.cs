@@ -190,14 +190,16 @@ public sealed class DispatcherService(
     private async Task SendAsync(IServerStreamWriter<OutgoingAssignments> stream, AssignmentSet set, string[] taskIds, CancellationToken cancellation)
     {
         var changes = new List<OutgoingChange>(taskIds.Length);
-        manager.Store.Read(state =>
+        var hasNewAttachment = manager.Store.Read(state =>
         {
             foreach (var taskId in taskIds)
                 set.Add(state, taskId, changes);
-            return 0;
+            return Array.Exists(taskIds, id => state.Tasks.Find(id) is { IsAttachment: true, State: Wire.TaskState.Assigned });
         });
         if (changes.Count == 0)
             return;
+        if (hasNewAttachment)
+            await Task.Delay(options.AttachmentDelay, time, cancellation);
         await stream.WriteAsync(set.NextMessage(AssignmentsMessage.Types.Type.Incremental, changes), cancellation);
         DispatchMetrics.Assignments.Add(changes.Count);
     }

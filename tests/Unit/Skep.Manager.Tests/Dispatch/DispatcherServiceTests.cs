@@ -83,6 +83,20 @@ public sealed class DispatcherServiceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_attachment_is_held_back_so_that_the_nodes_address_arrives_first()
+    {
+        await MadeAsync("n1");
+        var stream = Assign((await SessionAsync("n1")).SessionId, "n1");
+        await stream.NextAsync();
+        var spec = new Wire.TaskSpec { Attachment = new() { ContainerId = "c" } };
+        var began = TimeProvider.System.GetTimestamp();
+        _manager.Commit(new Mutation { CreateAttachment = new() { Id = "a", NodeId = "n1", Spec = spec } }, Batches.Assign("a", "n1"));
+        Assert.Equal("a", Assert.Single((await stream.NextAsync()).Changes).Assignment.Task.Id);
+        // A lower bound, which no load can break. Timers may fire a little early.
+        Assert.True(TimeProvider.System.GetElapsedTime(began) > _options.AttachmentDelay * 0.8);
+    }
+
+    [Fact]
     public async Task A_status_is_answered_at_once_and_reaches_the_state_even_if_there_is_no_leader_for_a_while()
     {
         await MadeAsync("n1");
