@@ -471,6 +471,7 @@ public sealed class DockerApi : IDisposable
         // For a missing socket file, .NET reports "Cannot assign requested address".
         var reason = failure.GetBaseException() switch
         {
+            _ when failure is OperationCanceledException => "the request timed out",
             SocketException { SocketErrorCode: SocketError.AddressNotAvailable } when _host.StartsWith("unix://", StringComparison.Ordinal) =>
                 "no such socket",
             _ when _host.StartsWith("tcp://", StringComparison.Ordinal) && WasCutOff(failure) =>
