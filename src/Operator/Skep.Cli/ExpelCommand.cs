@@ -20,7 +20,8 @@ internal static class ExpelCommand
         (Wire.FollowedRepository.Prefix, "the tokens and keys for GitOps: repeat skep deploy --follow with new ones"),
         ($"{Routes.EdgeNames.Stack}_", "the private keys of your TLS certificates: skep edge certificate order HOSTNAME --force. "
             + "The proxy's internal CA is not rotated, so remove its root from your clients"),
-        ($"{Docker.ExecAgent.Stack}_", $"the keys of the exec agents, which start again on demand: docker stack rm {Docker.ExecAgent.Stack}"),
+        ($"{Docker.ExecAgent.Stack}_",
+            $"the keys of the exec agents, which start again on demand: docker stack rm {Docker.ExecAgent.Stack}"),
     ];
 
     public static Command Create(Option<string?> host)

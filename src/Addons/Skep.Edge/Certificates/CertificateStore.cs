@@ -45,7 +45,8 @@ internal sealed class CertificateStore(DockerApi api, byte[] key)
     {
         var forgotten = DateTimeOffset.UtcNow - Memory;
         var configs = await ConfigsAsync(cancellation);
-        var former = configs.Where(config => KeptCertificate.Read(config.Spec.Labels) is { } old && (old.Until < forgotten || old.Names.All(name => about.Names.Contains(name, StringComparer.OrdinalIgnoreCase)))).ToList();
+        var former = configs.Where(config => KeptCertificate.Read(config.Spec.Labels) is { } old
+            && (old.Until < forgotten || old.Names.All(name => about.Names.Contains(name, StringComparer.OrdinalIgnoreCase)))).ToList();
         var labels = Labels();
         about.Write(labels);
         var name = string.Create(
