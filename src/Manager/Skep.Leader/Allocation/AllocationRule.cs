@@ -109,12 +109,19 @@ public sealed class AllocationRule : IIndexingRule
             AllocateNetwork(turn, id);
         while (!turn.IsExhausted(forSmall: true) && _services.TryTake(out var id))
             AllocateService(turn, id);
-        while (!turn.Exhausted && _nodes.TryTake(out var id))
-            AllocateNode(turn, id);
+        AllocateNodes(turn);
         while (!turn.IsExhausted(forSmall: true) && _fewTasks.TryTake(out var id))
             AllocateTask(turn, id);
         while (!turn.Exhausted && _tasks.TryTake(out var id))
             AllocateTask(turn, id);
+        // A plain container's attachment is assigned in this turn, and fails unless its node has an address by then.
+        AllocateNodes(turn);
+    }
+
+    private void AllocateNodes(Turn turn)
+    {
+        while (!turn.Exhausted && _nodes.TryTake(out var id))
+            AllocateNode(turn, id);
     }
 
     private void NoteCluster(Wire.Cluster? old, Wire.Cluster cluster)

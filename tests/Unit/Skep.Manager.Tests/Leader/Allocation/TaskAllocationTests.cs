@@ -94,6 +94,15 @@ public sealed class TaskAllocationTests
     }
 
     [Fact]
+    public void A_node_has_its_address_in_the_turn_that_assigns_an_attachment_to_it()
+    {
+        var network = _cluster.AddNetwork("a", attachable: true);
+        var attachment = _cluster.Call(new AttachNetwork("n", new() { Target = "a" }, "container"));
+        Assert.Equal(Wire.TaskState.Assigned, _cluster.Task(attachment).State);
+        Assert.Contains(_cluster.State.Nodes["n"].Attachments, address => address.Network.Id == network);
+    }
+
+    [Fact]
     public void A_container_of_docker_run_gets_the_address_it_asks_for_once()
     {
         var a = _cluster.AddNetwork("a", attachable: true);
