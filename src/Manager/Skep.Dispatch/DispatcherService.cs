@@ -81,7 +81,8 @@ public sealed class DispatcherService(
             else
                 size += bytes;
         }
-        if (_allowances.Spend(nodeId, size, time.GetElapsedTime(0)) is { Ticks: > 0 } delay)
+        session.ReportedAt = time.GetElapsedTime(0);
+        if (_allowances.Spend(nodeId, size, session.ReportedAt) is { Ticks: > 0 } delay)
             await Task.Delay(delay, time, context.CancellationToken);
         var review = Review(nodeId, updates);
         if (review.ForeignTask is not null)

@@ -36,6 +36,9 @@ public sealed class NodeSession : IDisposable
     /// <summary>Before this time (by <see cref="TimeProvider.GetTimestamp"/>) the node is not sent to another manager, so that it does not move too often.</summary>
     internal TimeSpan MovableFrom { get; init; }
 
+    /// <summary>When the node last reported a task, on the clock of <see cref="MovableFrom"/>.</summary>
+    internal TimeSpan ReportedAt { get; set; } = TimeSpan.MinValue;
+
     /// <summary>The id of the manager that the node is sent to; null while it stays.</summary>
     internal string? MovesTo { get; set; }
 

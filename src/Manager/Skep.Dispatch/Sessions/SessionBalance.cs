@@ -95,7 +95,9 @@ public sealed class SessionBalance : IDisposable
         var now = _time.GetElapsedTime(0);
         counts.Remove(_manager.Self.Id);
         var (own, patience) = _manager.Store.Read(state => (state.Managers[_manager.Self.Id].NodeId, Heartbeats.TimeToReturn(state)));
-        foreach (var session in _sessions.All.Where(session => session.NodeId != own && session.MovableFrom <= now).Take(number))
+        // A node that is reporting its tasks would begin again, with one round trip for each.
+        bool IsMovable(NodeSession session) => session.NodeId != own && session.MovableFrom <= now && session.ReportedAt < now - Period;
+        foreach (var session in _sessions.All.Where(IsMovable).Take(number))
         {
             var target = counts.MinBy(pair => pair.Value).Key;
             counts[target]++;

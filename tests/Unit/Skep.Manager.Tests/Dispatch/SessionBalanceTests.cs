@@ -69,6 +69,21 @@ public sealed class SessionBalanceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Nodes_that_are_reporting_tasks_stay_and_others_move()
+    {
+        await StartAsync(60, "m1");
+        var busy = _engines.Where((_, index) => index % 2 == 0).ToList();
+        for (var second = 0; second < 60; second++)
+        {
+            busy.ForEach(engine => engine.Session!.ReportedAt = _time.GetElapsedTime(0));
+            await PassAsync(TimeSpan.FromSeconds(1));
+        }
+        Assert.Equal(busy, _engines.Where(engine => engine.Moves == 0));
+        await PassAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(20, CountOf("m1"));
+    }
+
+    [Fact]
     public async Task A_node_that_was_sent_away_and_arrives_nowhere_is_lost()
     {
         await StartAsync(60, "m1");
