@@ -65,8 +65,11 @@ public sealed record DispatchOptions
     /// <summary>How many engines report at a time under load, see <see cref="ReportThrottle"/>: enough to keep the processors busy, few enough for their caches.</summary>
     public int ReportsAtATime { get; init; } = 16;
 
-    /// <summary>How many reports an admitted engine makes before others may.</summary>
-    public int ReportsInARow { get; init; } = 64;
+    /// <summary>
+    /// How many reports an admitted engine makes before others may. That is a whole backlog, so that some nodes are soon
+    /// free for small services.
+    /// </summary>
+    public int ReportsInARow { get; init; } = 1024;
 
     /// <summary>How many readers of service logs there are at a time, at most. Each takes one more stream of every engine that it asks.</summary>
     public int MaxLogReaders { get; init; } = 64;

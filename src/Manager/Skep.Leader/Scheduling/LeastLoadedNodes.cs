@@ -2,7 +2,8 @@ namespace Skep.Leader.Scheduling;
 
 /// <summary>
 /// The suitable nodes for some specs, those with the fewest tasks first. With it, a service of a few tasks is placed without a check of every node. It finds only
-/// nodes that have no task of the service and no record of failures; for all others, use <see cref="SpreadTree"/>. It is valid until a node changes or gets more room.
+/// nodes that have no task of the service and no record of failures; for all others, use <see cref="SpreadTree"/>.
+/// It is valid until a node changes, or gets more room or a shorter backlog.
 /// </summary>
 internal sealed class LeastLoadedNodes
 {
@@ -28,7 +29,7 @@ internal sealed class LeastLoadedNodes
         while (_passedOver.Count < Patience && _order.TryPeek(out var node, out var rank))
         {
             // Nodes only get fuller here, so a node that got tasks meanwhile moves back to its new place.
-            if (rank >> 32 != node.Tasks)
+            if (rank >> 32 != Weight(node))
                 _order.DequeueEnqueue(node, Rank(node, (int)rank));
             else if (node.TasksOf(spec.ServiceId) == 0 && node.RecentFailures(spec, now) < NodeLoad.MaxFailures && filters.HasRoom(node))
                 return node;
@@ -46,5 +47,8 @@ internal sealed class LeastLoadedNodes
         _passedOver.Clear();
     }
 
-    private static long Rank(NodeLoad node, int index) => ((long)node.Tasks << 32) | (uint)index;
+    private static long Rank(NodeLoad node, int index) => ((long)Weight(node) << 32) | (uint)index;
+
+    /// <summary>A backlog counts twice, so that a small service avoids the nodes that are busy with a large one.</summary>
+    private static int Weight(NodeLoad node) => node.Tasks + node.Backlog;
 }

@@ -15,6 +15,9 @@ internal sealed class NodeLoad(Wire.Node node)
     /// <summary>A node with this many failures of a service within the window is chosen last for that service.</summary>
     public const int MaxFailures = 5;
 
+    /// <summary>Starting tasks count as a backlog in steps of this size, so that ordinary placement is SwarmKit's.</summary>
+    private const int BacklogStep = 64;
+
     private static readonly RepeatedField<Wire.GenericResource> NoResources = [];
 
     private readonly Dictionary<string, int> _tasksOfService = [];
@@ -23,6 +26,7 @@ internal sealed class NodeLoad(Wire.Node node)
     private Dictionary<(string ServiceId, ulong Version), List<DateTimeOffset>>? _failures;
     private long _nanoCpus;
     private long _memoryBytes;
+    private int _starting;
 
     public Wire.Node Node { get; set; } = node;
 
@@ -31,6 +35,9 @@ internal sealed class NodeLoad(Wire.Node node)
 
     /// <summary>The number of tasks that run here or are meant to.</summary>
     public int Tasks { get; private set; }
+
+    /// <summary>About how many tasks the engine must still start and report. A new task competes with them.</summary>
+    public int Backlog => _starting / BacklogStep * BacklogStep;
 
     /// <summary>The node's index in this turn's <see cref="AssignmentPlan"/>; null if it is not in it. A lookup for each task would take longer than placing it.</summary>
     public uint? NumberInPlan { get; set; }
@@ -55,6 +62,9 @@ internal sealed class NodeLoad(Wire.Node node)
         Change(task, -1);
         _generic.Release(task.GenericResources);
     }
+
+    /// <summary>Notes that one of the tasks runs now. Returns whether <see cref="Backlog"/> has changed.</summary>
+    public bool CountStarted() => _starting-- % BacklogStep == 0;
 
     public bool HasEnough(Wire.Resources reserved)
     {
@@ -121,6 +131,8 @@ internal sealed class NodeLoad(Wire.Node node)
 
     private void Change(TaskRecord task, int sign)
     {
+        if (task.State < Wire.TaskState.Running)
+            _starting += sign;
         if (task.IsWanted)
         {
             Tasks += sign;

@@ -95,9 +95,14 @@ internal sealed class NodeLoads
             Find(task.NodeId)?.AddFailure(task.Spec, task.UpdatedAt);
         var held = old is not null && Holds(old);
         var holds = task is not null && Holds(task);
-        // Most changes are reports of progress, which do not change the load.
-        if (held == holds && (!held || (old!.NodeId == task!.NodeId && old.IsWanted == task.IsWanted)))
+        if (!held && !holds)
             return LoadChange.None;
+        // Most changes are reports of progress.
+        if (held && holds && old!.NodeId == task!.NodeId && old.IsWanted == task.IsWanted)
+        {
+            var hasStarted = old.State < Wire.TaskState.Running && task.State == Wire.TaskState.Running;
+            return hasStarted && Find(task.NodeId)?.CountStarted() == true ? LoadChange.LessBacklog : LoadChange.None;
+        }
         if (held)
             Find(old!.NodeId)?.Remove(old);
         if (holds)
@@ -147,4 +152,7 @@ internal enum LoadChange
 
     /// <summary>The node may have more room than before.</summary>
     Freer,
+
+    /// <summary>The node has the same tasks, and a shorter backlog.</summary>
+    LessBacklog,
 }

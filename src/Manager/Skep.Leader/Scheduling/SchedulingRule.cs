@@ -25,6 +25,9 @@ public sealed class SchedulingRule : IIndexingRule
     /// <summary>By then, even a busy leader knows whether the other managers are reachable.</summary>
     private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(15);
 
+    /// <summary>Nodes that reconnect report all their tasks again, so each task of the cluster adds this much.</summary>
+    private static readonly TimeSpan DoubtTimePerTask = TimeSpan.FromMicroseconds(100);
+
     private readonly NodeLoads _nodes = new();
     private readonly Dictionary<GroupKey, PendingGroup> _groups = [];
     private readonly Queue<PendingGroup> _queue = [];
@@ -98,7 +101,7 @@ public sealed class SchedulingRule : IIndexingRule
         _affinities = AffinityIndex.Of(state);
         _plan.Clear();
         _retry = _recordsChanged = _placesChanged = false;
-        _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime;
+        _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime + (state.Tasks.Count * DoubtTimePerTask);
         _doubted = [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)];
         foreach (var task in OldestFirst(state.Tasks.Unsteady))
         {
@@ -177,6 +180,7 @@ public sealed class SchedulingRule : IIndexingRule
         {
             case LoadChange.Fuller: _loads++; _placesChanged = true; break;
             case LoadChange.Freer: MoreMayFit(old!.NodeId); break;
+            case LoadChange.LessBacklog: _leastLoaded.Clear(); break;
         }
         var waited = old is not null && PendingGroup.IsWaiting(old);
         var waits = task is not null && PendingGroup.IsWaiting(task);

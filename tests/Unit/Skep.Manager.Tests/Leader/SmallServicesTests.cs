@@ -32,6 +32,28 @@ public sealed class SmallServicesTests
         Assert.InRange(turns, 20_000 * 3 / Budget - 5, 20_000 * 3 / Budget + 5);
     }
 
+    [Theory]
+    [InlineData(500, false, 3)]
+    [InlineData(500, true, 3)]
+    [InlineData(250, false, 1)]
+    public void It_avoids_nodes_with_a_long_backlog(ulong burst, bool changesLeader, int expected)
+    {
+        var nodes = _cluster.State.Nodes.Keys.Order(StringComparer.Ordinal).ToList();
+        _cluster.Engines.Outcome = _ => null;
+        var large = _cluster.CreateService(Specs.Replicated("burst", burst));
+        _cluster.Settle();
+        Assert.Equal(nodes[0], NodeOfNew("first"));
+
+        foreach (var task in _cluster.TasksOf(large).Where(task => task.NodeId == nodes[3]))
+            _cluster.Engines.End(task.Id, Wire.TaskState.Running);
+        _cluster.Settle();
+        if (changesLeader)
+            _cluster.ChangeLeader();
+        Assert.Equal(nodes[expected], NodeOfNew("second"));
+
+        string NodeOfNew(string name) => _cluster.TasksOf(_cluster.CreateService(Specs.Replicated(name, 1)))[0].NodeId;
+    }
+
     [Fact]
     public void However_many_they_are_they_come_to_run_and_so_does_the_burst()
     {

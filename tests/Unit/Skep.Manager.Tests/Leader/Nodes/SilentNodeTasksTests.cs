@@ -43,11 +43,15 @@ public sealed class SilentNodeTasksTests
     [InlineData(0, 2, "a b")]
     [InlineData(14, 1, "b")]
     [InlineData(16, 1, "a")]
-    public void A_new_leader_prefers_the_nodes_of_other_managers_at_first(int seconds, ulong replicas, string nodes)
+    [InlineData(16, 1, "b", 12_000)]
+    [InlineData(17, 1, "a", 12_000)]
+    public void A_new_leader_prefers_the_nodes_of_other_managers_at_first(int seconds, ulong replicas, string nodes, ulong tasks = 0)
     {
         _cluster.Emit(new() { PutManager = new PutManager { Manager = new() { Id = "former", RaftId = FormerLeader, Run = "former" } } });
         _cluster.Arrive(_cluster.AddNode("a"), "former");
         _cluster.AddNode("b");
+        _cluster.CreateService(Specs.Replicated("large", tasks));
+        _cluster.Settle();
         _cluster.BeginTerm(_cluster.Run);
         _cluster.Advance(TimeSpan.FromSeconds(seconds));
         var web = _cluster.CreateService(Specs.Replicated("web", replicas));

@@ -78,19 +78,39 @@ public sealed class SpreadPropertyTests
         }, iter: 40);
 
     // Follows what happened, change by change: each task that got a node got the one with the fewest of its service, then the fewest tasks, then the first by id.
+    // For a small service's first task on a node, each 64 starting tasks count twice. The last tasks of a burst may go either way.
     private static void AssertEachWasBest(IEnumerable<Change> changes)
     {
         var nodes = new SortedDictionary<string, (Wire.Node Node, List<TaskRecord> Tasks)>(StringComparer.Ordinal);
+        var (waiting, bursts, running) = (new Dictionary<string, int>(), new HashSet<string>(), new HashSet<string>());
         foreach (var change in changes)
         {
-            if (change is NodeChange { New: { } node })
-                nodes[node.Id] = (node, nodes.TryGetValue(node.Id, out var known) ? known.Tasks : []);
-            if (change is not TaskChange { Old.State: Wire.TaskState.Pending, New: { State: Wire.TaskState.Assigned } task })
-                continue;
-            var best = nodes.Values.Where(n => MayHave(n.Node, n.Tasks, task)).MinBy(n => (n.Tasks.Count(t => t.ServiceId == task.ServiceId), n.Tasks.Count));
-            Assert.Equal(best.Node?.Id, task.NodeId);
-            nodes[task.NodeId].Tasks.Add(task);
+            switch (change)
+            {
+                case NodeChange { New: { } node }:
+                    nodes[node.Id] = (node, nodes.TryGetValue(node.Id, out var known) ? known.Tasks : []);
+                    break;
+                case TaskChange { Old.State: Wire.TaskState.New, New: { State: Wire.TaskState.Pending, ServiceId: var service } }:
+                    if ((waiting[service] = waiting.GetValueOrDefault(service) + 1) > 100)
+                        bursts.Add(service);
+                    break;
+                case TaskChange { New: { State: Wire.TaskState.Running } task }:
+                    running.Add(task.Id);
+                    break;
+                case TaskChange { Old.State: Wire.TaskState.Pending, New: { State: Wire.TaskState.Assigned } task }:
+                    string?[] best = [Best(task, waiting[task.ServiceId]-- <= 100), Best(task, !bursts.Contains(task.ServiceId))];
+                    Assert.Contains(task.NodeId, best);
+                    nodes[task.NodeId].Tasks.Add(task);
+                    break;
+            }
         }
+
+        string? Best(TaskRecord task, bool isSmall) => nodes.Values.Where(n => MayHave(n.Node, n.Tasks, task)).MinBy(n =>
+        {
+            var own = n.Tasks.Count(t => t.ServiceId == task.ServiceId);
+            var backlog = isSmall && own == 0 ? n.Tasks.Count(t => !running.Contains(t.Id)) / 64 * 64 : 0;
+            return (own, n.Tasks.Count + backlog);
+        }).Node?.Id;
     }
 
     private static bool MayHave(Wire.Node node, List<TaskRecord> tasks, TaskRecord task) =>
