@@ -107,8 +107,8 @@ public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervi
             return;
         if (Schedule.StartsOnlyWhenDue(service.Spec))
         {
-            _plans[serviceId] = new ScalePlan();
-            _plans[serviceId].Remove([.. state.Tasks.OfService(serviceId).Where(task => task.Slot > mode.Replicas)]);
+            var surplus = state.Tasks.OfService(serviceId).Where(task => task.Slot > mode.Replicas);
+            _plans[serviceId] = new ScalePlan(missing: 0, [.. surplus]);
             return;
         }
         IEnumerable<IReadOnlyList<TaskRecord>> Occupied(IEnumerable<IReadOnlyList<TaskRecord>> slots) =>
@@ -118,19 +118,14 @@ public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervi
         var count = (ulong)(steady + others.Count - vacant.Count);
         var all = Occupied(state.Tasks.BySlot(serviceId));
         var updatable = updates.ConcernsSteadyTasks(service) ? all : Occupied(others);
-        var plan = new ScalePlan();
         if (count > mode.Replicas)
         {
             var ordered = RemovalOrder.KeepFirst([.. all]);
             vacant.AddRange(ordered.Skip((int)mode.Replicas).Select(slot => slot[0].SlotKey));
             updatable = ordered.Take((int)mode.Replicas);
         }
-        else if (count < mode.Replicas)
-        {
-            plan.Create([.. all.Select(slot => slot[0].Slot)], mode.Replicas - count);
-        }
-        foreach (var slot in vacant.Where(slot => !plan.Creates(slot.Slot)))
-            plan.Remove(state.Tasks.InSlot(serviceId, slot));
+        var missing = mode.Replicas - Math.Min(count, mode.Replicas);
+        var plan = new ScalePlan(missing, [.. vacant.SelectMany(slot => state.Tasks.InSlot(serviceId, slot))]);
         if (!plan.IsDone)
             _plans[serviceId] = plan;
         updates.Update(service, updatable);

@@ -1,44 +1,20 @@
 namespace Skep.Leader.Orchestration;
 
 /// <summary>The remaining work to give a replicated service the right number of slots.</summary>
-internal sealed class ScalePlan
+/// <remarks>It looks for free slots over several turns, so that other requests do not wait for a large service.</remarks>
+/// <param name="missing">The number of tasks to create, in the lowest free slots.</param>
+/// <param name="spare">The tasks of the slots that the service does not count. Unless a new task reuses its slot, each is removed.</param>
+internal sealed class ScalePlan(ulong missing, IReadOnlyList<TaskRecord> spare)
 {
-    private readonly Queue<string> _remove = [];
-    private HashSet<ulong> _taken = [];
+    private readonly Queue<TaskRecord> _remove = new(spare.Where(task => task.DesiredState < Wire.TaskState.Remove));
+    private readonly HashSet<ulong> _reusable = missing > 0 ? [.. spare.Select(task => task.Slot)] : [];
+    private ulong _missing = missing;
     private ulong _nextSlot = 1;
-    private ulong _lastSlot;
 
     public bool IsDone => Left == 0;
 
-    /// <summary>The number of slots to check and tasks to remove.</summary>
-    public ulong Left => (ulong)_remove.Count + (_nextSlot > _lastSlot ? 0 : _lastSlot - _nextSlot + 1);
-
-    /// <summary>True if the plan creates a task in this slot. The slot must be free.</summary>
-    public bool Creates(ulong slot) => slot <= _lastSlot;
-
-    /// <summary>Plans new tasks in the lowest free slots.</summary>
-    public void Create(IReadOnlyCollection<ulong> taken, ulong count)
-    {
-        if (count == 0)
-            return;
-        _taken = [.. taken];
-        _lastSlot = count;
-        foreach (var slot in taken.Order())
-        {
-            if (slot > _lastSlot)
-                break;
-            _lastSlot++;
-        }
-    }
-
-    public void Remove(IEnumerable<TaskRecord> tasks)
-    {
-        foreach (var task in tasks)
-        {
-            if (task.DesiredState < Wire.TaskState.Remove)
-                _remove.Enqueue(task.Id);
-        }
-    }
+    /// <summary>The number of tasks to create and to remove.</summary>
+    public ulong Left => _missing + (ulong)_remove.Count;
 
     /// <summary>Continues the plan within the budget. Returns true if it is done.</summary>
     public bool CarryOut(TaskBatch batch, string serviceId)
@@ -46,17 +22,22 @@ internal sealed class ScalePlan
         // The service may have been removed since the plan was made. Another rule then removes its tasks.
         if (!batch.State.Services.ContainsKey(serviceId))
             return true;
-        var isSmall = Left <= SmallServices.MaxTasks;
-        while (!batch.IsExhausted(isSmall) && _remove.TryDequeue(out var taskId))
+        var isSmall = (_missing > 0 ? _missing : Left) <= SmallServices.MaxTasks;
+        for (var read = 0; _missing > 0 && read < SwarmLoop.ReadsPerTurn && !batch.IsExhausted(isSmall); read++)
         {
-            if (batch.State.Tasks.Find(taskId) is { } task)
-                batch.SetDesired(task, Wire.TaskState.Remove);
+            var slot = new SlotKey(_nextSlot++, "");
+            if (!_reusable.Contains(slot.Slot) && batch.State.Tasks.InSlot(serviceId, slot).Count > 0)
+                continue;
+            batch.Create(serviceId, slot, Wire.TaskState.Running);
+            _missing--;
         }
-        for (; !batch.IsExhausted(isSmall) && _nextSlot <= _lastSlot; _nextSlot++)
+        while (_missing == 0 && !batch.IsExhausted(isSmall) && _remove.TryDequeue(out var planned))
         {
-            if (!_taken.Contains(_nextSlot))
-                batch.Create(serviceId, new SlotKey(_nextSlot, ""), Wire.TaskState.Running);
+            if (!IsReused(planned.Slot) && batch.State.Tasks.Find(planned.Id) is { } task)
+                batch.SetDesired(task, Wire.TaskState.Remove);
         }
         return IsDone;
     }
+
+    private bool IsReused(ulong slot) => slot > 0 && slot < _nextSlot;
 }

@@ -54,6 +54,38 @@ public sealed class ReplicatedServicesTests
     }
 
     [Fact]
+    public void The_free_slots_of_a_large_service_are_found_over_several_turns()
+    {
+        const ulong Size = 2 * SwarmLoop.ReadsPerTurn;
+        var harness = NewHarness();
+        var web = harness.CreateService(Specs.Replicated("web", Size));
+        harness.Settle();
+        harness.Scale(web, Size + 1);
+        Assert.Equal(Size, (ulong)harness.TasksOf(web).Count);
+
+        // The search has passed this slot.
+        harness.Emit(new Mutation { RemoveTasks = new RemoveTasks { TaskIds = { harness.TasksOf(web)[6].Id } } });
+        harness.Settle();
+        Assert.Equal(Enumerable.Range(1, (int)Size + 1).Select(slot => (ulong)slot), harness.TasksOf(web).Select(t => t.Slot));
+    }
+
+    [Fact]
+    public void A_reused_slot_keeps_its_history_and_the_other_vacant_slots_lose_theirs()
+    {
+        var harness = NewHarness();
+        var web = harness.CreateService(Specs.Replicated("web", 4));
+        harness.Settle();
+        var before = harness.TasksOf(web);
+        foreach (var task in before.Skip(1))
+            harness.Emit(new Mutation { SetTaskDesiredState = new() { TaskId = task.Id, DesiredState = Wire.TaskState.Shutdown } });
+        harness.Settle();
+        harness.Scale(web, 2);
+        harness.Settle();
+        Assert.Equal([1UL, 2UL], harness.RunningTasksOf(web).Select(t => t.Slot));
+        Assert.Equal([before[1].Id], harness.TasksOf(web).Where(t => !t.IsWanted).Select(t => t.Id));
+    }
+
+    [Fact]
     public void Scaling_down_takes_from_the_nodes_with_most_tasks_of_the_service()
     {
         var harness = NewHarness(nodes: 1);
