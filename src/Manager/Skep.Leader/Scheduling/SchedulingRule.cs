@@ -46,7 +46,6 @@ public sealed class SchedulingRule : IIndexingRule
     private ClusterState _state = new();
     private bool _placesChanged;
     private bool _recordsChanged;
-    private bool _retry;
     private bool _isPlanned; // the present changes were already counted when they were planned
     private ulong _loads;
     private DateTimeOffset? _doubtEnds;
@@ -60,7 +59,7 @@ public sealed class SchedulingRule : IIndexingRule
 
     public bool HasWork =>
         _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
-        || _changedNodes.Count > 0 || (_retry && _groups.Count > 0)
+        || _changedNodes.Count > 0
         || (_recordsChanged && _withVolumes.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
 
     public DateTimeOffset? NextDue
@@ -100,7 +99,7 @@ public sealed class SchedulingRule : IIndexingRule
         _withAffinity.Clear();
         _affinities = AffinityIndex.Of(state);
         _plan.Clear();
-        _retry = _recordsChanged = _placesChanged = false;
+        _recordsChanged = _placesChanged = false;
         _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime + (state.Tasks.Count * DoubtTimePerTask);
         _doubted = [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)];
         foreach (var task in OldestFirst(state.Tasks.Unsteady))
@@ -215,7 +214,6 @@ public sealed class SchedulingRule : IIndexingRule
     // A node changed or has more room. Tasks that did not fit may fit now, and every order of the nodes is invalid.
     private void MoreMayFit(string nodeId)
     {
-        _retry = true;
         _changedNodes.Add(nodeId);
         _leastLoaded.Clear();
         _loads++;
@@ -257,9 +255,11 @@ public sealed class SchedulingRule : IIndexingRule
 
     private void QueueWhatMayFitNow(DateTimeOffset now)
     {
-        foreach (var group in _retry ? _groups.Values : (IEnumerable<PendingGroup>)_toldTooLittle)
+        if (_changedNodes.Count > 0)
+            QueueForChangedNodes();
+        foreach (var group in _toldTooLittle)
         {
-            if (_retry || group.ExplainAgainAt <= now)
+            if (group.ExplainAgainAt <= now)
                 Queue(group);
         }
         if (_recordsChanged)
@@ -275,13 +275,29 @@ public sealed class SchedulingRule : IIndexingRule
             foreach (var group in _withAffinity)
                 Queue(group);
         }
-        _retry = _recordsChanged = _placesChanged = false;
+        _recordsChanged = _placesChanged = false;
+    }
+
+    /// <summary>All other nodes have refused the waiting tasks already, and are checked again only for a new explanation.</summary>
+    private void QueueForChangedNodes()
+    {
+        var changed = new List<NodeLoad>();
         while (_changedNodes.TryTake(out var nodeId))
         {
+            if (_nodes.Find(nodeId) is { } node)
+                changed.Add(node);
             if (!_refusedByNode.Remove(nodeId, out var tasks))
                 continue;
             foreach (var id in tasks)
                 _preassigned.Add(id);
+        }
+        var isTooMuchForATurn = (1L + changed.Count) * _groups.Count > SwarmLoop.ReadsPerTurn;
+        foreach (var group in _groups.Values.Where(group => !group.IsQueued))
+        {
+            if (isTooMuchForATurn || _withAffinity.Contains(group) || changed.Exists(_filters.Of(_state, group.Sample).Pass))
+                Queue(group);
+            else
+                _toldTooLittle.Add(group);
         }
     }
 

@@ -75,6 +75,24 @@ public sealed class SchedulingRuleTests
         Assert.All(_cluster.TasksOf("web"), t => Assert.Equal("", t.Status.Err));
     }
 
+    [Fact]
+    public void A_waiting_task_takes_the_one_suitable_node_among_many_that_change()
+    {
+        _cluster.AddNodes(3);
+        _cluster.AddService("east", s => s.Task.Placement.Constraints.Add("node.labels.zone==east"));
+        _cluster.AddService("west", s => s.Task.Placement.Constraints.Add("node.labels.zone==west"));
+        _cluster.AddTasks("east", 1);
+        _cluster.AddTasks("west", 1);
+        _cluster.AddNode("a");
+        _cluster.AddNode("b", n => n.Spec.Annotations.Labels["zone"] = "west");
+        _cluster.AddNode("c");
+        Assert.Equal(("", "b"), (_cluster.Task("east.1").NodeId, _cluster.Task("west.1").NodeId));
+
+        _cluster.Advance(TimeSpan.FromSeconds(6));
+        Assert.Equal("no suitable node (scheduling constraints not satisfied on 6 nodes)", _cluster.Task("east.1").Status.Err);
+        Assert.Null(_cluster.Loop.NextDue);
+    }
+
     public static TheoryData<string, Action<Wire.ServiceSpec>> Impossible => new()
     {
         { "insufficient resources on 2 nodes", s => s.Task.Resources.Reservations = new Wire.Resources { NanoCpus = 3_000_000_000 } },
