@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Skep.Dispatch.Sessions;
 
 namespace Skep.Dispatch.Assignments;
 
@@ -67,7 +68,8 @@ public sealed class NodeFeeds : IDisposable
                 case NodeChange { New: { } node }:
                     Tell(node.Id, null);
                     break;
-                case ClusterChange or ManagerChange:
+                case ClusterChange cluster when SessionMessages.Show(cluster):
+                case ManagerChange:
                     foreach (var nodeId in _byNode.Keys)
                         Tell(nodeId, null);
                     break;

@@ -32,6 +32,12 @@ internal static class SessionMessages
         return message;
     }
 
+    /// <summary>Whether the messages change too. Most changes of the cluster, such as each removal of a node, leave them alone.</summary>
+    public static bool Show(ClusterChange change) =>
+        change.Old is not { } old
+        || old.RootCa?.CaCert != change.New.RootCa?.CaCert
+        || !old.NetworkBootstrapKeys.Equals(change.New.NetworkBootstrapKeys);
+
     /// <summary>The managers that serve nodes, or all managers when none does: a node that knew no manager could not come back.</summary>
     private static List<State.Manager> ServingManagers(ClusterState state)
     {

@@ -86,6 +86,26 @@ public sealed class NodeFeedsTests : IAsyncDisposable
         Assert.Equal(before, _news);
     }
 
+    [Fact]
+    public void Sessions_are_woken_only_for_the_parts_of_the_cluster_that_they_show()
+    {
+        var woken = 0;
+        using var facts = _feeds.Open("n1", ofTasks: false, _ => woken++);
+        var cluster = new Wire.Cluster { Id = "c", Spec = new(), RootCa = new() };
+        Assert.Equal(1, WakesFor(_ => { }));
+        Assert.Equal(0, WakesFor(next => next.BlacklistedCertificates["removed"] = new()));
+        Assert.Equal(1, WakesFor(next => next.NetworkBootstrapKeys.Add(new Wire.EncryptionKey { LamportTime = 1 })));
+        Assert.Equal(1, WakesFor(next => next.RootCa.CaCert = Google.Protobuf.ByteString.CopyFromUtf8("root")));
+
+        int WakesFor(Action<Wire.Cluster> change)
+        {
+            woken = 0;
+            change(cluster = cluster.Clone());
+            _manager.Commit(new Mutation { PutCluster = new PutCluster { Cluster = cluster } });
+            return woken;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         _feed.Dispose();
