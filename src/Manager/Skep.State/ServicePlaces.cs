@@ -10,6 +10,9 @@ internal sealed class ServicePlaces
     /// <summary>The steady tasks, grouped by spec and endpoint. Outside an update, there is usually one group.</summary>
     public List<(TaskRecord Sample, int Count)> Steady { get; private init; } = [];
 
+    /// <summary>How many tasks break the usual form of a slot: its newest task is steady, and the others are history.</summary>
+    public int Irregular { get; set; }
+
     public static bool CountTheSame(TaskRecord old, TaskRecord task) =>
         TaskCounts.Of(old) == TaskCounts.Of(task) && old.IsSteady == task.IsSteady && (!task.IsSteady || AreAlike(old, task));
 
@@ -25,7 +28,7 @@ internal sealed class ServicePlaces
         CountSteady(task, -1);
     }
 
-    public ServicePlaces Clone() => new() { Places = [.. Places], Counts = Counts, Steady = [.. Steady] };
+    public ServicePlaces Clone() => new() { Places = [.. Places], Counts = Counts, Steady = [.. Steady], Irregular = Irregular };
 
     private static bool AreAlike(TaskRecord one, TaskRecord other) => one.Spec == other.Spec && Equals(one.Endpoint, other.Endpoint);
 

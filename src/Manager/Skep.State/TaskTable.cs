@@ -19,6 +19,7 @@ public sealed class TaskTable
     private readonly PlaceSet _unsteady = new();
     private readonly PlaceSet _history = new();
     private readonly PlaceSet _attached = new();
+    private readonly PlaceSet _irregular = new(); // see ServicePlaces.Irregular
     private int _used;
     private int _free = Nowhere; // the first free place; Place.NextInSlot links to the next one
 
@@ -32,7 +33,7 @@ public sealed class TaskTable
         _byService = other._byService.ToDictionary(service => service.Key, service => service.Value.Clone());
         _places = other._places.Clone();
         (_unsteady, _history, _attached) = (other._unsteady.Clone(), other._history.Clone(), other._attached.Clone());
-        (_used, _free) = (other._used, other._free);
+        (_irregular, _used, _free) = (other._irregular.Clone(), other._used, other._free);
     }
 
     public int Count => _byId.Count;
@@ -81,7 +82,9 @@ public sealed class TaskTable
     public (int Steady, List<IReadOnlyList<TaskRecord>> Others) SplitSlots(string serviceId)
     {
         var (steady, others) = (0, new List<IReadOnlyList<TaskRecord>>());
-        foreach (var at in _byService.GetValueOrDefault(serviceId)?.Places ?? [])
+        if (IrregularOf(serviceId) == 0)
+            return (_byService.GetValueOrDefault(serviceId)?.Steady.Sum(group => group.Count) ?? 0, others);
+        foreach (var at in _byService[serviceId].Places)
         {
             if (!_places[at].IsFirstInSlot)
                 continue;
@@ -96,6 +99,9 @@ public sealed class TaskTable
     /// <summary>A task for each spec and endpoint that the service's steady tasks have. Its other fields may be out of date.</summary>
     public IEnumerable<TaskRecord> SteadySamples(string serviceId) =>
         _byService.GetValueOrDefault(serviceId)?.Steady.Select(group => group.Sample) ?? [];
+
+    /// <inheritdoc cref="ServicePlaces.Irregular"/>
+    internal int IrregularOf(string serviceId) => _byService.GetValueOrDefault(serviceId)?.Irregular ?? 0;
 
     private bool IsSteadySlot(int first)
     {
@@ -178,6 +184,7 @@ public sealed class TaskTable
         }
         if (slotChanges)
             AddToSlot(task, at);
+        ClassifyInSlot(at);
     }
 
     internal void Remove(TaskRecord task)
@@ -185,6 +192,7 @@ public sealed class TaskTable
         if (Find(task.Id, out var at) is null)
             return;
         _byId.Remove(at);
+        SetIrregular(at, false);
         RemoveFromSlot(task, at);
         RemoveFromNode(task, at);
         if (_byService.TryGetValue(task.ServiceId, out var service))
@@ -206,6 +214,17 @@ public sealed class TaskTable
         _unsteady.Set(at, task is { IsSteady: false, IsHistory: false });
         _history.Set(at, task is { IsHistory: true });
         _attached.Set(at, task is { Attachments.Count: > 0 });
+    }
+
+    private void ClassifyInSlot(int at) =>
+        SetIrregular(at, _places[at].NextInSlot == Nowhere ? !_places[at].Task!.IsSteady : !_places[at].Task!.IsHistory);
+
+    private void SetIrregular(int at, bool isIrregular)
+    {
+        if (_irregular.Contains(at) == isIrregular || !_byService.TryGetValue(_places[at].Task!.ServiceId, out var service))
+            return;
+        _irregular.Set(at, isIrregular);
+        service.Irregular += isIrregular ? 1 : -1;
     }
 
     private IEnumerable<TaskRecord> TasksIn(PlaceSet set) => set.Places.Select(at => _places[at].Task!);
@@ -234,6 +253,7 @@ public sealed class TaskTable
         service.Places.Add(at);
         service.Add(task);
         AddToSlot(task, at);
+        ClassifyInSlot(at);
     }
 
     private void AddToNode(TaskRecord task, int at)
@@ -272,6 +292,7 @@ public sealed class TaskTable
         while (_places[last].NextInSlot != Nowhere)
             last = _places[last].NextInSlot;
         _places[last].NextInSlot = at;
+        ClassifyInSlot(last);
     }
 
     private void RemoveFromSlot(TaskRecord task, int at)
@@ -292,6 +313,7 @@ public sealed class TaskTable
         while (_places[before].NextInSlot != at)
             before = _places[before].NextInSlot;
         _places[before].NextInSlot = next;
+        ClassifyInSlot(before);
     }
 
     private int FirstInSlot(string serviceId, SlotKey slot)

@@ -5,9 +5,9 @@ namespace Skep.Leader.Orchestration;
 
 /// <summary>Keeps one task in each slot 1..N of every replicated service. Tasks that end or lose their node are replaced.</summary>
 /// <remarks>
-/// Cost, with n tasks in the service: a task event takes O(1) to note and O(tasks of the slot) to handle. A full check, O(n), is needed only if the service, its
-/// spec or the existence of a task changes. Its result is a plan that is carried out over as many turns as the budget needs, O(1) per task. So scaling to 70,000
-/// takes one walk and 70,000 creations in 70 turns, and each task's 10 or so status changes take a few dictionary lookups each.
+/// A task event takes O(1) to note and O(tasks of the slot) to handle. A whole service is checked when it changes, or loses a
+/// task. That takes O(1) while all its slots are steady, and O(tasks) otherwise, or to scale it down or update it. The result
+/// is a plan that is carried out over as many turns as the budget needs.
 /// </remarks>
 public sealed class ReplicatedServices(RestartSupervisor restarts, UpdateSupervisor updates) : IRule
 {

@@ -56,6 +56,10 @@ public sealed class TakeoverTests
             Assert.Equal(
                 tasks.BySlot(web).Count(slot => slot.Where(task => !task.IsHistory).ToList() is [{ IsSteady: true }]),
                 tasks.SplitSlots(web).Steady);
+            Assert.Equal(tasks.BySlot(web).Count(), tasks.SplitSlots(web).Steady + tasks.SplitSlots(web).Others.Count);
+            Assert.Equal(
+                tasks.BySlot(web).Sum(slot => slot.SkipLast(1).Count(task => !task.IsHistory) + (slot[^1].IsSteady ? 0 : 1)),
+                tasks.IrregularOf(web));
             Assert.Equal(
                 tasks.All.Where(task => task.IsSteady).Select(task => task.Spec).ToHashSet(),
                 tasks.SteadySamples(web).Select(task => task.Spec).ToHashSet());
