@@ -21,7 +21,7 @@ internal class Seams
     public virtual Task<ulong> Propose(ReadOnlyMemory<byte> entry, object? note, Func<ReadOnlyMemory<byte>, object?, Task<ulong>> propose) => propose(entry, note);
 
     /// <summary>The manager as those parts see it that serve nodes.</summary>
-    public virtual IManager SeenByNodes(IManager manager) => manager;
+    public virtual IManager SeenByNodes(IManager manager, TimeProvider time) => manager;
 
     /// <summary>The manager as the check of TLS users sees it.</summary>
     public virtual IManager SeenByUsers(IManager manager) => manager;

@@ -46,7 +46,7 @@ internal sealed class ManagerProcess : IOpenMember, ITransport, IReplica
             Loggers = skepd.Logger,
             NewBytes = skepd.NewBytes,
             ChannelTo = ChannelTo,
-            SeenByNodes = world.Seams.SeenByNodes,
+            SeenByNodes = manager => world.Seams.SeenByNodes(manager, skepd.Time),
             IsBehind = () => host.Handshakes.IsBehind(world.Loop.Now),
             Dispatch = world.Options.Dispatch,
             Loads = new SimulatedLoads(world, host.Random, skepd.Time),

@@ -6,7 +6,7 @@ namespace Skep.Simulation.Mutants;
 /// <summary>A status is answered, and now and then never said to the leader.</summary>
 internal sealed class ForgetsStatuses : Seams
 {
-    public override IManager SeenByNodes(IManager manager) => new Forgetful(manager);
+    public override IManager SeenByNodes(IManager manager, TimeProvider time) => new Forgetful(manager);
 
     private sealed class Forgetful(IManager manager) : ManagerWrapper(manager)
     {
@@ -20,30 +20,24 @@ internal sealed class ForgetsStatuses : Seams
 /// <summary>Complete assignments are made from a state that lags, without waiting for what is committed.</summary>
 internal sealed class SendsStaleAssignments : Seams
 {
-    public override IManager SeenByNodes(IManager manager) => new Lagging(manager);
+    public override IManager SeenByNodes(IManager manager, TimeProvider time) => new Lagging(manager, time);
 
-    private sealed class Lagging(IManager manager) : ManagerWrapper(manager)
+    private sealed class Lagging(IManager manager, TimeProvider time) : ManagerWrapper(manager)
     {
+        /// <summary>Long enough for the first message, which waits for its turn after the barrier.</summary>
+        private static readonly TimeSpan Lag = TimeSpan.FromMilliseconds(100);
+
         private readonly StateStore _late = new();
         private int _barriers;
-        private bool _nextIsLate;
+        private long? _barrierAt;
 
-        // The look at the state after a barrier is the one that counts.
-        public override StateStore Store
-        {
-            get
-            {
-                var store = _nextIsLate ? _late : base.Store;
-                _nextIsLate = false;
-                return store;
-            }
-        }
+        public override StateStore Store => _barrierAt is { } at && time.GetElapsedTime(at) < Lag ? _late : base.Store;
 
         public override Task ReadBarrierAsync(CancellationToken cancellation = default)
         {
             if (_barriers++ % 5 == 0)
                 _late.Reset(base.Store.Read(state => state.Clone()));
-            _nextIsLate = true;
+            _barrierAt = time.GetTimestamp();
             return Task.CompletedTask;
         }
     }

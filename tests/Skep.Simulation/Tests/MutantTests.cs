@@ -19,7 +19,7 @@ public sealed class MutantTests(ITestOutputHelper output)
     [InlineData("SkipsEntries", 10)]
     [InlineData("AppliesTwice", 10)]
     [InlineData("ForgetsStatuses", 20)]
-    [InlineData("SendsStaleAssignments", 60)]
+    [InlineData("SendsStaleAssignments", 10)]
     [InlineData("ReadsStaleState", 20)]
     [InlineData("TrustsOwnUsers", 10)]
     [InlineData("RetriesWhatMayBeDone", 60)]
