@@ -151,6 +151,7 @@ public abstract partial class ClusterPicture
         Services = Services,
         Releases = () => Releases.Of(service.Application),
         Tasks = () => TasksOfService(service.Id, faults: false).Rows,
+        TasksOf = id => TasksOfService(id, faults: false).Rows,
         FailsSince = groups.Any(group => TaskStates.IsFailure(group.State)) ? FailsSince(service.Name) : null,
     };
 

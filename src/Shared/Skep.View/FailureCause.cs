@@ -82,7 +82,7 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
 
     private static FailureCause OfPort(ServiceCase about, int port, string node)
     {
-        var holder = about.HoldersOf(port) is { Count: > 0 } holders
+        var holder = about.HoldersOf(port)(node) is { Count: > 0 } holders
             ? ServiceProblems.Names(holders)
             : "a process or container outside the cluster";
         return new(Cause.PortInUse, $"port {port} on {node} is in use by {holder}",

@@ -29,6 +29,9 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     /// <summary>All its tasks: by slot, and the newest first within one. It is called only while the service lacks some.</summary>
     public Func<IEnumerable<TaskRow>> Tasks { get; init; } = () => [];
 
+    /// <summary>The tasks of another service, by its ID. It is called only for those that publish the same host port.</summary>
+    public Func<string, IEnumerable<TaskRow>> TasksOf { get; init; } = _ => [];
+
     /// <summary>Those of its project, the newest first; empty if it belongs to none.</summary>
     public Func<IEnumerable<ReleaseRow>> Releases { get; init; } = () => [];
 
@@ -42,9 +45,23 @@ public sealed record ServiceCase(ServiceRow Service, IReadOnlyList<TaskGroup> Gr
     internal Problem Problem(Cause cause, string text, Remedy remedy, DateTimeOffset? since = null) =>
         new(cause, Severity, Subject.Of(Service), text, remedy, since);
 
-    /// <summary>Other services that publish a port.</summary>
-    internal IReadOnlyList<string> HoldersOf(int port) =>
-        [.. Services.Where(other => other.Id != Service.Id && other.Publishing(port) is not null).Select(other => other.Name)];
+    /// <summary>Returns, for a node's name, the other services that hold a port there.</summary>
+    internal Func<string, IReadOnlyList<string>> HoldersOf(int port)
+    {
+        var publishers = (
+            from other in Services
+            let published = other.Publishing(port)
+            where other.Id != Service.Id && published is not null
+            select (other.Name, Nodes: published is { IsHost: true } ? NodesOf(other) : null)).ToList();
+        return node => [.. publishers.Where(other => other.Nodes?.Contains(node) ?? true).Select(other => other.Name)];
+    }
+
+    private HashSet<string> NodesOf(ServiceRow service) =>
+    [
+        .. from task in TasksOf(service.Id)
+           where task.State is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running"
+           select task.Node,
+    ];
 
     /// <summary>Publishes one of its ports as the next one that no service has.</summary>
     internal Remedy AnotherPort(int port)

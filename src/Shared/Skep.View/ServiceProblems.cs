@@ -70,6 +70,8 @@ public static class ServiceProblems
                 $"The job {service.Name} has finished: {service.Completed} of its tasks completed.",
             { IsJob: true } =>
                 $"The job {service.Name} is in progress. Tasks: {service.Completed} completed, {service.Running} running.",
+            { Wanted: 0, Running: 0, Mode: "global" } =>
+                $"{service.Name} has no tasks. A global service runs only on active nodes that meet its constraints.",
             _ => $"{service.Running} of {service.Wanted} tasks of {service.Name} are running.",
         };
         return Status(service, service.IsWhole, text);

@@ -40,8 +40,14 @@ internal static class WaitingTasks
         var nodes = groups.All(group => group.State == "new") ? [] : about.Obstacles();
         if (nodes.Count == 0 || nodes.Any(node => node.Obstacles.Count == 0))
             return about.Problem(Cause.NoSuitableNode, $"{who}{(error.Length > 0 ? $": {error}" : "")}.", Remedy.None, began);
+        var holders = nodes.SelectMany(node => node.Obstacles).Where(obstacle => obstacle.Kind == ObstacleKind.HostPort)
+            .Select(obstacle => obstacle.Port).Distinct().ToDictionary(port => port, about.HoldersOf);
+        string Describe(NodeObstacle obstacle, string node) =>
+            obstacle.Kind == ObstacleKind.HostPort && holders[obstacle.Port](node) is { Count: > 0 } names
+                ? $"{obstacle.Text} by {ServiceProblems.Names(names)}"
+                : obstacle.Text;
         var lines = nodes
-            .GroupBy(node => string.Join(", and ", node.Obstacles.Select(obstacle => Describe(about, obstacle))), node => node.Node)
+            .GroupBy(node => string.Join(", and ", node.Obstacles.Select(obstacle => Describe(obstacle, node.Node))), node => node.Node)
             .OrderByDescending(group => group.Count()).ThenBy(group => group.Key, StringComparer.Ordinal).Take(MaxLines)
             .Select(group => $"\n    {ServiceProblems.Names([.. group])}{(group.Count() > 1 ? ": each" : "")} {group.Key}");
         return about.Problem(Cause.NoSuitableNode, $"{who}. No node can run {(count == 1 ? "it" : "them")}:{string.Concat(lines)}",
@@ -153,10 +159,4 @@ internal static class WaitingTasks
             return otherwise;
         return $"lower the reservation: {Run.Update(service.Name, string.Join(' ', flags))}, or add a node";
     }
-
-    /// <summary>Names the service that has a port.</summary>
-    private static string Describe(ServiceCase about, NodeObstacle obstacle) =>
-        obstacle.Kind == ObstacleKind.HostPort && about.HoldersOf(obstacle.Port) is { Count: > 0 } holders
-            ? $"{obstacle.Text} by {ServiceProblems.Names(holders)}"
-            : obstacle.Text;
 }

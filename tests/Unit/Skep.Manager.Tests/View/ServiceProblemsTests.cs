@@ -21,6 +21,8 @@ public sealed class ServiceProblemsTests
     {
         Assert.Equal("1 of 3 tasks of web are running.", ServiceProblems.Standing(Web).Text);
         Assert.Equal("`docker service scale web=1`", ServiceProblems.Standing(Web with { Running = 0, Wanted = 0 }).Remedy.Text);
+        Assert.Equal("web has no tasks. A global service runs only on active nodes that meet its constraints.",
+            ServiceProblems.Standing(Web with { Mode = "global", Running = 0, Wanted = 0 }).Text);
         Assert.Equal("The job web has finished: 4 of its tasks completed.",
             ServiceProblems.Standing(Web with { Mode = "replicated-job", Running = 0, Wanted = 0, Completed = 4 }).Text);
     }
@@ -108,9 +110,15 @@ public sealed class ServiceProblemsTests
             Service = Web with { Running = 0, Ports = [PublishedPort.Parse("host:80->8080/tcp")] },
             Services = [Web with { Id = "o", Name = "shop", Ports = [PublishedPort.Parse("host:80->80/tcp"), PublishedPort.Parse("*:81->81/tcp")] }],
             Obstacles = () => [new("w1", [new(ObstacleKind.HostPort, "has port 80 in use") { Port = 80 }])],
+            TasksOf = _ => [Group("running", "").Newest with { Node = "w1" }],
         };
         var problem = Assert.Single(ServiceProblems.Of(about));
         Assert.EndsWith("w1 has port 80 in use by shop", problem.Text, StringComparison.Ordinal);
+        foreach (var (state, node) in new[] { ("running", "w2"), ("pending", "w1"), ("shutdown", "w1") })
+        {
+            var elsewhere = about with { TasksOf = _ => [Group(state, "").Newest with { Node = node }] };
+            Assert.EndsWith("w1 has port 80 in use", Assert.Single(ServiceProblems.Of(elsewhere)).Text, StringComparison.Ordinal);
+        }
         Assert.Equal("publish another port: `docker service update --publish-rm mode=host,target=8080 --publish-add "
             + "mode=host,target=8080,published=82 web`", problem.Remedy.Text);
     }
