@@ -17,7 +17,7 @@ internal static class CapacityCommand
             Examples:
               skep cluster plan capacity --nodes 1000 --tasks 40000 --churn 10/s
               skep cluster plan capacity --nodes 5000 --tasks 1000000 --churn 600/min --managers 5 --json
-              skep cluster plan capacity --nodes 300 --tasks 5000 --churn 2000/d --sites fra-ams=8,fra-lon=14,ams-lon=9 --survive site+manager
+              skep cluster plan capacity --nodes 300 --tasks 5000 --churn 2000/d --sites fra-ams=8,fra-lon=14,ams-lon=9 --survive site
               skep cluster plan capacity --nodes 300 --tasks 5000 --sites fra-ams=8,fra-lon=14,ams-lon=9 --managers 2+2+1 --sync-ms 2
             """)
         {

@@ -24,6 +24,9 @@ internal sealed class CapacityReport(CapacityPlan plan)
         console.MarkupLineInterpolated($"{Words.Number(demand.Nodes)} nodes, {Words.Number(demand.Tasks)} tasks, {Words.Starts(demand.StartsPerSecond)}");
         console.MarkupLineInterpolated(
             $"[bold]Use {plan.Size.Managers} {(plan.Size.Managers == 1 ? "manager" : "managers")} with {machine.Cores} vCPU, {machine.MemoryGiB} GiB, {machine.DiskGiB} GiB of disk[/]: {Places()}");
+        if (plan.Size.Managers > TopologyChoice.MostSkepManagers)
+            console.MarkupLineInterpolated(
+                $"[red]Skep allows at most {TopologyChoice.MostSkepManagers} managers: add a site, or choose a smaller failure with --survive[/]");
         if (plan.IsChurnTooHigh)
             console.MarkupLineInterpolated(
                 $"[red]The leader can start at most {Words.Number(plan.Model.MostStartsPerSecond, "#,##0")} tasks per second: no number or size of managers can handle this churn[/]");
