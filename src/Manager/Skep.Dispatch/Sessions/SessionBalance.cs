@@ -15,6 +15,9 @@ public sealed class SessionBalance : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
+    /// <summary>If a larger share of the nodes here is reporting tasks, a burst is under way.</summary>
+    private const double BurstShare = 0.05;
+
     private readonly List<NodeSession> _told = [];
     private readonly List<(NodeSession Session, string Target, TimeSpan Until)> _underway = [];
     private readonly IManager _manager;
@@ -69,7 +72,8 @@ public sealed class SessionBalance : IDisposable
         if (managers < 2 || (!_giving && !IsTooMany(_sessions.Count, (double)recorded / managers)))
             return;
         // A move costs a handshake and a report of every task. Nodes that wait for either come first.
-        if (_sessions.IsBehind() || _sessions.All.Any(session => session.Reporter.IsWaiting) || _manager.Store.Read(AreNodesReconnecting))
+        if (_sessions.IsBehind() || _sessions.All.Count(IsReporting) > BurstShare * _sessions.Count
+            || _manager.Store.Read(AreNodesReconnecting))
             return;
         var counts = _manager.Store.Read(CountSessions);
         if (!counts.ContainsKey(_manager.Self.Id))
@@ -96,7 +100,7 @@ public sealed class SessionBalance : IDisposable
         counts.Remove(_manager.Self.Id);
         var (own, patience) = _manager.Store.Read(state => (state.Managers[_manager.Self.Id].NodeId, Heartbeats.TimeToReturn(state)));
         // A node that is reporting its tasks would begin again, with one round trip for each.
-        bool IsMovable(NodeSession session) => session.NodeId != own && session.MovableFrom <= now && session.ReportedAt < now - Period;
+        bool IsMovable(NodeSession session) => session.NodeId != own && session.MovableFrom <= now && !IsReporting(session);
         foreach (var session in _sessions.All.Where(IsMovable).Take(number))
         {
             var target = counts.MinBy(pair => pair.Value).Key;
@@ -108,6 +112,9 @@ public sealed class SessionBalance : IDisposable
         }
         DispatchMetrics.MovedSessions.Add(_told.Count);
     }
+
+    private bool IsReporting(NodeSession session) =>
+        session.Reporter.IsWaiting || session.ReportedAt >= _time.GetElapsedTime(0) - Period;
 
     /// <summary>Forgets the nodes that have arrived: the state counts them with their new manager.</summary>
     private void ForgetArrived()

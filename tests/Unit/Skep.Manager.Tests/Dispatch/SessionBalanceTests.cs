@@ -71,14 +71,19 @@ public sealed class SessionBalanceTests : IAsyncDisposable
     [Fact]
     public async Task Nodes_that_are_reporting_tasks_stay_and_others_move()
     {
+        await StartAsync(300, "m1");
+        var busy = _engines.Where((_, index) => index % 60 == 1).ToList();
+        await ReportAsync(busy, TimeSpan.FromMinutes(2));
+        Assert.All(busy, engine => Assert.Equal(0, engine.Moves));
+        Assert.Equal(100, CountOf("m1"));
+    }
+
+    [Fact]
+    public async Task No_node_moves_until_a_burst_of_reports_has_ended()
+    {
         await StartAsync(60, "m1");
-        var busy = _engines.Where((_, index) => index % 2 == 0).ToList();
-        for (var second = 0; second < 60; second++)
-        {
-            busy.ForEach(engine => engine.Session!.ReportedAt = _time.GetElapsedTime(0));
-            await PassAsync(TimeSpan.FromSeconds(1));
-        }
-        Assert.Equal(busy, _engines.Where(engine => engine.Moves == 0));
+        await ReportAsync([.. _engines.Take(6)], TimeSpan.FromMinutes(1));
+        Assert.Equal(60, CountOf("m1"));
         await PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(20, CountOf("m1"));
     }
@@ -175,6 +180,15 @@ public sealed class SessionBalanceTests : IAsyncDisposable
                 Beat();
             await ReconnectAsync();
             Assert.InRange(_engines.Sum(engine => engine.Moves) - before, 0, MaxMoves * _managers.Count);
+        }
+    }
+
+    private async Task ReportAsync(List<Engine> engines, TimeSpan time)
+    {
+        for (var second = 0; second < time.TotalSeconds; second++)
+        {
+            engines.ForEach(engine => engine.Session!.ReportedAt = _time.GetElapsedTime(0));
+            await PassAsync(TimeSpan.FromSeconds(1));
         }
     }
 
