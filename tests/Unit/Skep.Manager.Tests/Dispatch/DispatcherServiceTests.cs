@@ -221,6 +221,25 @@ public sealed class DispatcherServiceTests : IAsyncDisposable
         Assert.Equal(StatusCode.Aborted, ended.StatusCode);
     }
 
+    [Fact]
+    public async Task A_node_that_opens_too_many_streams_of_assignments_waits_and_others_do_not()
+    {
+        const int Allowed = 256;
+        var time = new ManyTimersClock(DateTimeOffset.UnixEpoch);
+        using var dispatcher = new DispatcherService(
+            _manager, _sessions, _feeds, _statuses, _statuses, () => true, _options, time, NullLogger<DispatcherService>.Instance);
+        // Without a session, a stream fails as soon as it is served.
+        Task Assignments(string nodeId) => dispatcher.Assignments(new(), new Received<OutgoingAssignments>(), Call(nodeId));
+
+        Assert.All(Enumerable.Range(0, Allowed), _ => Assert.True(Assignments("n1").IsFaulted));
+        var waiting = Assignments("n1");
+
+        Assert.False(waiting.IsCompleted);
+        Assert.True(Assignments("n2").IsFaulted);
+        time.Advance(TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAsync<RpcException>(() => waiting.WaitAsync(Soon));
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
