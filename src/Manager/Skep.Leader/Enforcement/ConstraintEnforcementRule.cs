@@ -8,17 +8,26 @@ namespace Skep.Leader.Enforcement;
 /// </summary>
 public sealed class ConstraintEnforcementRule : IRule
 {
+    /// <summary>
+    /// A new leader checks all nodes, because the former one may have died right after a change. That rarely finds
+    /// anything, so it pauses this long after each turn's share, and leaves the CPU to the nodes that reconnect.
+    /// </summary>
+    private static readonly TimeSpan SweepPause = TimeSpan.FromMilliseconds(200);
+
     private readonly WorkSet<string> _nodes = new();
+    private readonly WorkSet<string> _sweep = new();
 
     public bool HasWork => _nodes.Count > 0;
 
-    public DateTimeOffset? NextDue => null;
+    public DateTimeOffset? NextDue { get; private set; }
 
     public void Rebuild(ClusterState state, DateTimeOffset now)
     {
         _nodes.Clear();
+        _sweep.Clear();
         foreach (var id in state.Nodes.Keys.Order(StringComparer.Ordinal))
-            _nodes.Add(id);
+            _sweep.Add(id);
+        NextDue = now;
     }
 
     public void Note(Change change)
@@ -41,8 +50,18 @@ public sealed class ConstraintEnforcementRule : IRule
 
     public void Run(Turn turn)
     {
+        CheckSome(turn, _nodes);
+        if (NextDue <= turn.Now)
+        {
+            CheckSome(turn, _sweep);
+            NextDue = _sweep.Count > 0 ? turn.Now + SweepPause : null;
+        }
+    }
+
+    private static void CheckSome(Turn turn, WorkSet<string> nodes)
+    {
         var read = 0;
-        while (!turn.Exhausted && read < SwarmLoop.ReadsPerTurn && _nodes.TryTake(out var id))
+        while (!turn.Exhausted && read < SwarmLoop.ReadsPerTurn && nodes.TryTake(out var id))
         {
             read += turn.State.Tasks.OnNode(id).Count;
             if (turn.State.Nodes.TryGetValue(id, out var node) && node.Spec?.Availability == Wire.NodeSpec.Types.Availability.Active)

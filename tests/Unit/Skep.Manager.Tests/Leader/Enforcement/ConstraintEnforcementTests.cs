@@ -101,4 +101,28 @@ public sealed class ConstraintEnforcementTests
         loop.Take(cluster.Now, []);
         Assert.Equal(Wire.TaskState.Rejected, loop.State.Tasks.Find("web.1")!.State);
     }
+
+    [Fact]
+    public void A_new_leader_of_a_large_cluster_pauses_between_nodes()
+    {
+        var cluster = new LoopHarness(() => [new StandInAllocator(), new SchedulingRule()]);
+        cluster.AddNode("a");
+        cluster.AddService("large");
+        cluster.AddTasks("large", SwarmLoop.ReadsPerTurn);
+        cluster.AddNode("b", n => n.Spec.Annotations.Labels["zone"] = "east");
+        cluster.AddService("web", s => s.Task.Placement.Constraints.Add("node.labels.zone==east"));
+        cluster.AddTasks("web", 1);
+        cluster.UpdateNode("b", n => n.Spec.Annotations.Labels.Clear());
+        var loop = new SwarmLoop(
+            cluster.Follower.Clone(), new IdSource(new byte[32]), [new ConstraintEnforcementRule()], cluster.Now);
+
+        loop.Take(cluster.Now, []);
+        Assert.False(loop.HasWork);
+        loop.Take(cluster.Now, []);
+        Assert.Equal(Wire.TaskState.Running, loop.State.Tasks.Find("web.1")!.State);
+
+        loop.Take(loop.NextDue!.Value, []);
+        Assert.Equal(Wire.TaskState.Rejected, loop.State.Tasks.Find("web.1")!.State);
+        Assert.Null(loop.NextDue);
+    }
 }
