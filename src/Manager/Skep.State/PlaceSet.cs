@@ -19,6 +19,8 @@ internal sealed class PlaceSet
         }
     }
 
+    public int Count => _words.Sum(BitOperations.PopCount);
+
     public bool Contains(int place) => place / Bits < _words.Length && (_words[place / Bits] & (1UL << place)) != 0;
 
     public void Set(int place, bool isMember)

@@ -30,7 +30,9 @@ internal sealed class ServicePlaces
 
     public ServicePlaces Clone() => new() { Places = [.. Places], Counts = Counts, Steady = [.. Steady], Irregular = Irregular };
 
-    private static bool AreAlike(TaskRecord one, TaskRecord other) => one.Spec == other.Spec && Equals(one.Endpoint, other.Endpoint);
+    // A new task's endpoint is not known yet, which differs from having none.
+    private static bool AreAlike(TaskRecord one, TaskRecord other) => one.Spec == other.Spec
+        && (one.State == Wire.TaskState.New) == (other.State == Wire.TaskState.New) && Equals(one.Endpoint, other.Endpoint);
 
     private void CountSteady(TaskRecord task, int sign)
     {

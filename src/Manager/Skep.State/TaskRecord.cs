@@ -73,11 +73,9 @@ public sealed record TaskRecord
     /// <summary>True if the observed state is final: the task does not run and never will again.</summary>
     public bool IsTerminal => Status.State > Wire.TaskState.Running;
 
-    /// <summary>True if the task is on a node, starts or runs there as desired, and counts no restarts.</summary>
-    /// <remarks>Most tasks are steady, and need nothing from a new leader while their nodes and services are in order.</remarks>
-    public bool IsSteady =>
-        DesiredState == Wire.TaskState.Running && State is >= Wire.TaskState.Assigned and <= Wire.TaskState.Running
-        && Restarts is not { Total: > 0 };
+    /// <summary>True if the task runs as desired or is on its way there, and counts no restarts.</summary>
+    /// <remarks>Most tasks are steady, and need no orchestration while their nodes and services are in order.</remarks>
+    public bool IsSteady => DesiredState == Wire.TaskState.Running && !IsTerminal && Restarts is not { Total: > 0 };
 
     /// <summary>True if the task has ended and is only kept for users to see. Restart limits may count ended tasks.</summary>
     public bool IsHistory =>

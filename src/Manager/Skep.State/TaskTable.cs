@@ -19,6 +19,7 @@ public sealed class TaskTable
     private readonly PlaceSet _unsteady = new();
     private readonly PlaceSet _history = new();
     private readonly PlaceSet _attached = new();
+    private readonly PlaceSet _unassigned = new();
     private readonly PlaceSet _irregular = new(); // see ServicePlaces.Irregular
     private int _used;
     private int _free = Nowhere; // the first free place; Place.NextInSlot links to the next one
@@ -33,7 +34,8 @@ public sealed class TaskTable
         _byService = other._byService.ToDictionary(service => service.Key, service => service.Value.Clone());
         _places = other._places.Clone();
         (_unsteady, _history, _attached) = (other._unsteady.Clone(), other._history.Clone(), other._attached.Clone());
-        (_irregular, _used, _free) = (other._irregular.Clone(), other._used, other._free);
+        (_unassigned, _irregular) = (other._unassigned.Clone(), other._irregular.Clone());
+        (_used, _free) = (other._used, other._free);
     }
 
     public int Count => _byId.Count;
@@ -53,6 +55,17 @@ public sealed class TaskTable
     public IEnumerable<string> NodeIds => _byNode.Keys;
 
     public TaskRecord? Find(string id) => Find(id, out _);
+
+    /// <summary>Lists the tasks that are NEW or PENDING, without reading them. They are mostly in the order of their creation.</summary>
+    public TaskRecord[] ListUnassigned()
+    {
+        var tasks = new TaskRecord[_unassigned.Count];
+        var span = tasks.AsSpan(); // see ToArray
+        var next = 0;
+        foreach (var at in _unassigned.Places)
+            span[next++] = _places[at].Task!;
+        return tasks;
+    }
 
     public IReadOnlyCollection<TaskRecord> OnNode(string nodeId) => _byNode.TryGetValue(nodeId, out var places) ? new SomeTasks(this, places) : [];
 
@@ -214,6 +227,7 @@ public sealed class TaskTable
         _unsteady.Set(at, task is { IsSteady: false, IsHistory: false });
         _history.Set(at, task is { IsHistory: true });
         _attached.Set(at, task is { Attachments.Count: > 0 });
+        _unassigned.Set(at, task is { State: <= Wire.TaskState.Pending });
     }
 
     private void ClassifyInSlot(int at) =>

@@ -33,13 +33,15 @@ public sealed class AllocationRule : IIndexingRule
     private readonly HashSet<string> _full = [];
 
     private ClusterState _state = new();
+    private InheritedTasks _inherited = new([]);
     private bool _isNewCluster;
     private bool _lacksPredefined;
 
     public AllocationRule() => (_ledger, _noteNode) = (new AllocationLedger(OnAddressFreed, RetryServices), _nodes.Add);
 
     public bool HasWork =>
-        _isNewCluster || _lacksPredefined || _networks.Count > 0 || _services.Count > 0 || _nodes.Count > 0 || _tasks.Count > 0 || _fewTasks.Count > 0 || _freed.Count > 0;
+        _isNewCluster || _lacksPredefined || _networks.Count > 0 || _services.Count > 0 || _nodes.Count > 0 || _tasks.Count > 0 || _fewTasks.Count > 0 || _freed.Count > 0
+        || _inherited.Any;
 
     public DateTimeOffset? NextDue => null;
 
@@ -78,8 +80,8 @@ public sealed class AllocationRule : IIndexingRule
             _services.Add(service.Id);
         foreach (var nodeId in state.Nodes.Keys.Order(StringComparer.Ordinal))
             _nodes.Add(nodeId);
-        foreach (var task in state.Tasks.Unsteady.Where(IsNew).OrderBy(t => t.CreatedAt).ThenBy(t => t.Id, StringComparer.Ordinal))
-            AddNew(task);
+        _inherited = new(state.Tasks.ListUnassigned());
+        ReadInherited();
     }
 
     public void Note(Change change)
@@ -104,6 +106,7 @@ public sealed class AllocationRule : IIndexingRule
         _isNewCluster = false;
         _lacksPredefined = false;
         _full.Clear();
+        ReadInherited();
         GiveFreedAddresses();
         while (!turn.Exhausted && _networks.TryTake(out var id))
             AllocateNetwork(turn, id);
@@ -171,6 +174,12 @@ public sealed class AllocationRule : IIndexingRule
                 _freed[attachment.NetworkId] = _freed.GetValueOrDefault(attachment.NetworkId) + 1;
         }
         if (old is null && task is not null && IsNew(task))
+            AddNew(task);
+    }
+
+    private void ReadInherited()
+    {
+        foreach (var task in _inherited.TakeSome().Where(IsNew))
             AddNew(task);
     }
 

@@ -13,6 +13,8 @@ internal sealed class PendingGroup(GroupKey key, TaskRecord sample)
 {
     private readonly Queue<string> _tasks = [];
     private HashSet<string>? _left; // still in the queue, although they no longer wait
+    private string _explanation = "";
+    private int _explained; // how many tasks at the head of the queue are known not to need _explanation
 
     public GroupKey Key { get; } = key;
 
@@ -39,7 +41,7 @@ internal sealed class PendingGroup(GroupKey key, TaskRecord sample)
             {
                 if (_left is null || !_left.Remove(id))
                     return id;
-                _tasks.Dequeue();
+                RemoveFirst();
             }
             return null;
         }
@@ -48,12 +50,35 @@ internal sealed class PendingGroup(GroupKey key, TaskRecord sample)
     public void Add(TaskRecord task) => _tasks.Enqueue(task.Id);
 
     /// <summary>Removes the first task, which will get its node.</summary>
-    public void RemoveFirst() => _tasks.Dequeue();
+    public void RemoveFirst()
+    {
+        _tasks.Dequeue();
+        _explained = Math.Max(0, _explained - 1);
+    }
 
     /// <summary>Records that a task no longer waits, for any other reason. It is removed when its turn comes, because searching the queue would be too slow.</summary>
     public void Leave(string taskId) => (_left ??= []).Add(taskId);
 
-    public IEnumerable<TaskRecord> Waiting(ClusterState state) => _tasks.Select(state.Tasks.Find).OfType<TaskRecord>().Where(IsWaiting);
+    /// <summary>The waiting tasks whose status lacks this explanation.</summary>
+    /// <remarks>A large group is explained over many turns, and each continues where the last one ended.</remarks>
+    public IEnumerable<TaskRecord> Without(string explanation, ClusterState state)
+    {
+        if (explanation != _explanation)
+            (_explanation, _explained) = (explanation, 0);
+        var isHead = true;
+        foreach (var id in _tasks.Skip(_explained))
+        {
+            if (state.Tasks.Find(id) is { } task && IsWaiting(task) && task.Status.Err != explanation)
+            {
+                isHead = false;
+                yield return task;
+            }
+            else if (isHead)
+            {
+                _explained++;
+            }
+        }
+    }
 
     /// <summary>True if the task is meant to run (or to be ready) and has no node yet, or has a preassigned node that was not checked yet.</summary>
     public static bool IsWaiting(TaskRecord task) => task is { State: Wire.TaskState.Pending, DesiredState: <= Wire.TaskState.Complete };

@@ -44,6 +44,7 @@ public sealed class SchedulingRule : IIndexingRule
     private readonly HashSet<PendingGroup> _withAffinity = []; // groups that may wait for the tasks of other services
     private AffinityIndex _affinities = new();
     private ClusterState _state = new();
+    private InheritedTasks _inherited = new([]);
     private bool _placesChanged;
     private bool _recordsChanged;
     private bool _isPlanned; // the present changes were already counted when they were planned
@@ -59,7 +60,7 @@ public sealed class SchedulingRule : IIndexingRule
 
     public bool HasWork =>
         _queue.Count > 0 || _small.Count > 0 || _preassigned.Count > 0 || _stopped.Count > 0
-        || _changedNodes.Count > 0
+        || _changedNodes.Count > 0 || _inherited.Any
         || (_recordsChanged && _withVolumes.Count > 0) || (_placesChanged && _withAffinity.Count > 0);
 
     public DateTimeOffset? NextDue
@@ -102,26 +103,20 @@ public sealed class SchedulingRule : IIndexingRule
         _recordsChanged = _placesChanged = false;
         _doubtEnds = FormerLeader() == 0 ? null : now + DoubtTime + (state.Tasks.Count * DoubtTimePerTask);
         _doubted = [.. state.Sessions.Values.Where(IsWithFormerLeader).Select(session => session.NodeId)];
-        foreach (var task in OldestFirst(state.Tasks.Unsteady))
-        {
-            if (PendingGroup.IsWaiting(task))
-                Add(task);
-            else if (IsStoppedEarly(task))
-                _stopped.Add(task.Id);
-        }
+        _inherited = new(state.Tasks.ListUnassigned());
+        ReadInherited();
     }
 
-    // The table holds tasks in the order of their creation, except for those in places of removed ones. A million waiting tasks are therefore mostly sorted already,
-    // and are then placed in memory order.
-    private static List<TaskRecord> OldestFirst(IEnumerable<TaskRecord> tasks)
+    private void ReadInherited()
     {
-        List<TaskRecord> early = [.. tasks.Where(task => task.State <= Wire.TaskState.Pending)];
-        for (var i = 1; i < early.Count; i++)
+        foreach (var former in _inherited.TakeSome())
         {
-            if (early[i].CreatedAt < early[i - 1].CreatedAt)
-                return [.. early.OrderBy(task => task.CreatedAt)];
+            // Note has seen every change since the term began, so it has added the tasks that began to wait.
+            if (IsStoppedEarly(former))
+                _stopped.Add(former.Id);
+            else if (PendingGroup.IsWaiting(former) && _state.Tasks.Find(former.Id) is { } task && PendingGroup.IsWaiting(task))
+                Add(task);
         }
-        return early;
     }
 
     public void Note(Change change)
@@ -143,6 +138,7 @@ public sealed class SchedulingRule : IIndexingRule
 
     public void Run(Turn turn)
     {
+        ReadInherited();
         while (!turn.Exhausted && _stopped.TryTake(out var id))
             Stop(turn, id);
         if (_doubtEnds <= turn.Now)
@@ -505,10 +501,10 @@ public sealed class SchedulingRule : IIndexingRule
         var text = reasons.Length > 0 ? $"{Obstacle.NoNode} ({reasons})" : Obstacle.NoNode;
         var mayRepeat = group.ExplainAgainAt <= turn.Now;
         _toldTooLittle.Remove(group);
-        foreach (var task in group.Waiting(turn.State))
+        foreach (var task in group.Without(text, turn.State))
         {
             // No explanation is needed if a task of a newer spec is about to replace this one, or if the service is gone.
-            if (task.Status.Err == text || !ReferenceEquals(turn.State.TaskSpecOf(task.ServiceId), task.Spec))
+            if (!ReferenceEquals(turn.State.TaskSpecOf(task.ServiceId), task.Spec))
                 continue;
             if (task.Status.Err.Length > 0 && !mayRepeat)
             {
