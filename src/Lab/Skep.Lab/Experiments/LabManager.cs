@@ -8,7 +8,9 @@ namespace Skep.Lab.Experiments;
 internal abstract class LabManager(LabAddress address, string folder, int number) : IDisposable
 {
     private const int Port = 2377;
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
+
+    /// <summary>On a busy machine, a manager needs a minute to load two million tasks.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
 
     private readonly SemaphoreSlim _sampling = new(1);
     private LabProcess? _process;
