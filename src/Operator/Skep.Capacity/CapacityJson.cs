@@ -19,6 +19,8 @@ internal static class CapacityJson
             ["leaderAt"] = plan.Question.Sites.Names[plan.Chosen.Best.LeaderSite],
             ["mustSurvive"] = Node(plan.Question.MustSurvive),
             ["isChurnTooHigh"] = plan.IsChurnTooHigh,
+            ["hasTooManyManagers"] = plan.HasTooManyManagers,
+            ["isExtrapolated"] = plan.IsExtrapolated,
             ["mostStartsPerSecond"] = plan.Model.MostStartsPerSecond,
             ["joinAllSeconds"] = plan.JoinAllSeconds,
             ["startAllSeconds"] = plan.StartAllSeconds,

@@ -60,6 +60,12 @@ internal sealed class CapacityPlan
     /// <summary>Whether there are more task starts than one thread can decide. Then no number or size of managers helps.</summary>
     public bool IsChurnTooHigh => Question.Demand.StartsPerSecond > Model.MostStartsPerSecond;
 
+    public bool HasTooManyManagers => Size.Managers > Docker.ManagerLimit.Max;
+
+    /// <summary>Whether the cluster is larger than any that was measured.</summary>
+    public bool IsExtrapolated =>
+        Question.Demand.Nodes > Measured.Measurement.MaxNodes || Question.Demand.Tasks > Measured.Measurement.MaxTasks;
+
     public double JoinAllSeconds => Model.JoinAllSeconds(Question.Demand, Size.Machine.Cores);
 
     public double StartAllSeconds => Model.StartAllSeconds(Question.Demand, Size.Managers, Size.Machine.Cores);

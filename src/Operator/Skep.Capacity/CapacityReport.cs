@@ -24,9 +24,13 @@ internal sealed class CapacityReport(CapacityPlan plan)
         console.MarkupLineInterpolated($"{Words.Number(demand.Nodes)} nodes, {Words.Number(demand.Tasks)} tasks, {Words.Starts(demand.StartsPerSecond)}");
         console.MarkupLineInterpolated(
             $"[bold]Use {plan.Size.Managers} {(plan.Size.Managers == 1 ? "manager" : "managers")} with {machine.Cores} vCPU, {machine.MemoryGiB} GiB, {machine.DiskGiB} GiB of disk[/]: {Places()}");
-        if (plan.Size.Managers > TopologyChoice.MostSkepManagers)
-            console.MarkupLineInterpolated(
-                $"[red]Skep allows at most {TopologyChoice.MostSkepManagers} managers: add a site, or choose a smaller failure with --survive[/]");
+        if (plan.HasTooManyManagers)
+            console.MarkupLine($"[red]Skep allows at most {Docker.ManagerLimit.Max} managers: "
+                + "add a site, or choose a smaller failure with --survive[/]");
+        if (plan.IsExtrapolated)
+            console.MarkupLine("[yellow]This is an extrapolation: Skep was measured with up to "
+                + $"{Words.Number(plan.Measured.Measurement.MaxNodes)} nodes, and up to "
+                + $"{Words.Number(plan.Measured.Measurement.MaxTasks)} tasks[/]");
         if (plan.IsChurnTooHigh)
             console.MarkupLineInterpolated(
                 $"[red]The leader can start at most {Words.Number(plan.Model.MostStartsPerSecond, "#,##0")} tasks per second: no number or size of managers can handle this churn[/]");
@@ -81,7 +85,7 @@ internal sealed class CapacityReport(CapacityPlan plan)
         console.MarkupLineInterpolated(
             $"Based on: {measurement.Source}, measured {measurement.Date} on {measurement.Machine}; {measurement.Conditions}.");
         console.MarkupLineInterpolated($"May be off either way by a factor of: CPU {Words.Number(off.Cpu)}, memory {Words.Number(off.Memory)}, log {Words.Number(off.Log)} ({off.Checks} measurements that no constant was taken from, and never less than {Words.Number(Uncertainty.OtherMachines)} for other machines).");
-        var estimated = plan.Measured.Costs.All.Where(cost => cost.Value.Basis == CostBasis.Estimated).Select(cost => Words.Apart(cost.Key));
+        var estimated = plan.Measured.Costs.All.Where(cost => cost.Value.Basis == CostBasis.Estimated).Select(cost => cost.Value.Unit);
         console.MarkupLineInterpolated(
             $"Not measured yet, only estimated: {string.Join(", ", estimated)}. Commits: disk sync {Words.Milliseconds(plan.Question.Disk.Median)} (p99 {Words.Milliseconds(plan.Question.Disk.P99)}), seed {plan.Question.Seed}; CPU time not included.");
     }

@@ -38,5 +38,5 @@ internal sealed record MeasuredCosts
     }
 }
 
-/// <summary>When and where the constants were measured.</summary>
-internal sealed record Measurement(string Date, string Machine, string Conditions, string Source);
+/// <summary>When and where the constants were measured, and the largest sizes that were run.</summary>
+internal sealed record Measurement(string Date, string Machine, string Conditions, string Source, int MaxNodes, int MaxTasks);

@@ -6,9 +6,6 @@ internal static class TopologyChoice
     /// <summary>With more managers, every commit would only wait for more of them.</summary>
     public const int MostManagers = 9;
 
-    /// <summary>The leader refuses further managers.</summary>
-    public const int MostSkepManagers = 7;
-
     // These are the usual numbers of managers and sites. 6(4) is shown for comparison with 5(4).
     private static readonly (int Managers, int Sites)[] Usual = [(3, 1), (5, 1), (3, 3), (5, 3), (5, 4), (6, 4), (5, 5), (7, 5)];
     private static readonly (int Managers, int Sites)[] OnTwoSites = [(3, 1), (5, 1), (3, 2), (5, 2)];

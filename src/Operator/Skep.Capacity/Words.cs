@@ -30,9 +30,6 @@ internal static class Words
         return $"{Number(perSecond * seconds)} task starts {(unit == "hour" ? "an" : "a")} {unit}";
     }
 
-    /// <summary>The words of a name in the code: LifeLogBytes becomes "life log bytes".</summary>
-    public static string Apart(string name) => string.Concat(name.Select((letter, index) => char.IsUpper(letter) ? $"{(index > 0 ? " " : "")}{char.ToLowerInvariant(letter)}" : $"{letter}"));
-
     public static string Milliseconds(TimeSpan time) => Number(time.TotalMilliseconds, time.TotalMilliseconds < 10 ? "0.0#" : "0") + " ms";
 
     public static string P50AndP99(CommitLatency? latency) => latency is { } l ? $"{Number(l.P50.TotalMilliseconds, "0.0")}/{Number(l.P99.TotalMilliseconds, "0.0")}" : "-";

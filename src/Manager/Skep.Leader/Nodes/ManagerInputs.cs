@@ -8,9 +8,6 @@ namespace Skep.Leader.Nodes;
 /// </summary>
 internal static class ManagerInputs
 {
-    /// <summary>More than seven Raft members bring no benefit and make commits slower. Stock Docker advises the same.</summary>
-    public const int MaxMembers = 7;
-
     public static void Add(Turn turn, State.Manager manager)
     {
         if (turn.State.Cluster is null)
@@ -163,9 +160,9 @@ internal static class ManagerInputs
 
     private static void RequireRoom(ClusterState state)
     {
-        if (state.Managers.Values.Count(manager => manager.IsMember) >= MaxMembers)
+        if (state.Managers.Values.Count(manager => manager.IsMember) >= Docker.ManagerLimit.Max)
             throw new ControlException(ControlError.FailedPrecondition,
-                $"the cluster has reached its limit of {MaxMembers} managers: add the host as a worker");
+                $"the cluster has reached its limit of {Docker.ManagerLimit.Max} managers: add the host as a worker");
     }
 
     private static void RequireQuorumWithout(ClusterState state, State.Manager leaving)

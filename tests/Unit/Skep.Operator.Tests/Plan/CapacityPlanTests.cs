@@ -55,16 +55,44 @@ public sealed class CapacityPlanTests
     public void The_answer_names_the_measurement_it_stands_on()
     {
         var plan = Plan(Maps.Triangle, FailureKind.Manager);
-        using var text = new StringWriter();
-        new CapacityReport(plan).Print(AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(text), Ansi = AnsiSupport.No }));
-        Assert.Contains($"measured {plan.Measured.Measurement.Date}", text.ToString(), StringComparison.Ordinal);
-        Assert.Contains("5(3)", text.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"measured {plan.Measured.Measurement.Date}", TextOf(plan), StringComparison.Ordinal);
+        Assert.Contains("5(3)", TextOf(plan), StringComparison.Ordinal);
 
         var json = CapacityJson.Of(plan);
         Assert.Equal(plan.Measured.Measurement.Date, (string?)json["measurement"]!["date"]);
         Assert.Equal(3, (int)json["recommended"]!["managers"]!);
         Assert.Equal(plan.Measured.Costs.JoinMs.Value, (double)json["costs"]!["joinMs"]!["value"]!);
         Assert.True((bool)json["exampleLinks"]!);
+    }
+
+    [Theory]
+    [InlineData(7, false)]
+    [InlineData(8, true)]
+    public void More_managers_than_a_cluster_accepts_get_a_warning(int managers, bool isTooMany)
+    {
+        var plan = Plan(SitesSpec.Parse("a"), FailureKind.Manager, managers: managers);
+        Assert.Equal(isTooMany, TextOf(plan).Contains("Skep allows at most 7 managers", StringComparison.Ordinal));
+        Assert.Equal(isTooMany, (bool)CapacityJson.Of(plan)["recommended"]!["hasTooManyManagers"]!);
+    }
+
+    [Theory]
+    [InlineData(20_000, 2_000_000, false)]
+    [InlineData(100_000, 100_000, true)]
+    [InlineData(5_000, 3_000_000, true)]
+    public void A_plan_beyond_the_measured_sizes_says_so(int nodes, int tasks, bool isExtrapolated)
+    {
+        var usual = Plan(SitesSpec.Parse("a"), FailureKind.Manager);
+        var plan = new CapacityPlan(usual.Question with { Demand = new Demand(nodes, tasks, 1) }, usual.Measured);
+        Assert.Equal(isExtrapolated, TextOf(plan).Contains("extrapolation", StringComparison.Ordinal));
+        Assert.Equal(isExtrapolated, (bool)CapacityJson.Of(plan)["recommended"]!["isExtrapolated"]!);
+    }
+
+    private static string TextOf(CapacityPlan plan)
+    {
+        using var text = new StringWriter();
+        var settings = new AnsiConsoleSettings { Out = new AnsiConsoleOutput(text), Ansi = AnsiSupport.No };
+        new CapacityReport(plan).Print(AnsiConsole.Create(settings));
+        return text.ToString();
     }
 
     private static CapacityPlan Plan(SiteMap sites, FailureKind mustSurvive, double startsPerSecond = 1, int? managers = null, bool isSurvivalAsked = false)
