@@ -40,8 +40,8 @@ public sealed class AllocationRule : IIndexingRule
     public AllocationRule() => (_ledger, _noteNode) = (new AllocationLedger(OnAddressFreed, RetryServices), _nodes.Add);
 
     public bool HasWork =>
-        _isNewCluster || _lacksPredefined || _networks.Count > 0 || _services.Count > 0 || _nodes.Count > 0 || _tasks.Count > 0 || _fewTasks.Count > 0 || _freed.Count > 0
-        || _inherited.Any;
+        _isNewCluster || _lacksPredefined || _networks.Count > 0 || _services.Count > 0 || _nodes.Count > 0
+        || _tasks.Count > 0 || _fewTasks.Count > 0 || _freed.Count > 0 || _inherited.Any;
 
     public DateTimeOffset? NextDue => null;
 
