@@ -15,9 +15,10 @@ public sealed class SessionBalance : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>If a larger share of the nodes here is reporting tasks, a burst is under way.</summary>
-    private const double BurstShare = 0.05;
+    /// <summary>A burst is under way while more tasks run than this many periods ago. Restarts alone are no burst.</summary>
+    private const int BurstPeriods = 5;
 
+    private readonly Queue<int> _runningTasks = [];
     private readonly List<NodeSession> _told = [];
     private readonly List<(NodeSession Session, string Target, TimeSpan Until)> _underway = [];
     private readonly IManager _manager;
@@ -61,8 +62,18 @@ public sealed class SessionBalance : IDisposable
                 _sessions.Release(session);
             _told.Clear();
             ForgetArrived();
-            Give();
+            // A move costs a handshake and a report of every task, which would delay the reports of new tasks.
+            if (!SampleBurst())
+                Give();
         }
+    }
+
+    /// <summary>Counts the cluster's running tasks, and returns whether a burst is under way.</summary>
+    private bool SampleBurst()
+    {
+        var running = _manager.Store.Read(state => state.Services.Keys.Sum(id => state.Tasks.CountsOf(id).Serving));
+        _runningTasks.Enqueue(running);
+        return running > (_runningTasks.Count > BurstPeriods ? _runningTasks.Dequeue() : _runningTasks.Peek());
     }
 
     private void Give()
@@ -71,9 +82,8 @@ public sealed class SessionBalance : IDisposable
         var (managers, recorded) = _manager.Store.Read(state => (state.Managers.Count, state.Sessions.Count));
         if (managers < 2 || (!_giving && !IsTooMany(_sessions.Count, (double)recorded / managers)))
             return;
-        // A move costs a handshake and a report of every task. Nodes that wait for either come first.
-        if (_sessions.IsBehind() || _sessions.All.Count(IsReporting) > BurstShare * _sessions.Count
-            || _manager.Store.Read(AreNodesReconnecting))
+        // Nodes that wait for a session come first.
+        if (_sessions.IsBehind() || _manager.Store.Read(AreNodesReconnecting))
             return;
         var counts = _manager.Store.Read(CountSessions);
         if (!counts.ContainsKey(_manager.Self.Id))

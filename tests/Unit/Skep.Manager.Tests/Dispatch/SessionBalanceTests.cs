@@ -5,6 +5,7 @@ using Skep.Dispatch.Assignments;
 using Skep.Dispatch.Sessions;
 using Skep.Leader;
 using Skep.State;
+using Skep.UnitTests.State;
 using Xunit;
 
 namespace Skep.UnitTests.Dispatch;
@@ -71,19 +72,36 @@ public sealed class SessionBalanceTests : IAsyncDisposable
     [Fact]
     public async Task Nodes_that_are_reporting_tasks_stay_and_others_move()
     {
-        await StartAsync(300, "m1");
-        var busy = _engines.Where((_, index) => index % 60 == 1).ToList();
-        await ReportAsync(busy, TimeSpan.FromMinutes(2));
-        Assert.All(busy, engine => Assert.Equal(0, engine.Moves));
-        Assert.Equal(100, CountOf("m1"));
+        await StartAsync(60, "m1");
+        var busy = _engines.Where((_, index) => index % 2 == 0).ToList();
+        await ReportAsync(busy, TimeSpan.FromMinutes(1));
+        Assert.Equal(busy, _engines.Where(engine => engine.Moves == 0));
+        await PassAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(20, CountOf("m1"));
     }
 
-    [Fact]
-    public async Task No_node_moves_until_a_burst_of_reports_has_ended()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_node_moves_while_more_and_more_tasks_run_but_restarts_stop_no_move(bool areRestarts)
     {
+        static Mutation Report(int slot, Wire.TaskState state) =>
+            new() { SetTaskStatus = new() { TaskId = $"web-{slot}", Status = new() { State = state } } };
+
         await StartAsync(60, "m1");
-        await ReportAsync([.. _engines.Take(6)], TimeSpan.FromMinutes(1));
-        Assert.Equal(60, CountOf("m1"));
+        _leader.Commit(Batches.Service("web", "box:1"), Batches.Tasks("web", [.. Enumerable.Range(1, 60)]));
+        await _leader.NewTermAsync();
+        await PassAsync(TimeSpan.FromSeconds(1));
+        var moving = _engines.Count(engine => engine.Session!.MovesTo is not null);
+        for (var slot = 1; slot <= 60; slot++)
+        {
+            _leader.Commit(Report(slot, Wire.TaskState.Running));
+            if (areRestarts && slot > 1)
+                _leader.Commit(Report(slot - 1, Wire.TaskState.Failed));
+            await _leader.NewTermAsync();
+            await PassAsync(TimeSpan.FromSeconds(1));
+        }
+        Assert.Equal(areRestarts ? 20 : 60 - moving, CountOf("m1"));
         await PassAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(20, CountOf("m1"));
     }
