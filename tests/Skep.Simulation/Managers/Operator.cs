@@ -24,6 +24,8 @@ internal sealed class Operator(World world)
     /// <summary>Has every host be a manager: one that was demoted is promoted, one whose disk is lost replaced.</summary>
     public async Task HaveAllVoteAsync()
     {
+        // A new leader may still commit a demotion that its predecessor left unanswered.
+        await UntilDoneAsync(manager => manager.ReadBarrierAsync());
         // A request to leave that timed out may still take effect, after its host was looked at.
         while (world.Managers.FirstOrDefault(host => !Votes(host)) is { } host)
         {
