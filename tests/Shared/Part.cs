@@ -7,6 +7,7 @@ internal enum Part
     Automation, // GitOps, autoscaling, rebalancing and affinity
     Compose, // Compose's keys and versions, and the takeover of its projects
     Deployments, // builds, guards and the commands of a project
+    Devices, // devices, GPUs, privileged services, and the runtime wrapper
     Disaster, // skep cluster recover
     Folders, // mounted folders and files, and real programs that use them
     Health1, // the health status under single faults, and pairs of them

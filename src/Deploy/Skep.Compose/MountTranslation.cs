@@ -61,7 +61,7 @@ internal sealed class MountTranslation(ServiceContext context, ContainerSpec con
             AddData(folder, mounted);
         foreach (var place in context.Service.Tmpfs ?? [])
             AddTmpfs(place);
-        if (ComposeValue.Size(context.Service.ShmSize) is { } shared)
+        if (ComposeValue.Size(context.Service.ShmSize) is { } shared && context.Service.Ipc != "host")
             _mounts.Add(new() { Type = "tmpfs", Target = "/dev/shm", TmpfsOptions = new() { SizeBytes = shared, Mode = 0x3ff } }); // 1777
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Skep.Compose.Model;
+using Skep.Docker.Grants;
 using Skep.Docker.Json;
 using Skep.Routes;
 
@@ -17,6 +18,8 @@ internal static class ServiceTranslation
             findings.Refuse($"services.{key}.build", "the image is only built locally, so no node can pull it. "
                 + "Name a registry in 'image', and push it with 'docker compose build --push'");
         var container = ContainerTranslation.Of(context);
+        var grant = GrantTranslation.Of(context);
+        grant?.AddTo(container);
         var mounts = new MountTranslation(context, container);
         mounts.AddAll();
         var shipsFiles = container.Configs!.Count + container.Secrets!.Count + context.FileVolumes.Count > 0;
@@ -39,7 +42,7 @@ internal static class ServiceTranslation
                 Networks = NetworkTranslation.AttachmentsOf(project, key, service, findings),
                 RestartPolicy = RestartTranslation.PolicyOf(context, isJob, isCronJob),
                 Resources = ResourcesOf(key, service, findings),
-                Placement = PlacementOf(service),
+                Placement = PlacementOf(service, grant),
                 LogDriver = LogDriverOf(context),
             },
         };
@@ -53,8 +56,9 @@ internal static class ServiceTranslation
         OwnNames.Add(context, container, spec.TaskTemplate.Networks, isExposed: ports.Count > 0 || RouteLabels.IsRouted(labels));
         if (mounts.SharedPaths is [_, ..] paths)
             labels[Docker.MountStorage.Label] = string.Join(Docker.MountStorage.PathSeparator, paths);
+        var holdsHost = grant is not null || ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 });
         if (!isJob)
-            AddUpdateOrder(context, spec, mounts, ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 }));
+            AddUpdateOrder(context, spec, mounts, holdsHost);
         if (container.Mounts is [])
             container.Mounts = null;
         return new WantedService(key, Versioned(spec), StartOrder.Before(project, service), mounts.Data)
@@ -74,9 +78,10 @@ internal static class ServiceTranslation
     }
 
     /// <summary>Where the old task holds what the new one needs, it must go first.</summary>
-    private static void AddUpdateOrder(ServiceContext context, ServiceSpec spec, MountTranslation mounts, bool hasHostPort)
+    /// <param name="holdsHost">Whether it has a port of the host, or may have a device open.</param>
+    private static void AddUpdateOrder(ServiceContext context, ServiceSpec spec, MountTranslation mounts, bool holdsHost)
     {
-        var holdsData = mounts.Data.Count > 0 || hasHostPort;
+        var holdsData = mounts.Data.Count > 0 || holdsHost;
         var (update, rollback) = (context.Service.Deploy?.UpdateConfig, context.Service.Deploy?.RollbackConfig);
         // A service that is deployed keeps its order, unless its file asks for another.
         var stopsFirst = update?.Order is { } asked
@@ -131,8 +136,6 @@ internal static class ServiceTranslation
     private static ResourceRequirements? ResourcesOf(string key, Model.Service service, Findings findings)
     {
         var (limits, reserved) = (service.Deploy?.Resources?.Limits, service.Deploy?.Resources?.Reservations);
-        if (reserved?.Devices is { ValueKind: JsonValueKind.Array } devices && devices.GetArrayLength() > 0)
-            findings.Refuse($"services.{key}.deploy.resources.reservations.devices", UnusedKeys.InsteadOfGpus);
         if (service.MemReservation is not null)
             findings.Note($"services.{key}.mem_reservation",
                 "the scheduler reserves this memory on the node, but Docker does not apply it as a soft limit");
@@ -150,7 +153,7 @@ internal static class ServiceTranslation
 
     private static Docker.Types.GenericResource CountOf(Model.GenericResource wanted) => new() { DiscreteResourceSpec = new() { Kind = wanted.DiscreteResourceSpec?.Kind ?? "", Value = wanted.DiscreteResourceSpec?.Value ?? 0 } };
 
-    private static Placement? PlacementOf(Model.Service service)
+    private static Placement? PlacementOf(Model.Service service, HostGrant? grant)
     {
         var given = service.Deploy?.Placement;
         var placement = new Placement
@@ -160,6 +163,8 @@ internal static class ServiceTranslation
             MaxReplicas = given?.MaxReplicasPerNode ?? 0,
             Platforms = service.Platform?.Split('/') is [var os, var processor, ..] ? [new() { OS = os, Architecture = processor }] : null,
         };
+        if (grant is not null)
+            (placement.Constraints ??= []).AddRange(HostLabel.NeededBy(grant).Select(label => label.Constraint));
         return placement is { Constraints: null, Preferences: null, MaxReplicas: 0, Platforms: null } ? null : placement;
     }
 

@@ -6,31 +6,17 @@ namespace Skep.Compose;
 /// <summary>Finds what a project says and a cluster passes over.</summary>
 internal static class UnusedKeys
 {
-    public const string InsteadOfGpus = "Swarm services cannot request GPUs this way. List the GPUs in the node's "
-        + "daemon.json (node-generic-resources), and ask for them in deploy.resources.reservations.generic_resources";
-
     private const string NoEffect = "has no effect in a cluster";
 
     /// <summary>What a service of a cluster cannot have, and what to do instead.</summary>
     private static readonly Dictionary<string, string> s_instead = new(StringComparer.Ordinal)
     {
-        ["devices"] =
-            "Swarm services cannot use host devices. Run this container with 'docker run' on the node that has them",
-        ["gpus"] = InsteadOfGpus,
-        ["privileged"] = "services cannot be privileged. Add the capabilities that you need with cap_add, "
-            + "or run this container with 'docker run' on its node",
-        ["ipc"] =
-            "Swarm services cannot share an IPC namespace. Remove this key, and connect the services over the network",
-        ["pid"] = "Swarm services cannot share a PID namespace. "
-            + "Remove this key, or run this container with 'docker run' on its node",
         ["volumes_from"] = "Swarm services do not support this key. "
             + "Mount the same named volumes in both services, which places them on one node",
         ["external_links"] =
             "Swarm services do not support this key. Attach both sides to one external network, and connect by name",
         ["userns_mode"] =
             "Swarm services do not support this key. Remove it, and configure userns-remap in the node's daemon.json",
-        ["runtime"] =
-            "Swarm services do not support this key. Remove it, and set default-runtime in the node's daemon.json",
         ["cgroup_parent"] =
             "Swarm services do not support this key. Remove it, and set cgroup-parent in the node's daemon.json",
     };
@@ -72,6 +58,7 @@ internal static class UnusedKeys
                 findings.Refuse($"{place}.{name}", s_instead.GetValueOrDefault(name,
                     "Swarm services do not support this key. Remove it"));
         }
+        NoteAll($"{place}.gpus", service.Gpus, findings);
         NoteAll($"{place}.ports", service.Ports, findings);
         NoteAll($"{place}.volumes", service.Volumes, findings);
         NoteAll($"{place}.volumes", service.Volumes?.SelectMany(mounted => new ComposeObject?[] { mounted.Bind, mounted.Volume, mounted.Tmpfs }), findings);
@@ -93,6 +80,7 @@ internal static class UnusedKeys
         Note($"{place}.deploy.resources", deploy.Resources, findings);
         Note($"{place}.deploy.resources.limits", deploy.Resources?.Limits, findings);
         Note($"{place}.deploy.resources.reservations", deploy.Resources?.Reservations, findings);
+        NoteAll($"{place}.deploy.resources.reservations.devices", deploy.Resources?.Reservations?.Devices, findings);
         Note($"{place}.deploy.restart_policy", deploy.RestartPolicy, findings);
         Note($"{place}.deploy.placement", deploy.Placement, findings);
         Note($"{place}.deploy.update_config", deploy.UpdateConfig, findings);

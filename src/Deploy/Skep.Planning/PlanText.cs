@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
+using Skep.Docker.Grants;
 using Skep.Planning.Specs;
 using Skep.Planning.Volumes;
 
@@ -94,6 +95,8 @@ public static partial class PlanText
         if (isAddon && (step.Action == ServiceAction.Create || step.Changes.Any(change => change.Field == "command"))
             && step.Spec.TaskTemplate.ContainerSpec?.Args is [_, ..] arguments)
             yield return $"{Indent}arguments: {string.Join(' ', arguments)}";
+        if (step.IsChange && HostGrant.Of(step.Spec.TaskTemplate.ContainerSpec) is { } grant)
+            yield return $"grant   {step.Name}  {grant}";
         if (step.Kept.Count > 0)
             yield return $"keep    {step.Name}  {string.Join(", ", step.Kept)}";
     }

@@ -76,7 +76,10 @@ public static class Planner
             IsNewRelease = adopted.Count > 0 || cluster.Releases.Latest != cluster.Releases.Current
                 || !ReleaseContent.AreEqual(cluster.Releases.Current?.Content, record),
         };
-        return plan with { Findings = [.. findings, .. placement.Findings, .. PlanChecks.Of(plan, cluster, options)] };
+        // Data finds no node either while a device is missing, and the advice to move or abandon it would mislead.
+        if (!steps.Exists(step => GrantChecks.Refuses(step, cluster)))
+            findings.AddRange(placement.Findings);
+        return plan with { Findings = [.. findings, .. PlanChecks.Of(plan, cluster, options)] };
     }
 
     /// <summary>Plans the way back from a failed deployment: the services that it wrote get their former specs.</summary>

@@ -1,3 +1,5 @@
+using Skep.Docker.Access;
+using Skep.Docker.Grants;
 using Skep.State;
 
 namespace Skep.Stock;
@@ -28,6 +30,13 @@ public static class ManagerContent
     public static IEnumerable<string> ObstaclesOf(ClusterState state)
     {
         ArgumentNullException.ThrowIfNull(state);
+        if (state.Nodes.Values.Any(node => HostLabel.Wrapper.IsIn(node.Spec?.Annotations?.Labels))
+            && new UserList(state.Configs.ByName(UserList.ConfigName)?.Spec.Annotations.Labels).WithRoles is [_, ..] users)
+        {
+            yield return "Nodes have host access, which Docker's built-in managers cannot limit to admins. "
+                + $"Revoke the users with other roles ({string.Join(", ", users)}), "
+                + $"or remove {HostLabel.FileKey} from cluster.yaml and run: skep apply.";
+        }
         if (state.Namespaces.Count > 0)
         {
             var names = string.Join(", ", state.Namespaces.Keys.Order(StringComparer.Ordinal));

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Skep.Docker.Grants;
 using Skep.Machines;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
@@ -17,7 +18,7 @@ public static partial class ClusterFile
         "wireguard", "firewall", "allow", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
         "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] Availabilities = ["active", "pause", "drain"];
-    private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels"];
+    private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels", HostLabel.FileKey];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
     /// <exception cref="CommandException">There is no such file, or it is not what it may be.</exception>
@@ -295,6 +296,8 @@ public static partial class ClusterFile
             labels[SiteLabel] = site;
         var availability = reader.OneOf(values, "availability", Availabilities);
         values.Remove("availability");
+        var hasHostAccess = reader.OneOf(values, HostLabel.FileKey, "true", "false") == "true";
+        values.Remove(HostLabel.FileKey);
         var most = 0;
         if (Take("max") is { } max && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out most) || most < count || most > MachineGroup.MostMachines || role != HostRole.Worker || availability is "pause" or "drain"))
             throw reader.Wrong(node,
@@ -305,7 +308,15 @@ public static partial class ClusterFile
         decimal? cost = values.Remove("cost", out var stated) ? reader.Cost(stated) : null;
         name = Take("name") ?? name;
         var settings = values.Aggregate(MachineTemplate.Empty, (template, pair) => template.With(pair.Key, reader.Text(pair.Value)));
-        return new MachineGroup(role, name, driver, count, settings) { Availability = availability, Labels = labels, Most = most, Idle = TimeSpan.FromTicks(idle / 100), Cost = cost };
+        return new MachineGroup(role, name, driver, count, settings)
+        {
+            Availability = availability,
+            Labels = labels,
+            HasHostAccess = hasHostAccess,
+            Most = most,
+            Idle = TimeSpan.FromTicks(idle / 100),
+            Cost = cost,
+        };
     }
 
     private static IEnumerable<HostSpec> HostsOf(YamlNode node, Reader reader)
@@ -324,7 +335,13 @@ public static partial class ClusterFile
         if (targets.Count > 1 && Text("address") is not null)
             throw reader.Wrong(host["address"], "address can be set only for a single host, not for a pattern");
         var (address, availability) = (Text("address"), reader.OneOf(host, "availability", Availabilities));
-        return targets.Select(target => new HostSpec(target, role) { Address = address, Availability = availability, Labels = labels });
+        return targets.Select(target => new HostSpec(target, role)
+        {
+            Address = address,
+            Availability = availability,
+            Labels = labels,
+            HasHostAccess = reader.OneOf(host, HostLabel.FileKey, "true", "false") == "true",
+        });
     }
 
     /// <summary>Reads YAML's nodes, and says where one is wrong.</summary>

@@ -220,6 +220,7 @@ public sealed class ClusterMachines : IDisposable
             IsNew = _ordered.Contains(pair.Machine.Name) || IsNew(pair.Machine),
             Availability = pair.Group.Availability,
             Labels = pair.Group.Labels,
+            HasHostAccess = pair.Group.HasHostAccess,
         })];
 
     /// <summary>Destroys the machines that are wanted no more and that have left the cluster.</summary>

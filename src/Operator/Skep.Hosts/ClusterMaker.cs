@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Skep.Docker.Grants;
 using Skep.Hosts.Access;
 using Skep.Hosts.Namespaces;
 using Skep.Hosts.Network;
@@ -470,8 +471,12 @@ public sealed class ClusterMaker(
     /// <summary>The users are read each time, so that a long run does not bring back one who is revoked meanwhile.</summary>
     private async Task<Observation> ReadClusterAsync(DockerApi api, bool isDryRun, CancellationToken cancellation)
     {
-        var nodes = NodeFacts.From(await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation));
-        var seen = new Observation(_facts, nodes, ClusterId);
+        var (nodes, services) = (await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation));
+        var granted = services.Where(service => HostGrant.IsIn(service.Spec) || HostGrant.IsIn(service.PreviousSpec));
+        var seen = new Observation(_facts, NodeFacts.From(nodes, services), ClusterId)
+        {
+            GrantedServices = [.. granted.Select(service => service.Spec.Name)],
+        };
         var hasFirewall = spec.HasFirewall || _facts.Any(host => host.Value.Network.HostFirewall is not null);
         if (hasFirewall && (await api.Swarm.GetAsync(cancellation)).DataPathPort is > 0 and var port)
             seen = seen with { DataPort = port };

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Skep.Hosts.Access;
 using Skep.Hosts.Network;
 using Skep.Hosts.Nodes;
+using Skep.Hosts.Wrapper;
 
 namespace Skep.Hosts;
 
@@ -41,9 +42,11 @@ public static class ClusterPlan
         changes.AddRange(NetworkPlan.Changes(spec, seen, scope));
         if (spec.OnlyInstalls)
             return [.. changes.OrderBy(change => change.Phase)];
+        changes.AddRange(WrapperPlan.Changes(spec, seen, present));
         changes.AddRange(present.SelectMany(host => OfNode(spec, host, seen)));
         changes.AddRange(Removals(spec, seen, scope).Where(removal => !IsNeeded(spec, seen, scope, removal)));
         CheckAccessIsKept(spec, seen, changes);
+        WrapperPlan.CheckManagers(spec, seen, changes);
         return [.. changes.OrderBy(change => change.Phase)];
     }
 
@@ -86,7 +89,7 @@ public static class ClusterPlan
     }
 
     /// <summary>Whether a change takes a host, a manager or a newer version from the cluster, or its tasks from a node, so that the user is asked before.</summary>
-    public static bool IsLoss(ClusterSpec spec, HostChange change) =>
+    public static bool IsLoss(ClusterSpec spec, HostChange change) => change is HostChange.RemoveWrapper { IsEnabled: true } ||
         change is HostChange.ChangeRole { Host.Role: HostRole.Worker } or HostChange.UpdateNode { Moves: true, Node.Host: not null } or HostChange.UpgradeSkepd { IsBack: true } or HostChange.UpgradeEngine { IsBack: true } || (change is HostChange.Remove removal && TakesHost(spec, removal));
 
     /// <summary>skepd answers only together with its engine. So while no manager answers, the engines beside the managers come first.</summary>
@@ -178,7 +181,7 @@ public static class ClusterPlan
         if (spec.Size > FewHosts && facts.NeighbourLimit < neighbours)
             yield return new HostChange.RaiseNeighbourLimit(host, neighbours);
         // Sending the image to thousands of workers would take hours. They pull it from the built-in registry.
-        var keepsImage = host.Role == HostRole.Manager || spec.Size <= FewHosts;
+        var keepsImage = host.Role == HostRole.Manager || host.HasHostAccess || spec.Size <= FewHosts;
         if (keepsImage && spec.SystemImage?.For(facts.Architecture) is { } image && facts.SystemImages?.Contains(image.Tag) == false)
             yield return new HostChange.InstallSystemImage(host, image);
         // A host that is no manager any more may still have a skepd that serves TLS, and must learn who lost access.
@@ -267,6 +270,7 @@ public static class ClusterPlan
             .Concat(node.IsNew && !host.Labels.ContainsKey(DockerLabels.PruneImages) ? [KeyValuePair.Create(DockerLabels.PruneImages, (string?)"true")] : [])
             .Concat(host.Machine is { } machine ? [KeyValuePair.Create(NodeFacts.MachineLabel, (string?)machine)] : [])
             .Concat(!host.Labels.ContainsKey(DockerLabels.Namespace) && spec.Namespaces.Any(space => space.Name == node.Labels.GetValueOrDefault(DockerLabels.Namespace)) ? [KeyValuePair.Create(DockerLabels.Namespace, (string?)null)] : [])
+            .UnionBy(WrapperPlan.LabelsOf(host, facts, node), label => label.Key)
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();
         if (labels.Count > 0 || availability != node.Availability)
             yield return new HostChange.UpdateNode(host, node, labels, availability == node.Availability ? null : availability);

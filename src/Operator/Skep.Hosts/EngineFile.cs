@@ -11,16 +11,28 @@ internal static class EngineFile
     /// <exception cref="CommandException">The present text is no JSON object.</exception>
     public static string Edit(string present, Action<JsonObject> change)
     {
-        JsonObject settings;
+        var settings = Parse(present);
+        change(settings);
+        return Format(settings);
+    }
+
+    /// <exception cref="CommandException">The text is no JSON object.</exception>
+    public static JsonObject Parse(string text)
+    {
         try
         {
-            settings = string.IsNullOrWhiteSpace(present) ? [] : JsonNode.Parse(present)!.AsObject();
+            // Engines accept a byte order mark.
+            text = text.TrimStart('\uFEFF');
+            return string.IsNullOrWhiteSpace(text)
+                ? []
+                : JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false })?.AsObject() ?? [];
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw new CommandException($"its /etc/docker/daemon.json is invalid: {e.Message}");
         }
-        change(settings);
-        return settings.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n";
     }
+
+    public static string Format(JsonObject settings) =>
+        settings.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n";
 }

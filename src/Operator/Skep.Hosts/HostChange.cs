@@ -1,6 +1,8 @@
 using System.Net;
+using Skep.Docker.Grants;
 using Skep.Hosts.Access;
 using Skep.Hosts.Network;
+using Skep.Hosts.Wrapper;
 using Skep.Stacks;
 
 namespace Skep.Hosts;
@@ -20,6 +22,7 @@ public enum Phase
     Init,
     JoinManager,
     JoinWorker,
+    Wrapper,
     Node,
     Promotion,
     Demotion,
@@ -136,6 +139,17 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
         public override string Text => $"install the system image {Archive.Tag}";
     }
 
+    /// <param name="Tag">That of the system image with its program.</param>
+    public sealed record InstallWrapper(HostSpec Host, string Tag, bool IsRepair) : HostChange(Phase.Wrapper, Host)
+    {
+        public override string Text => $"{(IsRepair ? "reinstall" : "install")} the runtime wrapper for host access";
+    }
+
+    public sealed record RemoveWrapper(HostSpec Host, bool IsEnabled) : HostChange(Phase.Wrapper, Host)
+    {
+        public override string Text => IsEnabled ? "turn host access off" : "remove the unused runtime wrapper";
+    }
+
     public sealed record Configure(HostSpec Host, Phase When) : HostChange(When, Host)
     {
         public override string Text => "write /etc/skep/skepd.json and restart skepd";
@@ -188,6 +202,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
             .Where(label => label.Key != DockerLabels.PruneImages || Host.Labels.ContainsKey(label.Key))
+            .Where(label => !HostLabel.IsOne(label.Key))
             .Select(label => label.Key switch
             {
                 SpareManagers.MaintenanceLabel => "end the interrupted maintenance",
@@ -195,6 +210,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
                     $"drain the node and move it to {(label.Value is null ? "the shared nodes" : $"namespace {label.Value}")}",
                 _ => $"label {label.Key}={label.Value}",
             })
+            .Concat(WrapperPlan.Describe(Labels, Node))
             .Concat(Availability is null ? [] : [$"set availability to {Availability}{DrainReason}"]));
 
         private string DrainReason => Availability == "drain" && Host.Availability is null ? DefaultDrain : "";

@@ -1,4 +1,5 @@
 using Skep.Hosts.Network;
+using Skep.Hosts.Wrapper;
 
 namespace Skep.Hosts;
 
@@ -9,6 +10,11 @@ public sealed record HostFacts
     public const string EngineSocket = "/var/run/docker.sock";
     public const string SkepSocket = "/run/skep.sock";
 
+    /// <summary>Sets $dockerd to the engine's process ID. Privileged containers may run other engines.</summary>
+    internal const string FindEngine = """
+        dockerd=$(for pid in $(pidof dockerd); do [ ! /proc/$pid/root/etc -ef /etc ] || echo $pid; done | head -n 1)
+        """;
+
     /// <summary>Prints lines of KEY=VALUE. An engine that had to start its part in the swarm again says "error" without an error until it is restarted. Runs with root's rights on any Linux, and changes nothing.</summary>
     public const string Script = $$$"""
         swarm() { timeout 10 docker -H "unix://$1" info --format '{{if and (eq (print .Swarm.LocalNodeState) "error") (not .Swarm.Error)}}active{{else}}{{.Swarm.LocalNodeState}}{{end}} {{.Swarm.NodeID}} {{.Swarm.ControlAvailable}} {{if .Swarm.Cluster}}{{.Swarm.Cluster.ID}}{{end}}' 2>/dev/null; }
@@ -18,13 +24,14 @@ public sealed record HostFacts
         echo "architecture=$(uname -m)"
         echo "boot=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
         command -v apt-get >/dev/null && echo "packages=deb"
+        {{{FindEngine}}}
         if command -v dockerd >/dev/null; then
             echo "engine=$(timeout 10 docker -H unix://$engine version --format '{{.Server.Version}}' 2>/dev/null | grep . || echo stopped)"
             echo "member=$(swarm $engine)"
             root=$(sed -n 's/.*"data-root" *: *"\([^"]*\)".*/\1/p' /etc/docker/daemon.json 2>/dev/null)
             certificate=${root:-/var/lib/docker}/swarm/certificates/swarm-node.crt
             echo "engine-certificate=$(base64 "$certificate" 2>/dev/null | tr -d '\n')"
-            flags=/proc/$(pidof dockerd | cut -d' ' -f1)/cmdline
+            flags=/proc/$dockerd/cmdline
             [ ! -d /run/systemd/system ] || grep -qs max-size /etc/docker/daemon.json "$flags" ||
                 echo "logs=$(timeout 10 docker -H unix://$engine info --format '{{.LoggingDriver}} {{.ContainersRunning}}' 2>/dev/null)"
             ! grep -qs -e --log-opt "$flags" || echo log-flags=true
@@ -43,6 +50,7 @@ public sealed record HostFacts
         echo "routes=$(ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print $1 }' | tr '\n' ' ')"
         PATH=$PATH:/usr/sbin:/sbin command -v iptables >/dev/null || echo "iptables=none"
         echo "neighbours=$(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3 2>/dev/null)"
+        {{{WrapperScripts.Facts}}}
         {{{HostNetwork.Script}}}
         """;
 
@@ -119,6 +127,9 @@ public sealed record HostFacts
 
     public HostNetwork Network { get; init; } = new();
 
+    /// <summary>Null if the host has no runtime wrapper.</summary>
+    public WrapperFacts? Wrapper { get; init; }
+
     /// <summary>Reads what <see cref="Script"/> printed.</summary>
     public static HostFacts Parse(string output)
     {
@@ -141,6 +152,7 @@ public sealed record HostFacts
             SkepdTls = Value("manager-tls"),
             SkepdServesTls = Value("manager-serves") is not null,
             Network = HostNetwork.Parse(Value),
+            Wrapper = WrapperFacts.Parse(Value),
             EngineTls = Value("engine-tls"),
             SystemImages = Value("system-images")?.Split(' ').Where(tag => tag != "none").ToList(),
             Addresses = Value("addresses")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [],

@@ -180,13 +180,12 @@ internal static class HostScripts
         """;
 
     /// <summary>Standard input is the archive of the system image. The packages run the same script.</summary>
-    public static string InstallSystemImage
+    public static string InstallSystemImage => Resource("install-system-image");
+
+    public static string Resource(string name)
     {
-        get
-        {
-            using var script = new StreamReader(typeof(HostScripts).Assembly.GetManifestResourceStream("install-system-image")!);
-            return script.ReadToEnd();
-        }
+        using var script = new StreamReader(typeof(HostScripts).Assembly.GetManifestResourceStream(name)!);
+        return script.ReadToEnd();
     }
 
     /// <summary>Standard input is an archive of <see cref="Access.HostAccess"/>. A skepd that serves TLS already reads the new files, and others do no harm by it.</summary>

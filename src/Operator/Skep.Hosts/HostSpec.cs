@@ -18,6 +18,9 @@ public sealed record HostSpec(SshTarget Target, HostRole Role)
     /// <summary>Node labels, the site among them. Others that the node has are left alone.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Whether it gets the runtime wrapper, for services with devices and privileges.</summary>
+    public bool HasHostAccess { get; init; }
+
     /// <summary>The name of the machine, if a group in cluster.yaml made it; null for hosts that the file names.</summary>
     public string? Machine { get; init; }
 

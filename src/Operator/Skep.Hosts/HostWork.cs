@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Skep.Docker.Grants;
 using Skep.Hosts.Access;
 using Skep.Hosts.Network;
 using Skep.Hosts.Nodes;
+using Skep.Hosts.Wrapper;
 using Skep.Stacks.Nodes;
 
 namespace Skep.Hosts;
@@ -59,6 +61,9 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         HostChange.SetFirewall => RunAsync(change, FirewallScripts.Remove, [], cancellation),
         HostChange.InstallSkepd => InstallSkepdAsync(change.Host.Target, facts!, cancellation),
         HostChange.InstallSystemImage install => InstallSystemImageAsync(install, cancellation),
+        HostChange.InstallWrapper install =>
+            new WrapperSetup(ssh, change.Host.Target, cancellation).InstallAsync(install.Tag, facts!.Wrapper),
+        HostChange.RemoveWrapper => new WrapperSetup(ssh, change.Host.Target, cancellation).RemoveAsync(),
         HostChange.CertifySkepd certify => CertifySkepdAsync(change.Host, certify.File, facts!, cancellation),
         HostChange.ChangeEngineTls tls => ChangeEngineTlsAsync(tls, facts!, managers, cancellation),
         HostChange.Configure => ConfigureAsync(change, facts!, managers, cancellation),
@@ -289,6 +294,10 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         {
             try
             {
+                // The host's next cluster may not guard grants. By now another machine may have the address.
+                if (HostLabel.Wrapper.IsIn(node.Labels)
+                    && HostFacts.Parse(await RunAsync(removal, HostFacts.Script, [], cancellation)).Engine.NodeId == node.Id)
+                    await new WrapperSetup(ssh, removal.Host.Target, cancellation).RemoveAsync();
                 // Even if the managers think that it is down: after a change of leader they think so for a moment of nodes that are well.
                 await ClusterMaker.LeaveAsync(ssh, removal.Host.Target, node.Id, cancellation);
             }

@@ -15,6 +15,9 @@ public sealed record MachineGroup(HostRole Role, string Name, string Driver, int
     /// <summary>See <see cref="HostSpec.Labels"/>.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
+    /// <inheritdoc cref="HostSpec.HasHostAccess"/>
+    public bool HasHostAccess { get; init; }
+
     /// <summary>Up to so many machines are made when tasks wait for room; 0 if the count is all.</summary>
     public int Most { get; init; }
 

@@ -16,6 +16,9 @@ public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts
     /// <summary>That of VXLAN.</summary>
     public uint DataPort { get; init; } = DefaultDataPort;
 
+    /// <summary>The services that ask for host access, or would after a rollback.</summary>
+    public IReadOnlyList<string> GrantedServices { get; init; } = [];
+
     internal static uint DataPortOrDefault(uint? reported) => reported is > 0 and var port ? port : DefaultDataPort;
 
     /// <summary>The cluster's node on a host; null if the host has none.</summary>

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Skep.Docker.Grants;
 
 namespace Skep.Docker;
 
@@ -18,6 +19,9 @@ public enum ObstacleKind
     HostPort,
     MaxReplicas,
     Affinity,
+
+    /// <summary>It lacks the runtime wrapper, a device or a GPU.</summary>
+    HostAccess,
 }
 
 /// <summary>A constraint on a label of the node.</summary>
@@ -26,6 +30,9 @@ public sealed record LabelRule(string Name, string Value, bool IsRequired)
 {
     /// <summary>The flag of docker node update with which a node meets it.</summary>
     public string Flag => IsRequired ? $"--label-add {Name}={Value}" : $"--label-rm {Name}";
+
+    /// <summary>Null unless it requires a label that skep apply sets, and that it does not help to add by hand.</summary>
+    public HostLabel? HostLabel => IsRequired && HostLabel.IsOne(Name) ? new(Name, Value) : null;
 }
 
 /// <summary>Something that keeps a task from one node.</summary>
@@ -48,6 +55,8 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
     /// <param name="failed">The constraints that the node does not meet.</param>
     public static NodeObstacle Of(IReadOnlyList<Constraint> failed)
     {
+        if (failed.Select(constraint => constraint.Label?.HostLabel).FirstOrDefault(label => label is not null) is { } missing)
+            return new(ObstacleKind.HostAccess, $"lacks {missing.Subject}");
         var text = string.Join(And, failed.Select(constraint => constraint.Label is { } label
             ? $"{(label.IsRequired ? "lacks" : "has")} the label {label.Name}={label.Value}"
             : $"does not fit {constraint}"));
@@ -62,7 +71,9 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
 
     private static NodeObstacle ParseOne(string text) =>
         Array.Find([Down, NotResponding, Drained, Paused], known => known.Text == text)
-        ?? WithLabels(text, [.. text.Split(And).Select(ParseLabel)]);
+        ?? (HostAccessPattern().IsMatch(text)
+            ? new(ObstacleKind.HostAccess, text)
+            : WithLabels(text, [.. text.Split(And).Select(ParseLabel)]));
 
     private static LabelRule? ParseLabel(string text) => LabelPattern().Match(text) is { Success: true } match
         ? new(match.Groups["name"].Value, match.Groups["value"].Value, IsRequired: match.Groups["lacks"].Success)
@@ -74,4 +85,7 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
 
     [GeneratedRegex(@"^(?:(?<lacks>lacks)|has) the label (?<name>[^=]+)=(?<value>.*)\z")]
     private static partial Regex LabelPattern();
+
+    [GeneratedRegex("^lacks (host access|the device |(an|the) NVIDIA GPU)")]
+    private static partial Regex HostAccessPattern();
 }

@@ -60,6 +60,12 @@ public enum TaskError
 
     /// <summary>Files of an image's layer are gone from the engine's data.</summary>
     DamagedImage,
+
+    /// <summary>The task has a grant of host access, and no runtime wrapper has applied it.</summary>
+    MissingWrapper,
+
+    /// <summary>The wrapper could not apply the grant. The detail says why.</summary>
+    GrantFailed,
 }
 
 /// <summary>All that a task's error says, as types.</summary>
@@ -93,6 +99,8 @@ public static partial class TaskErrors
         (TaskError.NoSuitableNode, NoSuitableNode()),
         (TaskError.NoFreeAddress, NoFreeAddress()),
         (TaskError.Evicted, Evicted()),
+        (TaskError.MissingWrapper, MissingWrapper()),
+        (TaskError.GrantFailed, GrantFailed()),
         (TaskError.MissingBindSource, MissingBindSource()),
         (TaskError.NoSuchImage, NoSuchImage()),
         (TaskError.MissingShell, MissingShell()),
@@ -142,6 +150,12 @@ public static partial class TaskErrors
 
     [GeneratedRegex(@"bind source path does not exist: (?<detail>\S*)", RegexOptions.IgnoreCase)]
     private static partial Regex MissingBindSource();
+
+    [GeneratedRegex(@"sysctl \W*skep[./]host\W* is not|/skep-wrapper/\S+: (?:no such file|permission denied)")]
+    private static partial Regex MissingWrapper();
+
+    [GeneratedRegex(@"cannot grant host access: (?<detail>.*?)(?:: unknown)?$")]
+    private static partial Regex GrantFailed();
 
     [GeneratedRegex("No such image", RegexOptions.IgnoreCase)]
     private static partial Regex NoSuchImage();

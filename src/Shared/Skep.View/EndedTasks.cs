@@ -44,11 +44,13 @@ internal static class EndedTasks
     private static Problem Evicted(ServiceCase about, TaskRow task)
     {
         var (constraints, labels) = (about.Needs().Constraints, about.Nodes.FirstOrDefault(node => node.Id == task.NodeId)?.Labels);
-        var flags = string.Join(' ',
+        var lost = (
             from label in Constraint.Of(constraints).Select(constraint => constraint.Label).OfType<LabelRule>()
             where label.IsRequired && labels?.GetValueOrDefault(label.Name) != label.Value
-            select label.Flag);
-        var undo = flags.Length > 0 ? Run.UpdateNode(task.Node, flags) : Remedy.Of($"undo the change of {task.Node}");
+            select label).ToList();
+        var undo = lost.Exists(label => label.HostLabel is not null) ? FailureCause.ProvideDevices
+            : lost.Count > 0 ? Run.UpdateNode(task.Node, string.Join(' ', lost.Select(label => label.Flag)))
+            : Remedy.Of($"undo the change of {task.Node}");
         return about.Problem(Cause.Evicted,
             $"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: "
                 + $"{string.Join(", ", constraints)}.",

@@ -7,6 +7,9 @@ namespace Skep.View;
 /// <param name="Why">In words that follow a colon.</param>
 internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
 {
+    public static Remedy ProvideDevices =>
+        $"connect its devices to a host with host-access: true in cluster.yaml, and run {Run.AsAdmin("skep apply")}";
+
     public static FailureCause Of(ServiceCase about, TaskRow task)
     {
         var (service, needs, error, node) = (about.Service, about.Needs(), TaskErrors.Parse(task.Error), task.Node);
@@ -43,6 +46,9 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
                 + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
             TaskError.MissingRuntime => new(Cause.RuntimeDown, $"{node} lacks {error.Detail}, which Docker needs to start containers",
                 $"on {node}, reinstall the package that has it: runc, containerd or containerd.io"),
+            TaskError.MissingWrapper => new(Cause.NoHostAccess, $"the runtime wrapper for host access is missing or inactive on {node}",
+                $"check that {node} has host-access: true in cluster.yaml, and run {Run.AsAdmin("skep apply")}"),
+            TaskError.GrantFailed => new(Cause.NoHostAccess, $"{node} cannot grant it host access: {error.Detail}", ProvideDevices),
             TaskError.DamagedImage => new(Cause.TaskFailed,
                 $"layers of its image are missing from Docker's data on {node} ({ErrorText.Short(task.Error)})",
                 Remedy.Of($"on {node}, remove that image and its stopped containers, so that it is pulled again")

@@ -80,6 +80,8 @@ internal static class WaitingTasks
             { IsNodeRemoved: true } => $"join {host} to the cluster again, and deploy; {recover}",
             { IsNodeForeign: true } => $"ask an admin to give {host} back to the namespace",
             _ when obstacles[0].Kind is ObstacleKind.Down or ObstacleKind.NotResponding => $"start {host} again; {recover}",
+            _ when obstacles[0].Kind == ObstacleKind.HostAccess =>
+                FailureCause.ProvideDevices.Then($"If that is not {host}, {move}"),
             _ when obstacles.All(IsSetting) => $"{UpdateNode(host, obstacles)}, or {move}",
             _ => $"change the service so that it can run on {host}, or {move} "
                 + $"({Run.AsAdmin("skep volume ls")} shows the node of each volume)",
@@ -126,6 +128,7 @@ internal static class WaitingTasks
             ObstacleKind.MaxReplicas =>
                 Run.Update(service.Name, $"--replicas-max-per-node {(service.Wanted + nodes.Count - 1) / nodes.Count}"),
             ObstacleKind.Affinity => $"start or move the other service, change the affinity rule, or add a node that meets it",
+            ObstacleKind.HostAccess => FailureCause.ProvideDevices,
             ObstacleKind.Resources => ReserveLess(about, [.. nodes.Select(node => node.Node)]),
             _ => Remedy.None,
         };

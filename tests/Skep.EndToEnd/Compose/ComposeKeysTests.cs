@@ -35,8 +35,7 @@ public sealed class ComposeKeysTests
     public void The_support_table_lists_the_cases()
     {
         var rows = KeyCases.All.GroupBy(one => one.Support).OrderBy(group => group.Key).Select(group =>
-            $"| {group.Key switch { Support.Same => "As in Compose", Support.Noted => "Differs, with a note", _ => "Refused" }} "
-            + $"| {string.Join(", ", group.Select(one => one.Title))} |");
+            $"| {HeadingOf(group.Key)} | {string.Join(", ", group.Select(one => one.Title))} |");
         var table = string.Join('\n', rows);
         Assert.True(File.ReadAllText(TablePath).Contains(table, StringComparison.Ordinal), $"{TablePath} must have these rows:\n{table}");
     }
@@ -68,6 +67,8 @@ public sealed class ComposeKeysTests
         var refusal = await ours.DeployAsync($"{refused}\nmodels: {{ llm: {{ model: ai/small }} }}", "--dry-run");
         Assert.Equal(1, refusal.ExitCode);
         Assert.All(cases[Support.Refused], one => Assert.Contains($"services.{one.Service}.{one.Key}: ", refusal.Err, StringComparison.Ordinal));
+        var ungranted = await ours.DeployAsync(ProjectOf(cases[Support.Granted], "1"), "--dry-run");
+        Assert.All(cases[Support.Granted], one => Assert.Contains($"{one.Key}: {one.Service} needs host access", ungranted.Err));
 
         List<string> differences = [];
         foreach (var round in (string[])["1", "2"])
@@ -90,6 +91,14 @@ public sealed class ComposeKeysTests
         }
         Assert.True(differences.Count == 0, string.Concat(differences));
     }
+
+    private static string HeadingOf(Support support) => support switch
+    {
+        Support.Same => "As in Compose",
+        Support.Granted => "As in Compose, with [host access](../guides/devices.md)",
+        Support.Noted => "Differs, with a note",
+        _ => "Refused",
+    };
 
     private static string Lines(string who, string text, string other) =>
         string.Concat(text.Split('\n').Except(other.Split('\n')).Select(line => $"  {who}: {line}\n"));

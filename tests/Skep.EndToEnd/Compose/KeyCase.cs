@@ -5,6 +5,9 @@ public enum Support
     /// <summary>The container sees what it sees with docker compose up.</summary>
     Same,
 
+    /// <summary>The plan asks for a host with the runtime wrapper. lab/host-access compares these with Compose.</summary>
+    Granted,
+
     /// <summary>It runs, and the plan has a note that names the key.</summary>
     Noted,
 

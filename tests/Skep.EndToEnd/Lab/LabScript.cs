@@ -14,9 +14,9 @@ public static class LabScript
         AssertPassed(name, await TryAsync(name, minutes, arguments));
 
     /// <summary>Runs it in a virtual machine, unless this kernel has IPVS, IPsec and WireGuard.</summary>
-    public static async Task RunWithFullKernelAsync(string name, int minutes)
+    public static async Task RunWithFullKernelAsync(string name, int minutes, params string[] own)
     {
-        string[] arguments = ["test", "-t", $"{minutes * 60}", PathOf(name)];
+        string[] arguments = ["test", "-t", $"{minutes * 60}", PathOf(name), .. own];
         AssertPassed(name, await RunInFreeLabAsync(name, PathOf("vm"), arguments, minutes + SetupMinutes));
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Skep.Docker.Grants;
 using Skep.Docker.Json;
 using Skep.Planning.Starting;
 using Skep.Stacks.Records;
@@ -71,6 +72,8 @@ internal sealed class RestoreTrial(VolumeContext context, MovePlan plan)
     {
         var task = JsonSerializer.Deserialize(JsonSerializer.Serialize(service.Spec.TaskTemplate, GoJson.TypeOf<Types.TaskSpec>()), GoJson.TypeOf<Types.TaskSpec>())!;
         var container = task.ContainerSpec!;
+        // The service itself is using the devices.
+        HostGrant.RemoveFrom(container);
         // Proxies find containers by their labels.
         (container.Labels, container.StopGracePeriod) = (null, Second);
         container.Mounts = [.. container.Mounts!.Where(mount => mount.Type != "bind" || !mount.Source.EndsWith(".sock", StringComparison.Ordinal))];

@@ -63,6 +63,24 @@ public sealed record Service : ComposeObject
 
     public long OomScoreAdj { get; set; }
 
+    public bool Privileged { get; set; }
+
+    public string? Pid { get; set; }
+
+    public string? Ipc { get; set; }
+
+    public string? Uts { get; set; }
+
+    public string? Cgroup { get; set; }
+
+    public string? Runtime { get; set; }
+
+    public IReadOnlyList<JsonElement>? Devices { get; set; }
+
+    public IReadOnlyList<string>? DeviceCgroupRules { get; set; }
+
+    public IReadOnlyList<DeviceRequest>? Gpus { get; set; }
+
     public IReadOnlyList<string>? CapAdd { get; set; }
 
     public IReadOnlyList<string>? CapDrop { get; set; }
@@ -268,10 +286,14 @@ public sealed record Resources : ComposeObject
 
     public long? Pids { get; set; }
 
-    public JsonElement? Devices { get; set; }
+    public IReadOnlyList<DeviceRequest>? Devices { get; set; }
 
     public IReadOnlyList<GenericResource>? GenericResources { get; set; }
 }
+
+/// <param name="Count">Negative for all.</param>
+public sealed record DeviceRequest(string? Driver, long Count, IReadOnlyList<string>? DeviceIds, IReadOnlyList<string>? Capabilities)
+    : ComposeObject;
 
 public sealed record GenericResource(CountedResource? DiscreteResourceSpec) : ComposeObject;
 

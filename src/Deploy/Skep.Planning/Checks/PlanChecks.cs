@@ -28,6 +28,7 @@ internal static class PlanChecks
         .. PortChecks.Of(plan, cluster),
         .. RouteChecks.Of(plan, cluster),
         .. plan.Services.SelectMany(step => OfService(step, plan, cluster)),
+        .. plan.Services.SelectMany(step => GrantChecks.Of(step, cluster)),
         .. AffinityChecks.Of(plan, cluster),
         .. MountChecks.Of(plan, cluster, options),
         .. FirstStarts.Refusals(plan, cluster),
@@ -151,7 +152,7 @@ internal static class PlanChecks
                 place, $"the service {step.Name} exists, and does not belong to this project. Rename one of them", IsRefusal: true);
         if (step.IsChange && Malformed(step.Spec) is { } error)
             yield return new($"{place}.deploy.placement", $"invalid constraint: {error}", IsRefusal: true);
-        if (Placement(step, plan, cluster) is { } placement)
+        if (!GrantChecks.Refuses(step, cluster) && Placement(step, plan, cluster) is { } placement)
             yield return placement;
         if (!step.IsChange && !step.Wanted.IsJob && RecentFailures(step, cluster) is >= 2 and var failures)
             yield return new(

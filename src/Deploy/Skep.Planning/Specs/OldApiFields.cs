@@ -1,3 +1,5 @@
+using Skep.Docker.Grants;
+
 namespace Skep.Planning.Specs;
 
 /// <summary>Removes the settings that an old Docker API drops. They would otherwise differ again at every deployment.</summary>
@@ -22,6 +24,9 @@ internal static class OldApiFields
         Drop("oom_score_adj", 46, "27", container.OomScoreAdj != 0, () => container.OomScoreAdj = 0);
         if (container.Privileges is { } given)
         {
+            // The wrapper lifts the profile then, and GrantChecks names what it cannot do.
+            if (cluster.ApiVersion < new ApiVersion(1, 44) && HostGrant.Of(container) is { Privileged: true })
+                given.AppArmor = null;
             Drop("security_opt", 44, "25", given.NoNewPrivileges || given.Seccomp is not null || given.AppArmor is not null,
                 () => (given.NoNewPrivileges, given.Seccomp, given.AppArmor) = (false, null, null));
         }

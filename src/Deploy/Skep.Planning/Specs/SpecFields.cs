@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Skep.Docker.Grants;
 using Skep.Docker.Json;
 using Skep.Planning.Starting;
 
@@ -89,6 +90,14 @@ internal sealed class SpecFields(
         if (container.StopGracePeriod is { } gracePeriod and not DefaultGracePeriod)
             Show("stop_grace_period", GoDurationOf(gracePeriod), restartsTasks: true);
 
+        if (HostGrant.Of(container) is { } grant)
+        {
+            foreach (var (key, value) in grant.Settings())
+                Show(key, value, restartsTasks: true);
+            container = ServiceSpecs.Copy(container);
+            container.Sysctls!.Remove(HostGrant.Sysctl);
+        }
+
         foreach (var (name, value) in JsonSerializer.SerializeToNode(container, GoJson.TypeOf<ContainerSpec>())!.AsObject())
         {
             if (name is not ("Image" or "Env" or "Labels" or "Mounts" or "Configs" or "Secrets" or "StopGracePeriod" or "Isolation"))
@@ -129,8 +138,11 @@ internal sealed class SpecFields(
     private void AddPlacement(Placement placement)
     {
         var constraints = (placement.Constraints ?? [])
-            .Select(text => Constraint.Of([text]) is [var parsed] ? parsed.ToString() : text);
-        Show("placement.constraints", string.Join(", ", constraints.Order(StringComparer.Ordinal)), restartsTasks: false);
+            .Select(text => Constraint.Of([text]) is [var parsed] ? parsed.ToString() : text)
+            .Order(StringComparer.Ordinal)
+            .ToLookup(text => Constraint.Of([text]) is [{ Label.HostLabel: not null }]);
+        Show("placement.constraints", string.Join(", ", constraints[false]), restartsTasks: false);
+        Hide("placement.host_access", string.Join(", ", constraints[true]), restartsTasks: false);
         var preferences = (placement.Preferences ?? []).Select(preference => preference.Spread?.SpreadDescriptor);
         Show("placement.preferences", string.Join(", ", preferences), restartsTasks: false);
         Show("placement.max_replicas_per_node", placement.MaxReplicas == 0 ? null : placement.MaxReplicas, restartsTasks: false);

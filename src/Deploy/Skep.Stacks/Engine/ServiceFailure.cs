@@ -50,8 +50,8 @@ internal sealed class ServiceFailure(
         var error = tasks.OrderByDescending(task => task.CreatedAt?.ToDateTimeOffset())
             .Select(task => task.Status.Err).FirstOrDefault(text => text.Length > 0);
         // Most remedies are to roll back, which happens now anyway.
-        var remedies = reasons.Where(reason =>
-            reason.Cause == Cause.RegistryUnavailable || (plan.Release.IsAddon && reason.Cause == Cause.MountNotShared))
+        var remedies = reasons.Where(reason => reason.Cause == Cause.RegistryUnavailable || reason.Cause == Cause.NoHostAccess
+                || (plan.Release.IsAddon && reason.Cause == Cause.MountNotShared))
             .Select(reason => $"To fix it: {reason.Remedy}.").Distinct();
         var why = reasons.Count > 0 ? string.Join(' ', reasons.Select(reason => reason.Text).Concat(remedies))
             : error ?? $"its tasks stop without an error, perhaps because a health check fails. See: docker service ps {step.Name}";

@@ -16,6 +16,9 @@ public enum Impact
     HostNetwork,
     Privileged,
 
+    /// <summary>Devices, privileges or host namespaces from the runtime wrapper. No namespace can allow them.</summary>
+    HostGrant,
+
     /// <summary>A host mount that gives no control of the host: its time zone, or a share of a file server.</summary>
     PlainHostMount,
 
@@ -58,6 +61,6 @@ public enum Permission
 public sealed record Claim(Impact Impact, string What, string Value = "")
 {
     /// <summary>Whoever decides what runs in such a container has that access too.</summary>
-    public bool IsHostAccess =>
-        Impact is Impact.HostMounts or Impact.HostNetwork or Impact.Privileged or Impact.PlainHostMount or Impact.RemoteLogs;
+    public bool IsHostAccess => Impact is Impact.HostMounts or Impact.HostNetwork or Impact.Privileged or Impact.HostGrant
+        or Impact.PlainHostMount or Impact.RemoteLogs;
 }

@@ -47,7 +47,7 @@ public static partial class PermissionTable
         // Those of the cluster, nodes, volumes and containers.
         (Impact.Cluster, "skep.", "name colour paused recovery network.mtu network.mesh network.encrypted addons.*"),
         (Impact.Cluster, "skep.", "namespace host machine decision drained maintenance exchange prune-images simulated"),
-        (Impact.Cluster, "skep.", "files unprotected uninstalling"),
+        (Impact.Cluster, "skep.", "files unprotected uninstalling host-access host-access.*"),
     ];
 
     private static readonly FrozenDictionary<string, Impact> s_labels = s_labelRows

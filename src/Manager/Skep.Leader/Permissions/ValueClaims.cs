@@ -1,3 +1,4 @@
+using Skep.Docker.Grants;
 using Skep.Leader.Allocation;
 using Skep.Leader.Schedules;
 using Skep.Wire;
@@ -59,9 +60,9 @@ internal static class ValueClaims
     };
 
     public static Claim? OfSysctl(MapEntry sysctl) =>
-        Array.Exists(s_ownSysctls, own => sysctl.Key.Replace('/', '.').StartsWith(own, StringComparison.Ordinal))
-            ? null
-            : new(Impact.Kernel, $"the sysctl {sysctl.Key}", sysctl.Value);
+        HostGrant.IsReserved(sysctl.Key) ? new(Impact.HostGrant, $"host access (the sysctl {sysctl.Key})", sysctl.Value)
+        : Array.Exists(s_ownSysctls, own => sysctl.Key.Replace('/', '.').StartsWith(own, StringComparison.Ordinal)) ? null
+        : new(Impact.Kernel, $"the sysctl {sysctl.Key}", sysctl.Value);
 
     public static Claim? OfCapability(string name) => s_defaultCapabilities.Contains(
         name.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase) ? name[4..] : name, StringComparer.OrdinalIgnoreCase)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Skep.Docker.Grants;
 using Skep.Planning;
 using Skep.Planning.Specs;
 
@@ -43,6 +44,8 @@ internal static class PlanJson
         ["change"] = ChangeOf(step),
         ["image"] = step.Spec.Image(),
         ["restartsTasks"] = step.IsChange && step.RestartsTasks,
+        ["hostAccess"] = new JsonObject((HostGrant.Of(step.Spec.TaskTemplate.ContainerSpec)?.Settings() ?? [])
+            .Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value))),
         ["fields"] = Array(step.Changes.Where(_ => step.IsChange).Select(change => new JsonObject
         {
             ["field"] = change.Field,

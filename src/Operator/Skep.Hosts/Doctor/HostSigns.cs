@@ -13,7 +13,6 @@ public sealed record HostSigns
 
     /// <summary>Prints lines of KEY=VALUE. Changes nothing, except that it writes a few small blocks beside the managers' log and removes them again.</summary>
     public const string Script = "echo \"begin=$(date +%s.%N)\"\n" + HostFacts.Script + "\n" + $$$"""
-        dockerd=$(pidof dockerd | cut -d' ' -f1)
         skepd=$(pidof skepd | cut -d' ' -f1)
         root=$(timeout 10 docker -H unix://{{{HostFacts.EngineSocket}}} info --format '{{.DockerRootDir}} {{.Swarm.NodeAddr}}' 2>/dev/null)
         address=${root##* }

@@ -51,6 +51,7 @@ public sealed record UninstallPlan(IReadOnlyList<InstalledHost> Hosts, IReadOnly
         [
             (facts.SkepVersion is not null, "skepd, skep and /etc/skep"),
             (facts.SystemImages is [_, ..], "the system image"),
+            (facts.Wrapper is not null, "the runtime wrapper"),
             (facts.Network.Key is not null, "the WireGuard interface and its key"),
             (facts.Network.FirewallMark is not null, "Skep's firewall rules"),
             (facts.Network.HostFirewall?.OwnRules.Any() == true, $"the rules that Skep has added to {facts.Network.HostFirewall?.Name}"),

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Skep.Hosts.Wrapper;
 
 namespace Skep.Hosts.Uninstalling;
 
@@ -40,6 +41,11 @@ public sealed class Uninstaller(ClusterSpec spec, ISsh ssh, TimeProvider clock, 
         await EachAsync(hosts.Keys, async (host, stop) =>
         {
             await ssh.RunAsync(host, UninstallScripts.Remove, cancellation: stop);
+            if (hosts[host].Facts.Wrapper is not null && await new WrapperSetup(ssh, host, stop).RemoveAsync() is [_, ..] users)
+            {
+                report(host, $"{WrapperSettings.Folder} stays, because these containers run through it: {Amounts.Shorten(users)}. "
+                    + "It grants nothing any more. To remove it, recreate the containers, and run this command again");
+            }
             if (hosts[host].Facts.EngineTls is not null)
                 await CloseEngineAsync(host, stop);
             if (plan.DeletesData)

@@ -1,4 +1,5 @@
 using Skep.Docker;
+using Skep.Docker.Grants;
 using Skep.Hosts;
 using Skep.Planning.Nodes;
 
@@ -36,7 +37,9 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
     public List<Types.Task> WaitingFor(MachineGroup group)
     {
         var sample = SampleOf(group);
-        var node = new NodeTraits("", "", Os: "linux", Architecture: sample?.Description.Platform.Architecture ?? "x86_64", Labels: group.Labels, EngineLabels: sample?.Description.Engine.Labels);
+        var labels = group.Labels.UnionBy(HostLabelsOf(group, sample), label => label.Key).ToDictionary();
+        var node = new NodeTraits("", "", Os: "linux", Architecture: sample?.Description.Platform.Architecture ?? "x86_64",
+            Labels: labels, EngineLabels: sample?.Description.Engine.Labels);
         var owner = group.Labels.GetValueOrDefault(Wire.FullName.Label, "");
         var foreign = services.Where(service => (Wire.FullName.NamespaceOf(service.Spec.Name) is var space && Owners.Contains(space) ? space : "") != owner).Select(service => service.ID).ToHashSet();
         return [.. _byNode[""].Where(task => !foreign.Contains(task.ServiceID)
@@ -67,6 +70,11 @@ internal sealed class MachineDemand(IReadOnlyList<Types.Node> nodes, IReadOnlyLi
             (double)reserved.NanoCPUs / Math.Max(1, size.NanoCPUs - taken.Sum(other => other?.NanoCPUs ?? 0)),
             (double)reserved.MemoryBytes / Math.Max(1, size.MemoryBytes - taken.Sum(other => other?.MemoryBytes ?? 0)));
     }
+
+    /// <summary>A new machine will have the devices of the others in its group.</summary>
+    private static IEnumerable<KeyValuePair<string, string>> HostLabelsOf(MachineGroup group, Types.Node? sample) => group.HasHostAccess
+        ? [new(HostLabel.Wrapper.Name, HostLabel.Wrapper.Value), .. sample?.Spec.Labels?.Where(label => HostLabel.IsOne(label.Key)) ?? []]
+        : [];
 
     private Types.Node? SampleOf(MachineGroup group) => _byMachine.FirstOrDefault(machine => group.Has(machine.Key))?.First();
 }

@@ -71,6 +71,7 @@ internal sealed class ApplyReport(OperationContext context, ClusterSpec spec)
         Phase.Init => "the cluster",
         Phase.JoinManager => "managers",
         Phase.JoinWorker => "workers",
+        Phase.Wrapper => "host access",
         Phase.Node => "labels",
         Phase.Promotion or Phase.Demotion => "roles",
         Phase.Manager or Phase.Worker => "upgrades and restarts",

@@ -44,6 +44,9 @@ public sealed class UserList(IReadOnlyDictionary<string, string>? labels)
     public IReadOnlyList<ApiUser> Users => field ??=
         [.. Credentials.OrderBy(user => user.Key, StringComparer.Ordinal).Select(user => Parse(user.Key, user.Value)).OfType<ApiUser>()];
 
+    /// <summary>The names of those who are not admins.</summary>
+    public IReadOnlyList<string> WithRoles => [.. Users.Where(user => user.Permit != Permit.All).Select(user => user.Name)];
+
     public static string LabelOf(string name) => UserPrefix + name;
 
     public static string CredentialOf(X509Certificate2 certificate) => Convert.ToBase64String(certificate.RawData);

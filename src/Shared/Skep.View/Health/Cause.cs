@@ -55,6 +55,7 @@ public sealed record Cause(string Name)
     public static readonly Cause OldAgentImage = new("old-agent-image");
     public static readonly Cause MissingBindSource = new("missing-bind-source");
     public static readonly Cause MountNotShared = new("mount-not-shared");
+    public static readonly Cause NoHostAccess = new("no-host-access");
     public static readonly Cause BadCommand = new("bad-command");
     public static readonly Cause WrongArchitecture = new("wrong-architecture");
     public static readonly Cause UnknownUser = new("unknown-user");

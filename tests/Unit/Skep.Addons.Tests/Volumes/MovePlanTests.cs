@@ -161,6 +161,7 @@ public sealed class MovePlanTests
         var spec = _services[0].Spec;
         spec.TaskTemplate.ContainerSpec!.Mounts![0].VolumeOptions = new() { DriverConfig = new() { Options = new() { ["device"] = "/srv/data" } } };
         (spec.Labels, spec.TaskTemplate.Networks, spec.EndpointSpec) = (new() { ["skep.backup.check"] = "ask" }, [new() { Target = "shop" }], new() { Ports = [new()] });
+        new Skep.Docker.Grants.HostGrant { Privileged = true }.AddTo(spec.TaskTemplate.ContainerSpec);
         var trial = new RestoreTrial(null!, Plan("data", "w1"));
         var twin = trial.TwinOf(_services[0], "closed");
         var container = twin.TaskTemplate.ContainerSpec!;
@@ -168,6 +169,7 @@ public sealed class MovePlanTests
         Assert.Equal(container.Mounts![0].Source, Assert.Single(trial.Mounts).Source);
         Assert.All(container.Mounts.Concat(trial.Mounts), mount => Assert.Null(mount.VolumeOptions?.DriverConfig));
         Assert.Equal("closed", Assert.Single(twin.TaskTemplate.Networks!).Target);
+        Assert.Equal((0, null, null), (container.Sysctls!.Count, container.CapabilityAdd, container.Privileges));
         Assert.Null(twin.EndpointSpec!.Ports);
         Assert.Equal(["CMD", "sh", "-c", "ask"], container.Healthcheck!.Test);
         Assert.False(VolumeLabels.HasSchedule(twin.Labels));

@@ -106,10 +106,10 @@ public sealed class TranslationTests
     {
         _project.Add("big/").Problems["/srv/shop/big"] = "it is too large";
         var deployment = Of("""
-            "web": { "image": "web:1", "privileged": true, "devices": [{ "source": "/dev/net/tun" }], "network_mode": "service:db", "mac_address": "", "volumes": [{ "type": "bind", "source": "/srv/shop/big", "target": "/big", "read_only": true }] },
+            "web": { "image": "web:1", "pid": "service:db", "devices": [{ "source": "tun" }], "network_mode": "service:db", "mac_address": "", "volumes": [{ "type": "bind", "source": "/srv/shop/big", "target": "/big", "read_only": true }] },
             "built": { "build": { "context": "." } }
             """);
-        Assert.Equal(["services.built.build", "services.web.devices", "services.web.mac_address", "services.web.network_mode", "services.web.privileged", "services.web.volumes"],
+        Assert.Equal(["services.built.build", "services.web.devices", "services.web.mac_address", "services.web.network_mode", "services.web.pid", "services.web.volumes"],
             deployment.Findings.Where(finding => finding.IsRefusal).Select(finding => finding.Place).Order(StringComparer.Ordinal));
         Assert.All(deployment.Findings, finding => Assert.NotEmpty(finding.Text));
     }

@@ -41,6 +41,7 @@ public sealed class ReferencesTests
         ["Skep.Monitor"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web", "Skep.Wire"],
         ["Skep.Images"] = ["Skep.Client", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web"],
         ["Skep.Volumes"] = ["Skep.Client", "Skep.Cron", "Skep.Docker", "Skep.Planning", "Skep.Stacks", "Skep.View", "Skep.Web"],
+        ["Skep.Wrapper"] = ["Skep.Client", "Skep.Docker"],
         ["Skep.Capacity"] = ["Skep.Client", "Skep.Raft"],
         ["skep-lab"] =
         [

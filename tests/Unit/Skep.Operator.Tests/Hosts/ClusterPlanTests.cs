@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Skep.UnitTests.Hosts;
 
-public sealed class ClusterPlanTests
+public sealed partial class ClusterPlanTests
 {
     /// <summary>A file that wants fewer managers than there are.</summary>
     private static readonly ClusterSpec Few = new() { Name = "swarm" };

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Skep.Api.Access;
+using Skep.Docker.Grants;
 using Skep.History;
 using Skep.Leader.Namespaces;
 using Skep.Leader.Permissions;
@@ -143,7 +144,8 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
             return "only admins can promote and demote nodes";
         bool Changes(string name) =>
             node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name);
-        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host], Changes) is { } label
+        var hostLabels = update.Spec.Annotations.Labels.Keys.Concat(node.Spec.Annotations?.Labels.Keys ?? []).Where(HostLabel.IsOne);
+        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host, .. hostLabels], Changes) is { } label
             ? $"only admins can change the label {label}"
             : null;
     }

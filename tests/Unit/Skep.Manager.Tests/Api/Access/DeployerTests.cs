@@ -74,6 +74,24 @@ public sealed partial class DeployerTests : IAsyncLifetime
         Assert.Equal(refusal.Length == 0 ? HttpStatusCode.Created : HttpStatusCode.Forbidden, code);
     }
 
+    [Theory]
+    [InlineData(Deployer)]
+    [InlineData("operator")]
+    public async Task Only_admins_decide_what_runs_with_host_access(string permit)
+    {
+        const string Grant = """ "Sysctls":{"skep.host":"{\"namespaces\":[\"pid\"]}"} """;
+        async Task RefusedAsync(string path, string json) =>
+            Assert.Contains("host access", await As(permit).RefusedAsync(HttpStatusCode.Forbidden, "POST", path, json));
+
+        await CreateAsync("services", Service("shop", "db", Grant));
+        await RefusedAsync("services/create", Service("shop", "copy", Grant));
+        await RefusedAsync(await UpdatePathAsync("shop_web"), Service("shop", "web", Grant));
+        await RefusedAsync(await UpdatePathAsync("shop_db"), Service("shop", "db", $"{Grant},\"Args\":[\"id\"]"));
+        await As(permit).PostAsync(await UpdatePathAsync("shop_db"), Service("shop", "db", Grant, "\"ForceUpdate\":1"), HttpStatusCode.OK);
+        await As("admin").PostAsync(await UpdatePathAsync("shop_db"), Service("shop", "db"), HttpStatusCode.OK);
+        await RefusedAsync($"{await UpdatePathAsync("shop_db")}&rollback=previous", Service("shop", "db"));
+    }
+
     [Fact]
     public async Task It_uses_a_foreign_secret_only_after_an_admin_has()
     {

@@ -91,6 +91,13 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void No_namespace_allows_a_grant_for_the_runtime_wrapper()
+    {
+        _cluster.PutNamespace("a", rules => rules.Allow.Add(Reach.All));
+        Assert.Contains("cannot be used in a namespace", Refusal(() => Create(spec => spec.Task.Container.Sysctls["skep.host"] = "{}")));
+    }
+
+    [Fact]
     public void A_service_may_ask_for_backups_but_not_say_where_they_are()
     {
         foreach (var label in (string[])["skep.backup.volume", "skep.backup.repository", "skep.backup.sources", "skep.backups"])
