@@ -38,11 +38,12 @@ internal static class ObjectConversion
 
     private static Service Convert(Service service)
     {
-        if (service.Spec.Endpoint is not { Mode: EndpointSpec.Types.ResolutionMode.Dnsrr } || service.Endpoint is null or { Ports.Count: > 0 })
-            return service;
-        // SwarmKit keeps no endpoint for a service without virtual addresses.
         var copy = service.Clone();
-        copy.Endpoint = null;
+        // SwarmKit numbers a new spec with the service's version before the update, and leaves tasks with that number alone.
+        copy.Meta.Version.Index = Math.Max(service.Meta.Version.Index, service.SpecVersion.Index + 1);
+        // SwarmKit keeps no endpoint for a service without virtual addresses.
+        if (service.Spec.Endpoint is { Mode: EndpointSpec.Types.ResolutionMode.Dnsrr } && service.Endpoint is { Ports.Count: 0 })
+            copy.Endpoint = null;
         return copy;
     }
 

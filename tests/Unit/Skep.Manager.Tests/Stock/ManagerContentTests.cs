@@ -1,5 +1,6 @@
 using Skep.State;
 using Skep.Stock;
+using Skep.UnitTests.State;
 using Xunit;
 
 namespace Skep.UnitTests.Stock;
@@ -9,10 +10,12 @@ public sealed class ManagerContentTests
 {
     private const string Address = "10.98.0.1:2377";
 
+    private static StockDirectory Unlocked => new(Path.Combine(AppContext.BaseDirectory, "Stock", "Directories", "unlocked"));
+
     [Fact]
     public void A_cluster_goes_from_stock_to_skep_and_back_without_a_change()
     {
-        using var saved = new StockDirectory(Path.Combine(AppContext.BaseDirectory, "Stock", "Directories", "unlocked")).Read(default).ToSaved();
+        using var saved = Unlocked.Read(default).ToSaved();
         var node = saved.Store.Read(state => state.Nodes.Keys.Single());
         var content = Snapshot.Parser.ParseFrom(saved.Store.Read(state => ManagerContent.Of(state, raftId: 7, node, Address)));
 
@@ -22,6 +25,16 @@ public sealed class ManagerContentTests
         using var again = new StateStore();
         again.Reset(StateConversion.Convert(store, saved.Store.Read(state => state.Version), managerNode: ""));
         Assert.Equal(Describe(saved.Store), Describe(again));
+    }
+
+    [Fact]
+    public void The_first_update_by_a_stock_manager_gets_a_spec_version_that_no_task_has()
+    {
+        using var saved = Unlocked.Read(default).ToSaved();
+        saved.Store.Apply(Batches.Of(DateTimeOffset.UnixEpoch, Batches.Service("new", "box:1"), Batches.Tasks("new", 1)));
+        var objects = saved.Store.Read(state => ObjectConversion.Convert(state, managerNode: ""));
+        var next = objects.Services.Single(service => service.Id == "new").Meta.Version.Index;
+        Assert.True(next > objects.Tasks.Single(task => task.ServiceId == "new").SpecVersion.Index);
     }
 
     /// <summary>Everything in the state, in an order that does not depend on how it came in.</summary>

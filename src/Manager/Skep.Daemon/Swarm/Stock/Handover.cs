@@ -120,8 +120,8 @@ internal sealed class Handover : IAsyncDisposable
             snapshot ??= store.Read(state => new GroupSnapshot
             {
                 Data = ByteString.CopyFrom(ManagerContent.Of(state, raftId, _members.NodeId, _members.Address)),
-                // Stock counts an object's versions by its log, so they go on from here.
-                Metadata = new GroupSnapshotMetadata { Index = Math.Max(1, state.Version), Term = Members.Term, State = new GroupState { Voters = { raftId } } },
+                // Stock counts an object's versions by its log, so they go on from here. A service may be one ahead.
+                Metadata = new GroupSnapshotMetadata { Index = state.Version + 1, Term = Members.Term, State = new GroupState { Voters = { raftId } } },
             });
             try
             {
