@@ -41,15 +41,17 @@ internal sealed class AnyManager(
                 var manager = await choice.WaitAsync(cancellationToken);
                 request.RequestUri = new Uri(managers[manager].Address, request.RequestUri!.PathAndQuery);
                 // A write may have taken effect, so only a read can be repeated elsewhere.
-                if (request.Method != HttpMethod.Get)
-                    return await _managers[manager].SendAsync(request, cancellationToken);
-                if (await ReadAsync(manager, request, cancellationToken) is { } answer)
+                var answer = request.Method == HttpMethod.Get
+                    ? await ReadAsync(manager, request, cancellationToken)
+                    : await _managers[manager].SendAsync(request, cancellationToken);
+                if (answer?.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
+                    ForgetChoice();
+                if (answer is not null)
                     return answer;
             }
             catch (HttpRequestException)
             {
-                lock (_lock)
-                    _choice = _choice is { IsCompleted: true } ? null : _choice;
+                ForgetChoice();
                 throw;
             }
         }
@@ -60,6 +62,12 @@ internal sealed class AnyManager(
         foreach (var manager in _managers)
             manager.Dispose();
         base.Dispose(disposing);
+    }
+
+    private void ForgetChoice()
+    {
+        lock (_lock)
+            _choice = _choice is { IsCompleted: true } ? null : _choice;
     }
 
     /// <returns>Null if the manager has fallen silent, and another one is chosen.</returns>

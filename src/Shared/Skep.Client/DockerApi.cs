@@ -37,6 +37,7 @@ public sealed class DockerApi : IDisposable
     private readonly HttpClient _uploads;
     private readonly string _host;
     private readonly Ssh? _ssh;
+    private readonly AsyncLocal<ReadRetry?> _retry = new();
     private Func<DockerEndpoint>? _endpoint;
     private Types.SystemVersion? _pinnedVersion;
     private Types.SystemVersion? _lastVersion;
@@ -138,6 +139,9 @@ public sealed class DockerApi : IDisposable
     /// <param name="name">Stands for it in messages.</param>
     public static DockerApi Connect(HttpMessageHandler handler, string name) =>
         new(handler, name, timeout: System.Threading.Timeout.InfiniteTimeSpan);
+
+    /// <summary>Applies to the reads of the calling async method, and of all that it calls. Writes are never repeated.</summary>
+    public void RetryReads(ReadRetry retry) => _retry.Value = retry;
 
     public Task<Types.SystemInfo> InfoAsync(CancellationToken cancellation) =>
         ReadAsync<Types.SystemInfo>("/info", cancellation);
@@ -408,7 +412,10 @@ public sealed class DockerApi : IDisposable
     internal static (string Name, string Value)? HeaderOf(RegistryCredentials? credentials) =>
         credentials is null ? null : ("X-Registry-Auth", credentials.Header);
 
-    private async Task<T> ReadAsync<T>(string path, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation)
+    private Task<T> ReadAsync<T>(string path, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
+        _retry.Value?.RunAsync(() => ReadOnceAsync(path, read, cancellation), cancellation) ?? ReadOnceAsync(path, read, cancellation);
+
+    private async Task<T> ReadOnceAsync<T>(string path, Func<HttpContent, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(_client.Timeout);

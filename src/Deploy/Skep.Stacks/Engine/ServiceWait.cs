@@ -11,9 +11,6 @@ internal sealed class ServiceWait(
     DeployContext context, DeployPlan plan, ClusterFacts cluster, ProjectWriter writer, Leases leases, TimeSpan timeout,
     UntriedVolumes? untried)
 {
-    /// <summary>Managers that elect a leader do not answer for a moment. That says nothing against a service.</summary>
-    private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
-
     /// <summary>The Docker API has no events for tasks. So a wait that holds up other services begins with quick polls.</summary>
     private static readonly TimeSpan QuickPoll = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan QuickPollTime = TimeSpan.FromSeconds(2);
@@ -161,18 +158,8 @@ internal sealed class ServiceWait(
     private async Task<(IReadOnlyList<Types.Service>, ILookup<string, Types.Task>)> ReadAsync(
         HashSet<string> names, CancellationToken cancellation)
     {
-        for (var poller = new Poller(context.Clock) { Interval = TimeSpan.FromSeconds(1) }; ; await poller.NextAsync(cancellation))
-        {
-            try
-            {
-                return await _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
-            }
-            catch (CommandException e) when (e is not DockerException { Status: < 500 }
-                && poller.Elapsed < OutageTimeout)
-            {
-                context.Progress.Waiting($"retrying: {e.Message}");
-            }
-        }
+        context.Api.RetryReads(new(context.Clock, context.Progress.Waiting));
+        return await _reader.ServicesAsync(service => names.Contains(service.Spec.Name), cancellation);
     }
 
     /// <summary>Shows a health check that keeps failing once, so that nobody must wait for the timeout to see why.</summary>

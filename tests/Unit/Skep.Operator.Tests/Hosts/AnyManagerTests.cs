@@ -11,9 +11,10 @@ public sealed class AnyManagerTests : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly FakeManager[] _managers = [new(), new()];
     private readonly ConcurrentQueue<(int From, int To)> _changes = new();
+    private readonly AnyManager _any;
     private readonly HttpClient _client;
 
-    public AnyManagerTests() => _client = new(new AnyManager(
+    public AnyManagerTests() => _client = new(_any = new AnyManager(
         [.. _managers.Select((manager, index) => (new Uri($"http://m{index}"), (HttpMessageHandler)manager))],
         (from, to) => _changes.Enqueue((from, to)),
         _time));
@@ -66,6 +67,25 @@ public sealed class AnyManagerTests : IDisposable
         Assert.Equal(chosen, await ReadAsync());
     }
 
+    [Fact]
+    public async Task A_retried_read_leaves_a_manager_that_has_become_unavailable()
+    {
+        using var api = DockerApi.Connect(_any, "cluster");
+        async Task<byte[]> RetryAsync()
+        {
+            api.RetryReads(new(_time, _ => { }));
+            return await api.ReadBytesAsync("/nodes", Cancellation);
+        }
+
+        await api.ReadBytesAsync("/nodes", Cancellation);
+        _managers[0].IsUnavailable = true;
+        var read = RetryAsync();
+        await Eventually.TrueAsync(() => read.IsCompleted, Tick);
+        Assert.Equal("m1"u8.ToArray(), await read);
+        _managers[1].IsUnavailable = true;
+        await Assert.ThrowsAsync<DockerException>(() => api.ReadBytesAsync("/nodes", Cancellation));
+    }
+
     private void Tick() => _time.Advance(TimeSpan.FromSeconds(1));
 
     private async Task<string> ReadAsync()
@@ -78,6 +98,8 @@ public sealed class AnyManagerTests : IDisposable
     private sealed class FakeManager : HttpMessageHandler
     {
         public bool IsSilent { get; set; }
+
+        public bool IsUnavailable { get; set; }
 
         public bool LacksLeader { get; set; }
 
@@ -94,6 +116,8 @@ public sealed class AnyManagerTests : IDisposable
             if (address.AbsolutePath == "/poll")
                 await News.Task.WaitAsync(cancellationToken);
             var answer = new HttpResponseMessage { Content = new StringContent(address.Host) };
+            if (IsUnavailable)
+                answer.StatusCode = System.Net.HttpStatusCode.ServiceUnavailable;
             if (LacksLeader)
                 answer.Headers.Add(Docker.PingHeaders.NoLeader, "true");
             return answer;
