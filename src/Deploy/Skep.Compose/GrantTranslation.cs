@@ -23,8 +23,9 @@ internal static class GrantTranslation
         foreach (var rule in service.DeviceCgroupRules?.Where(rule => DeviceRule.Parse(rule) is null) ?? [])
             context.Refuse("device_cgroup_rules", $"'{rule}' is not a device rule. Write it like 'c 189:* rwm'");
         var byIsGpu = (service.Devices ?? []).Select(MappingOf).ToLookup(device => IsCdiGpu(device.Source));
-        foreach (var device in byIsGpu[false].Where(device => !device.IsValid()))
-            context.Refuse("devices", $"'{device}' is not a device mapping. Write it like /dev/ttyUSB0:/dev/zigbee:rw");
+        foreach (var device in byIsGpu[false].Where(device => !device.IsValid() || device.Source.Contains('*')))
+            context.Refuse("devices", $"'{device}' is not a device mapping. "
+                + "Write two paths without wildcards, and optionally some of r, w and m: /dev/ttyUSB0:/dev/zigbee:rw");
 
         var grant = new HostGrant
         {

@@ -7,7 +7,7 @@ public static class Labels
     public const string Image = "com.docker.stack.image";
 
     /// <summary>A hash of all that the project wants of a service. Release 0.2.0 updates a service when it differs.</summary>
-    public const string Version = "skep.deploy.version";
+    public const string Version = DockerLabels.DeployVersion;
 
     /// <summary>When the service was deployed last, in seconds since 1970. Release 0.2.0 rolls back by it.</summary>
     public const string Deployed = DockerLabels.Deployed;

@@ -1,9 +1,10 @@
+using Skep.Docker.Grants;
 using Skep.Planning.Checks;
 using Skep.Planning.Specs;
 
 namespace Skep.Planning;
 
-/// <summary>Finds what must go before a service can start: whoever has its volume, its port or its share of a quota.</summary>
+/// <summary>Finds what must go before a service can start: whoever has its volume, its port, its device or its share of a quota.</summary>
 internal static class StepOrder
 {
     /// <summary>An update may need the name of a new service, which that gets only once it is healthy.</summary>
@@ -79,6 +80,10 @@ internal static class StepOrder
         var releasedPorts = present.PublishedPorts()
             .Where(port => next?.PublishedPorts().Any(kept => ServiceSpecs.IsSamePort(kept, port)) != true);
         return releasedSources.Intersect(newSources).Any()
+            || DevicesOf(present).Except(DevicesOf(next)).Intersect(DevicesOf(step.Spec).Except(DevicesOf(step.Present?.Spec))).Any()
             || releasedPorts.Any(port => step.Spec.PublishedPorts().Any(wanted => ServiceSpecs.IsSamePort(wanted, port)));
     }
+
+    private static IEnumerable<HostLabel> DevicesOf(ServiceSpec? spec) =>
+        HostLabel.NeededBy(spec).Where(label => label != HostLabel.Wrapper);
 }

@@ -381,6 +381,7 @@ public static partial class ClusterFile
         /// <returns>The choice that the key's value names, in any case; null without the key.</returns>
         public string? OneOf(Dictionary<string, YamlNode> values, string key, params string[] choices) =>
             values.GetValueOrDefault(key) is not { } node ? null
+            : node is not YamlScalarNode ? throw Wrong(node, $"{key} must be one of {string.Join(", ", choices)}")
             : Array.Find(choices, choice => choice.Equals(Text(node), StringComparison.OrdinalIgnoreCase))
                 ?? throw Wrong(node, $"{key} must be one of {string.Join(", ", choices)}, not '{Text(node)}'");
 

@@ -303,8 +303,11 @@ public sealed class ClusterMaker(
             changes = [changes.OrderBy(change => seen.NodeOf(change.Host.Target)?.IsLeader == true).First()];
             await AskAnotherThanAsync(changes[0].Host.Target, cancellation);
         }
-        else if (phase != Phase.Ports && changes.Where(change => change.Text.Length > 0).ToList() is { Count: > 1 } told)
-            tell(null, $"{told.Count} hosts: {told.CountBy(change => change.Text).MaxBy(text => text.Value).Key}");
+        else if (phase != Phase.Ports)
+        {
+            foreach (var (text, count) in changes.CountBy(change => change.Text).Where(same => same is { Key: not "", Value: > 1 }))
+                tell(null, $"{count} hosts: {text}");
+        }
         var began = clock.GetTimestamp();
         // The tasks of these workers move to the others, so at most a tenth of the workers is drained at a time.
         var atOnce = phase is Phase.Worker or Phase.WorkerRemoval ? Math.Max(1, seen.Nodes.Count(node => node.Role == HostRole.Worker) / 10) : HostLoop.AtOnce;
@@ -475,7 +478,7 @@ public sealed class ClusterMaker(
         var granted = services.Where(service => HostGrant.IsIn(service.Spec) || HostGrant.IsIn(service.PreviousSpec));
         var seen = new Observation(_facts, NodeFacts.From(nodes, services), ClusterId)
         {
-            GrantedServices = [.. granted.Select(service => service.Spec.Name)],
+            GrantedServices = [.. granted.Select(service => service.Spec)],
         };
         var hasFirewall = spec.HasFirewall || _facts.Any(host => host.Value.Network.HostFirewall is not null);
         if (hasFirewall && (await api.Swarm.GetAsync(cancellation)).DataPathPort is > 0 and var port)

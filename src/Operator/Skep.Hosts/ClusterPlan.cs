@@ -89,7 +89,8 @@ public static class ClusterPlan
     }
 
     /// <summary>Whether a change takes a host, a manager or a newer version from the cluster, or its tasks from a node, so that the user is asked before.</summary>
-    public static bool IsLoss(ClusterSpec spec, HostChange change) => change is HostChange.RemoveWrapper { IsEnabled: true } ||
+    public static bool IsLoss(ClusterSpec spec, HostChange change) =>
+        change is HostChange.RemoveWrapper { IsEnabled: true } or HostChange.UpdateNode { Stops: [_, ..] } ||
         change is HostChange.ChangeRole { Host.Role: HostRole.Worker } or HostChange.UpdateNode { Moves: true, Node.Host: not null } or HostChange.UpgradeSkepd { IsBack: true } or HostChange.UpgradeEngine { IsBack: true } || (change is HostChange.Remove removal && TakesHost(spec, removal));
 
     /// <summary>skepd answers only together with its engine. So while no manager answers, the engines beside the managers come first.</summary>
@@ -273,7 +274,12 @@ public static class ClusterPlan
             .UnionBy(WrapperPlan.LabelsOf(host, facts, node), label => label.Key)
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();
         if (labels.Count > 0 || availability != node.Availability)
-            yield return new HostChange.UpdateNode(host, node, labels, availability == node.Availability ? null : availability);
+        {
+            yield return new HostChange.UpdateNode(host, node, labels, availability == node.Availability ? null : availability)
+            {
+                Stops = WrapperPlan.StoppedBy(labels, facts, seen),
+            };
+        }
         if (node.Role != host.Role)
             yield return new HostChange.ChangeRole(host, node);
         if (host.Role == HostRole.Manager && !spec.HasStockManagers && facts.SkepVersion is { } skepd && spec.SkepVersion is { } wanted && skepd != wanted)

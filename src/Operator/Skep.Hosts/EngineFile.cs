@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -29,10 +30,11 @@ internal static class EngineFile
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new CommandException($"its /etc/docker/daemon.json is invalid: {e.Message}");
+            var cause = e is JsonException { LineNumber: { } line } ? $"the JSON has an error in line {line + 1}" : e.Message;
+            throw new CommandException($"its /etc/docker/daemon.json is invalid: {cause}");
         }
     }
 
     public static string Format(JsonObject settings) =>
-        settings.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n";
+        settings.ToJsonString(new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }) + "\n";
 }

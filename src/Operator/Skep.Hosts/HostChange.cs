@@ -198,6 +198,9 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
     /// <param name="Availability">Null when it is right.</param>
     public sealed record UpdateNode(HostSpec Host, NodeFacts Node, IReadOnlyDictionary<string, string?> Labels, string? Availability) : HostChange(Phase.Node, Host)
     {
+        /// <inheritdoc cref="WrapperPlan.StoppedBy"/>
+        public IReadOnlyList<string> Stops { get; init; } = [];
+
         public bool Moves => Labels.ContainsKey(DockerLabels.Namespace);
 
         public override string Text => string.Join(", ", Labels.Where(label => label.Key is not (NodeFacts.HostLabel or NodeFacts.MachineLabel or NodeFacts.DrainedLabel))
@@ -211,6 +214,7 @@ public abstract record HostChange(Phase Phase, HostSpec Host)
                 _ => $"label {label.Key}={label.Value}",
             })
             .Concat(WrapperPlan.Describe(Labels, Node))
+            .Concat(Stops.Count > 0 ? [$"which stops {Amounts.Shorten(Stops)} there"] : [])
             .Concat(Availability is null ? [] : [$"set availability to {Availability}{DrainReason}"]));
 
         private string DrainReason => Availability == "drain" && Host.Availability is null ? DefaultDrain : "";

@@ -17,7 +17,7 @@ public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts
     public uint DataPort { get; init; } = DefaultDataPort;
 
     /// <summary>The services that ask for host access, or would after a rollback.</summary>
-    public IReadOnlyList<string> GrantedServices { get; init; } = [];
+    public IReadOnlyList<Types.ServiceSpec> GrantedServices { get; init; } = [];
 
     internal static uint DataPortOrDefault(uint? reported) => reported is > 0 and var port ? port : DefaultDataPort;
 

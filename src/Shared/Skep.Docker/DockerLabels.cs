@@ -18,6 +18,9 @@ public static class DockerLabels
     /// <summary>Skep's own, on a service: when skep last deployed or restarted it.</summary>
     public const string Deployed = "skep.deploy.time";
 
+    /// <summary>A hash of all that its project wants of a service.</summary>
+    public const string DeployVersion = "skep.deploy.version";
+
     /// <summary>Skep's own, "true" on a node from which Skep removes the old images that it has deployed.</summary>
     public const string PruneImages = "skep.prune-images";
 

@@ -40,20 +40,8 @@ internal static class EndedTasks
         return about.Problem(cause, text, restart) with { LogOf = last.ContainerId is null ? null : last.Id };
     }
 
-    /// <summary>The service has not changed, so it is the node that has lost a label.</summary>
-    private static Problem Evicted(ServiceCase about, TaskRow task)
-    {
-        var (constraints, labels) = (about.Needs().Constraints, about.Nodes.FirstOrDefault(node => node.Id == task.NodeId)?.Labels);
-        var lost = (
-            from label in Constraint.Of(constraints).Select(constraint => constraint.Label).OfType<LabelRule>()
-            where label.IsRequired && labels?.GetValueOrDefault(label.Name) != label.Value
-            select label).ToList();
-        var undo = lost.Exists(label => label.HostLabel is not null) ? FailureCause.ProvideDevices
-            : lost.Count > 0 ? Run.UpdateNode(task.Node, string.Join(' ', lost.Select(label => label.Flag)))
-            : Remedy.Of($"undo the change of {task.Node}");
-        return about.Problem(Cause.Evicted,
-            $"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: "
-                + $"{string.Join(", ", constraints)}.",
-            $"unless this is intended, {undo}", task.Since);
-    }
+    private static Problem Evicted(ServiceCase about, TaskRow task) => about.Problem(Cause.Evicted,
+        $"{about.Service.Name} was stopped on {task.Node}, which no longer meets its constraints: "
+            + $"{string.Join(", ", about.Needs().Constraints)}.",
+        FailureCause.Of(about, task).Remedy, task.Since);
 }

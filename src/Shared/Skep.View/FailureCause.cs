@@ -46,6 +46,7 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
                 + $"and {Run.AsAdmin("du -hxd2 /var/lib/docker /var/log")} shows what else takes space"),
             TaskError.MissingRuntime => new(Cause.RuntimeDown, $"{node} lacks {error.Detail}, which Docker needs to start containers",
                 $"on {node}, reinstall the package that has it: runc, containerd or containerd.io"),
+            TaskError.Evicted => OfEviction(about, task),
             TaskError.MissingWrapper => new(Cause.NoHostAccess, $"the runtime wrapper for host access is missing or inactive on {node}",
                 $"check that {node} has host-access: true in cluster.yaml, and run {Run.AsAdmin("skep apply")}"),
             TaskError.GrantFailed => new(Cause.NoHostAccess, $"{node} cannot grant it host access: {error.Detail}", ProvideDevices),
@@ -84,6 +85,19 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
             _ => $"task: non-zero exit ({code})",
         };
         return new(Cause.NonZeroExit, why, logs);
+    }
+
+    /// <summary>The service has not changed, so it is the node that has lost a label.</summary>
+    private static FailureCause OfEviction(ServiceCase about, TaskRow task)
+    {
+        var labels = about.Nodes.FirstOrDefault(node => node.Id == task.NodeId)?.Labels;
+        var lost = Constraint.Of(about.Needs().Constraints).Select(constraint => constraint.Label).OfType<LabelRule>()
+            .Where(label => label.IsRequired && labels?.GetValueOrDefault(label.Name) != label.Value).ToList();
+        if (lost.Find(label => label.HostLabel is not null)?.HostLabel is { } missing)
+            return new(Cause.Evicted, $"{task.Node} no longer has {missing.Subject}", ProvideDevices);
+        var flags = string.Join(' ', lost.Select(label => label.Flag));
+        var undo = flags.Length > 0 ? Run.UpdateNode(task.Node, flags) : Remedy.Of($"undo the change of {task.Node}");
+        return new(Cause.Evicted, ErrorText.Short(task.Error), $"unless this is intended, {undo}");
     }
 
     private static FailureCause OfPort(ServiceCase about, int port, string node)

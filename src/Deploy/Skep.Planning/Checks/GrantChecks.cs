@@ -27,6 +27,19 @@ internal static class GrantChecks
             yield return Note($"{place}.devices",
                 $"{device.Source} is outside /dev, so Skep cannot tell which nodes have it. Add a placement constraint");
         }
+        foreach (var mount in step.Spec.Mounts().Where(mount => mount.Type == "bind" && HostLabel.OfDevice(mount.Source) is not null))
+        {
+            yield return Note($"{place}.volumes",
+                $"a mount does not take the service to a node with {mount.Source}. List a device under devices, or add a constraint");
+        }
+        if (step.Present is null && step.Spec.Replicas() == 1 && grant.Devices is [_, ..]
+            && cluster.Nodes.Where(step.Wanted.Spec.Fits).ToList() is [_, _, ..] several)
+        {
+            yield return Note($"{place}.devices",
+                $"{NamesOf(several)} have devices with these paths. If it needs those of one host, add a placement constraint");
+        }
+        if (step.Spec.IsGlobal())
+            yield return Note($"{place}.deploy.mode", $"it runs only on hosts with '{HostLabel.FileKey}: true' and with its devices");
         if (grant.Privileged && (container!.Privileges?.AppArmor is null || cluster.Nodes.Where(step.Spec.Fits).Any(IsOld)))
         {
             yield return Note($"{place}.privileged", "on a host with AppArmor, exec and health checks keep Docker's default profile. "
@@ -44,8 +57,8 @@ internal static class GrantChecks
             return (firstKey, "host access cannot be used in a namespace. An admin can deploy the project outside of it");
         var needed = HostLabel.NeededBy(grant).ToList();
         var others = Constraint.Of(step.Spec.Constraints().Except(needed.Select(label => label.Constraint)));
-        var nodes = cluster.Nodes
-            .Where(node => DockerLabels.NamespaceOf(node) is null && Constraint.Match(others, NodeTraits.Of(node))).ToList();
+        var common = cluster.Nodes.Where(node => DockerLabels.NamespaceOf(node) is null).ToList();
+        var nodes = common.FindAll(node => Constraint.Match(others, NodeTraits.Of(node)));
         foreach (var label in nodes.Count > 0 ? needed : [])
         {
             if (nodes.FindAll(node => label.IsIn(node.Spec.Labels)) is [_, ..] having)
@@ -53,14 +66,24 @@ internal static class GrantChecks
                 nodes = having;
                 continue;
             }
-            var (key, remedy) = label.IsDevice ? ("devices", $"Connect it to a host with '{HostLabel.FileKey}: true' in cluster.yaml")
-                : label.IsGpu ? ("gpus", $"Install NVIDIA's driver and Container Toolkit on a host with '{HostLabel.FileKey}: true'")
-                : (firstKey, $"Add the line '{HostLabel.FileKey}: true' to a host in cluster.yaml");
             var subject = label == HostLabel.Wrapper ? $"{label.Subject} ({grant})" : label.Subject;
-            return (key, $"{step.Wanted.Key} needs {subject}, which is missing on {NamesOf(nodes)}. {remedy}, and run: skep apply");
+            var elsewhere = common.Find(node => needed.TrueForAll(one => one.IsIn(node.Spec.Labels)))?.Description.Hostname;
+            return (label.IsDevice ? "devices" : label.IsGpu ? grant.Settings().Last().Key : firstKey,
+                $"{step.Wanted.Key} needs {subject}, which is missing on {NamesOf(nodes)}. "
+                + $"{RemedyFor(label, nodes is [var only] ? only.Description.Hostname : "one of them")}, and run: skep apply"
+                + (elsewhere is null ? "" : $". To run it on {elsewhere} instead, {MoveOf(step, elsewhere)}"));
         }
         return null;
     }
+
+    private static string RemedyFor(HostLabel label, string host) => label.IsDevice ? $"Check the path, or connect the device to {host}"
+        : label.IsGpu ? $"Check that nvidia-smi -L lists it on {host} and that NVIDIA's Container Toolkit is installed"
+        : $"Add the line '{HostLabel.FileKey}: true' to {host} in cluster.yaml";
+
+    private static string MoveOf(ServiceStep step, string host) =>
+        step.Node is not null && step.Spec.TaskTemplate.LocalVolumes().FirstOrDefault() is { } volume
+            ? $"move its data: skep volume move {volume} {host}"
+            : "change its placement constraints";
 
     private static string NamesOf(List<Node> nodes) => nodes.Count > MaxNamedNodes
         ? $"all {nodes.Count} nodes that could run it"

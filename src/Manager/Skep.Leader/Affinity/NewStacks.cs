@@ -9,7 +9,7 @@ namespace Skep.Leader.Affinity;
 internal sealed class NewStacks
 {
     /// <summary>skep deploy sets it, and creates services in the right order.</summary>
-    private const string DeployLabel = "skep.deploy.version";
+    private const string DeployLabel = Docker.DockerLabels.DeployVersion;
 
     /// <summary>Longer than the registry lookup between two services usually takes.</summary>
     private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(3);

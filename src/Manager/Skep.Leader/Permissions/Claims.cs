@@ -40,11 +40,20 @@ public static class Claims
         foreach (var container in new[] { old, now }.OfType<ContainerSpec>())
             (container.PullOptions, container.StopGracePeriod, container.DnsConfig) =
                 (null, null, container.DnsConfig ?? new());
-        return Equals(old, now) && present.Annotations.Equals(wanted.Annotations)
+        return Equals(old, now) && WithoutStamps(present.Annotations).Equals(WithoutStamps(wanted.Annotations))
             && NetworkKinds.Of(present).Equals(NetworkKinds.Of(wanted))
             && Equals(present.Task?.LogDriver, wanted.Task?.LogDriver)
             && (present.Task?.Placement?.Constraints ?? []).Equals(wanted.Task?.Placement?.Constraints ?? [])
             && (present.Endpoint?.Ports ?? []).Equals(wanted.Endpoint?.Ports ?? []);
+    }
+
+    /// <summary>skep also writes these labels when it only scales or restarts.</summary>
+    private static Annotations WithoutStamps(Annotations annotations)
+    {
+        var copy = annotations.Clone();
+        copy.Labels.Remove(Docker.DockerLabels.Deployed);
+        copy.Labels.Remove(Docker.DockerLabels.DeployVersion);
+        return copy;
     }
 
     private static IEnumerable<Claim> Of(ClusterState state, IMessage owner, string field, object value)

@@ -30,11 +30,16 @@ internal static class WrapperChecks
                 Problem("/etc/docker/daemon.json is not valid JSON, so Docker Engine cannot start", "correct that file"),
             WrapperState.MissingScript =>
                 Problem($"the runtime wrapper is missing from {WrapperSettings.Folder}, so no container can start there"),
+            WrapperState.MissingEntry => Problem(
+                "/etc/docker/daemon.json has lost the runtime wrapper, so the containers that were created through it cannot start again",
+                $"{Apply}, and then start those that have stopped. If another tool writes that file, add the wrapper's entries there"),
             _ when !host.Spec.HasHostAccess => new(Severity.Advice, host.Name,
                 $"it has the runtime wrapper, but not {WrapperPlan.Line} in cluster.yaml", $"add that line, or remove the wrapper: {Apply}"),
             WrapperState.NotDefault => Problem($"the runtime wrapper is not the engine's default runtime, {NoGrants}"),
             WrapperState.BrokenProgram => Problem($"{WrapperSettings.Folder}/skep is missing or does not run, {NoGrants}"),
             WrapperState.OutdatedScript => Problem("the runtime wrapper was edited, or does not match daemon.json or this skep"),
+            _ when host.Facts.Wrapper!.AreGpusUnknown => Problem("nvidia-smi fails, so new tasks may get no GPU",
+                "run nvidia-smi there to see why. After an upgrade of the driver, reboot the host"),
             _ => null,
         };
     }

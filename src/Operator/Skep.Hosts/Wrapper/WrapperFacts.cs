@@ -18,6 +18,9 @@ public enum WrapperState
     /// <summary>Containers that use the script cannot be started, entered or stopped.</summary>
     MissingScript,
 
+    /// <summary>daemon.json has lost a runtime that containers have, so they cannot start again.</summary>
+    MissingEntry,
+
     /// <summary>The engine has another default runtime, or will after a restart.</summary>
     NotDefault,
 
@@ -42,6 +45,9 @@ public sealed record WrapperFacts(WrapperState State)
     /// <summary>Those that its node is to have.</summary>
     public IReadOnlyList<HostLabel> Labels { get; init; } = [HostLabel.Wrapper];
 
+    /// <summary>Whether nvidia-smi fails, as it does between an upgrade of the driver and the next boot.</summary>
+    public bool AreGpusUnknown { get; init; }
+
     public bool IsEnabled => State != WrapperState.Disabled;
 
     /// <summary>Reads what <see cref="WrapperScripts.Facts"/> printed.</summary>
@@ -51,11 +57,12 @@ public sealed record WrapperFacts(WrapperState State)
         if (value("wrapper.settings") is not { } settings)
             return null;
         string[] Words(string key) => value($"wrapper.{key}")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
-        var devices = Words("devices").SelectMany(WithFolders).Select(HostLabel.OfDevice).OfType<HostLabel>();
+        var devices = Words("devices").SelectMany(WithFolders).Concat(Words("links")).Select(HostLabel.OfDevice).OfType<HostLabel>();
         var facts = new WrapperFacts(WrapperState.InvalidSettings)
         {
             Tag = value("wrapper.program"),
             Used = [.. Words("used").Where(WrapperSettings.IsWrapper)],
+            AreGpusUnknown = value("wrapper.driver") is not null,
             Services = Words("services"),
             Labels = [HostLabel.Wrapper, .. Words("gpus").Select(HostLabel.OfGpu).Concat(devices).DistinctBy(label => label.Name)],
         };
@@ -80,7 +87,9 @@ public sealed record WrapperFacts(WrapperState State)
             return WrapperState.Disabled;
         if (defaults.Where(WrapperSettings.IsWrapper).Except(scripts.Select(script => script.Split(':')[0])).Any())
             return WrapperState.MissingScript;
-        if (defaults.Any(runtime => runtime != name) || !WrapperSettings.NamesIn(settings).Contains(name))
+        if (Used.Concat(defaults.Where(WrapperSettings.IsWrapper)).Except(WrapperSettings.NamesIn(settings)).Any())
+            return WrapperState.MissingEntry;
+        if (defaults.Any(runtime => runtime != name))
             return WrapperState.NotDefault;
         if (Tag is null or "broken")
             return WrapperState.BrokenProgram;
@@ -88,7 +97,7 @@ public sealed record WrapperFacts(WrapperState State)
         return scripts.Contains($"{name}:{Convert.ToHexStringLower(hash)}") ? WrapperState.Working : WrapperState.OutdatedScript;
     }
 
-    /// <summary>A service may ask for a whole folder, such as /dev/dri.</summary>
+    /// <summary>A service may ask for a whole folder, such as /dev/dri. The links in it do not count.</summary>
     private static IEnumerable<string> WithFolders(string path) =>
         Enumerable.Range(1, path.Length).Where(end => end == path.Length || path[end] == '/').Select(end => path[..end]);
 }

@@ -11,10 +11,9 @@ internal static class WrapperPlan
 
     public const string Line = $"'{HostLabel.FileKey}: true'";
 
-    private const int MaxNamedDevices = 30;
-
     public static bool IsUnguarded(string? skepd) => skepd is not null && Versions.IsOlder(skepd, than: GuardedSince);
 
+    /// <exception cref="CommandException">The file, which may be an old copy, would take host access from running tasks.</exception>
     public static IEnumerable<HostChange> Changes(ClusterSpec spec, Observation seen, IEnumerable<HostSpec> hosts)
     {
         var obstacle = new Lazy<string?>(() => ObstacleOf(spec, seen));
@@ -28,7 +27,9 @@ internal static class WrapperPlan
         // The devices are known once the wrapper is installed.
         if (host.HasHostAccess && facts.Wrapper?.IsEnabled != true)
             return [];
-        var labels = node.Labels.Keys.Where(HostLabel.IsOne).ToDictionary(name => name, string? (_) => null);
+        var keepsGpus = host.HasHostAccess && facts.Wrapper!.AreGpusUnknown;
+        var labels = node.Labels.Where(label => HostLabel.IsOne(label.Key) && !(keepsGpus && new HostLabel(label.Key, "").IsGpu))
+            .ToDictionary(label => label.Key, string? (_) => null);
         foreach (var label in host.HasHostAccess ? facts.Wrapper!.Labels : [])
             labels[label.Name] = label.Value;
         return labels;
@@ -44,10 +45,17 @@ internal static class WrapperPlan
             where HostLabel.IsOne(change.Key)
             let label = new HostLabel(change.Key, change.Value ?? node.Labels[change.Key])
             where label.IsDevice || label.IsGpu
-            group char.IsAsciiDigit(label.Value.FirstOrDefault()) ? $"GPU {label.Value}" : label.Value by change.Value is not null into names
-            let outermost = names.Where(name => !names.Contains(name[..Math.Max(0, name.LastIndexOf('/'))]))
-            select $"{(names.Key ? "record the" : "forget the missing")} devices {Amounts.Shorten([.. outermost], MaxNamedDevices)}";
+            group label by change.Value is not null into labels
+            select $"{(labels.Key ? "record the" : "forget the missing")} devices {string.Join(", ", ShortNames(labels))}";
     }
+
+    /// <summary>The services that run on a host, and need one of the labels that its node loses.</summary>
+    public static List<string> StoppedBy(IReadOnlyDictionary<string, string?> changes, HostFacts facts, Observation seen) =>
+    [
+        .. from service in seen.GrantedServices.IntersectBy(facts.Wrapper?.Services ?? [], service => service.Name)
+           where HostLabel.NeededBy(service).Any(label => changes.GetValueOrDefault(label.Name, "") is null)
+           select service.Name,
+    ];
 
     /// <exception cref="CommandException">A change would bring an older manager into a cluster with the wrapper.</exception>
     public static void CheckManagers(ClusterSpec spec, Observation seen, IEnumerable<HostChange> changes)
@@ -66,6 +74,14 @@ internal static class WrapperPlan
             + $"or first remove {Line} from cluster.yaml and run: skep apply");
     }
 
+    /// <summary>A host has hundreds of devices, so similar ones are named once, as /dev/loop* or /dev/disk*.</summary>
+    private static IEnumerable<string> ShortNames(IEnumerable<HostLabel> labels) =>
+        from label in labels
+        let name = label.IsGpu && label.Value.All(char.IsAsciiDigit) ? $"GPU {label.Value}" : label.Value
+        let top = string.Join('/', name.Split('/').Take(3))
+        group name by label.IsGpu ? name : top.TrimEnd([.. "0123456789"]) into similar
+        select similar.Count() == 1 || similar.Contains(similar.Key) ? similar.MinBy(name => name.Length)! : $"{similar.Key}*";
+
     private static HostChange? Install(ClusterSpec spec, Observation seen, HostSpec host, Lazy<string?> obstacle)
     {
         var facts = seen.Hosts[host.Target];
@@ -81,12 +97,12 @@ internal static class WrapperPlan
             : new HostChange.InstallWrapper(host, tag!, isRepair);
     }
 
-    private static HostChange? Remove(HostSpec host, HostFacts facts) => facts.Wrapper switch
+    private static HostChange.RemoveWrapper? Remove(HostSpec host, HostFacts facts) => facts.Wrapper switch
     {
         null or { IsEnabled: false, Used: [_, ..] } => null,
-        { Services: [_, ..] services } => new HostChange.Stuck(host,
-            $"cluster.yaml does not give it {Line}, but these services use host access there: {Amounts.Shorten(services)}. "
-            + "Add that line, or first remove or move the services", Phase.Wrapper),
+        { Services: [_, ..] services } => throw new CommandException(
+            $"{host.Target} lacks {Line} in cluster.yaml, but these services use host access there: {Amounts.Shorten(services)}. "
+            + "Add that line, or first remove or move the services"),
         { IsEnabled: var isEnabled } => new HostChange.RemoveWrapper(host, isEnabled),
     };
 
@@ -110,7 +126,7 @@ internal static class WrapperPlan
             if (version is null && isFirst)
                 return $"the version of the manager {manager.Hostname} is unknown. List it in cluster.yaml, and make sure that it is up";
         }
-        return isFirst && seen.GrantedServices is [_, ..] services
+        return isFirst && seen.GrantedServices.Select(service => service.Name).ToList() is [_, ..] services
             ? $"it would activate the sysctl {HostGrant.Sysctl} of {Amounts.Shorten(services)}, which any user could set before "
                 + $"Skep {GuardedSince}. Remove those services. Or check them with 'docker service inspect', and approve them: "
                 + $"docker node update --label-add {HostLabel.Wrapper.Name}=true NODE"

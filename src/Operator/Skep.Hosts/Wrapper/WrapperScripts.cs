@@ -20,11 +20,14 @@ internal static class WrapperScripts
             containers -aq '{{.HostConfig.Runtime}}' | words used
             containers -q '{{index .Config.Labels "com.docker.swarm.service.name"}} {{json .HostConfig}}' |
                 grep -F '"{{{HostGrant.Sysctl}}}":' | cut -d' ' -f1 | words services
-            find /dev -path /dev/shm -prune -o \( -xtype b -o -xtype c \) -print | tr ' ' _ | words devices
+            devices() { find /dev -path /dev/shm -prune -o "$@" \( -xtype b -o -xtype c \) -print | tr ' ' _; }
+            devices ! -type l | words devices
+            devices -type l | words links
             if command -v nvidia-container-runtime >/dev/null || grep -qs '"nvidia" *:' $file; then
                 # Some embedded boards have a GPU, but no nvidia-smi.
-                if command -v nvidia-smi >/dev/null; then timeout 10 nvidia-smi -L; else echo GPU 0; fi |
-                    grep -oE '^GPU [0-9]+|(GPU|MIG)-[0-9a-f-]+' | sed 's/^GPU //' | words gpus
+                gpus='GPU 0'
+                ! command -v nvidia-smi >/dev/null || gpus=$(timeout 10 nvidia-smi -L) || echo wrapper.driver=failed
+                echo "$gpus" | grep -oE '^GPU [0-9]+|(GPU|MIG)-[0-9a-f-]+' | sed 's/^GPU //' | words gpus
             fi
         ) 2>/dev/null; fi
         """;

@@ -46,6 +46,9 @@ public sealed partial record HostLabel(string Name, string Value)
         return devices.Concat(gpus).Prepend(Wrapper).Distinct();
     }
 
+    public static IEnumerable<HostLabel> NeededBy(Types.ServiceSpec? spec) =>
+        HostGrant.Of(spec?.TaskTemplate.ContainerSpec) is { } grant ? NeededBy(grant) : [];
+
     public bool IsIn(IReadOnlyDictionary<string, string>? labels) => labels?.GetValueOrDefault(Name) == Value;
 
     /// <summary>Constraints allow few characters. If two devices get one label, the wrapper still checks the real path.</summary>

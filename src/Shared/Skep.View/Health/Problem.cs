@@ -75,5 +75,5 @@ public sealed record Problem(
 
     /// <summary>The text, and for how long it has been so.</summary>
     public string TextAt(DateTimeOffset now) =>
-        Since is { } since ? Text.Insert(Summary.Length, $" (for {ServiceProblems.Ago(now - since)})") : Text;
+        Since is { } since ? Text.Insert(Summary.TrimEnd(':').Length, $" (for {ServiceProblems.Ago(now - since)})") : Text;
 }

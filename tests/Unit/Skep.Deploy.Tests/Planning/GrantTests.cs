@@ -83,6 +83,22 @@ public sealed class GrantTests : PlanFixture
     }
 
     [Fact]
+    public void A_renamed_service_frees_its_device_first()
+    {
+        Label(0, HostLabel.Wrapper, HostLabel.OfDevice("/dev/ttyUSB0")!);
+        Apply(Plan(Translate(Stick)));
+        Assert.Equal("shop_app", Assert.Single(Plan(Translate(Stick, "renamed")).Services[0].RemovesFirst).Spec.Name);
+    }
+
+    [Fact]
+    public void Data_must_move_to_a_device_on_another_node()
+    {
+        Apply(Plan(Translate($"\"init\": true{Data}")));
+        Label(1, HostLabel.Wrapper, HostLabel.OfDevice("/dev/ttyUSB0")!);
+        Assert.EndsWith("skep volume move shop_data w2", Refusal(Plan(Translate(Stick + Data))));
+    }
+
+    [Fact]
     public void Any_device_name_makes_a_constraint_that_only_its_nodes_meet()
     {
         var random = new Random(1);
@@ -96,8 +112,9 @@ public sealed class GrantTests : PlanFixture
         }
     }
 
-    private static Deployment Translate(string keys) =>
-        new FakeProject().Translate($$""" "app": { "image": "app:1", {{keys}} }""", """, "volumes": { "data": { "name": "shop_data" } }""");
+    private static Deployment Translate(string keys, string name = "app") => new FakeProject()
+        .Translate($$""" "{{name}}": { "image": "app:1", {{keys}} }""", """, "volumes": { "data": { "name": "shop_data" } }""");
 
-    private void Label(int node, HostLabel label) => Nodes[node].Spec.Labels![label.Name] = label.Value;
+    private void Label(int node, params HostLabel[] labels) =>
+        Array.ForEach(labels, label => Nodes[node].Spec.Labels![label.Name] = label.Value);
 }

@@ -47,10 +47,9 @@ public sealed partial class ClusterPlanTests
     [Fact]
     public void Grants_from_before_the_first_wrapper_need_an_approval()
     {
-        var seen = WithWrapper(null) with { GrantedServices = ["planted"] };
+        var seen = WithWrapper(null) with { GrantedServices = [new() { Name = "planted" }] };
         Assert.Contains("planted", Assert.IsType<HostChange.Stuck>(OnlyChange(seen)).Reason);
-        var labels = new Dictionary<string, string>(seen.Nodes[1].Labels) { [HostLabel.Wrapper.Name] = "true" };
-        Assert.IsType<HostChange.InstallWrapper>(OnlyChange(seen with { Nodes = [seen.Nodes[0], seen.Nodes[1] with { Labels = labels }] }));
+        Assert.IsType<HostChange.InstallWrapper>(OnlyChange(Labelled(seen, [HostLabel.Wrapper])));
     }
 
     [Fact]
@@ -66,7 +65,21 @@ public sealed partial class ClusterPlanTests
     {
         var spec = Spec("m1", "w1");
         Assert.True(ClusterPlan.IsLoss(spec, ClusterPlan.Changes(spec, WithWrapper(Working))[0]));
-        Assert.IsType<HostChange.Stuck>(ClusterPlan.Changes(spec, WithWrapper(Working with { Services = ["home_app"] }))[0]);
+        Assert.Throws<CommandException>(() => ClusterPlan.Changes(spec, WithWrapper(Working with { Services = ["home_app"] })));
+    }
+
+    [Fact]
+    public void A_missing_GPU_stops_its_task_only_after_a_question_and_a_failed_driver_does_not()
+    {
+        var service = new Skep.Docker.Types.ServiceSpec { Name = "llm", TaskTemplate = new() { ContainerSpec = new() } };
+        new HostGrant { Gpus = new("all", "") }.AddTo(service.TaskTemplate.ContainerSpec);
+        Observation Seen(bool hasFailed) => Labelled(
+            WithWrapper(Working with { Services = ["llm"], AreGpusUnknown = hasFailed }) with { GrantedServices = [service] },
+            HostLabel.NeededBy(service));
+        Assert.Empty(ClusterPlan.Changes(OptedIn, Seen(hasFailed: true)));
+        var change = OnlyChange(Seen(hasFailed: false));
+        Assert.Equal("forget the missing devices GPU 0, which stops llm there", change.Text);
+        Assert.True(ClusterPlan.IsLoss(OptedIn, change));
     }
 
     [Fact]
@@ -82,6 +95,12 @@ public sealed partial class ClusterPlanTests
         WrapperSettings.Disable(settings);
         WrapperSettings.Remove(settings);
         Assert.Equal(Before, settings.ToJsonString());
+    }
+
+    private static Observation Labelled(Observation seen, IEnumerable<HostLabel> labels)
+    {
+        var all = seen.Nodes[1].Labels.Concat(labels.ToDictionary(label => label.Name, label => label.Value));
+        return seen with { Nodes = [seen.Nodes[0], seen.Nodes[1] with { Labels = all.ToDictionary() }] };
     }
 
     private static HostChange OnlyChange(Observation seen) => Assert.Single(ClusterPlan.Changes(OptedIn, seen));
