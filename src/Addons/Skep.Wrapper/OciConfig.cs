@@ -53,7 +53,7 @@ internal sealed class OciConfig(JsonNode config, Func<string, IReadOnlyList<Devi
     private void Map(DeviceMapping mapping)
     {
         if (findDevices(mapping.Source) is not [_, ..] devices)
-            throw new CommandException($"the device {mapping.Source} does not exist, or is no device file");
+            throw new CommandException($"the device {mapping.Source} does not exist, or is not a device file");
         foreach (var device in devices)
         {
             Add(device, mapping.Target);

@@ -25,7 +25,7 @@ internal static class GrantTranslation
         var byIsGpu = (service.Devices ?? []).Select(MappingOf).ToLookup(device => IsCdiGpu(device.Source));
         foreach (var device in byIsGpu[false].Where(device => !device.IsValid() || device.Source.Contains('*')))
             context.Refuse("devices", $"'{device}' is not a device mapping. "
-                + "Write two paths without wildcards, and optionally some of r, w and m: /dev/ttyUSB0:/dev/zigbee:rw");
+                + "Write PATH[:PATH[:rwm]] without wildcards, or nvidia.com/gpu=ID");
 
         var grant = new HostGrant
         {

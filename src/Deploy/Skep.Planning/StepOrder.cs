@@ -1,10 +1,9 @@
-using Skep.Docker.Grants;
 using Skep.Planning.Checks;
 using Skep.Planning.Specs;
 
 namespace Skep.Planning;
 
-/// <summary>Finds what must go before a service can start: whoever has its volume, its port, its device or its share of a quota.</summary>
+/// <summary>Finds what must go before a service can start: whoever has its volume, device, port or share of a quota.</summary>
 internal static class StepOrder
 {
     /// <summary>An update may need the name of a new service, which that gets only once it is healthy.</summary>
@@ -72,18 +71,14 @@ internal static class StepOrder
     {
         var present = service.Spec;
         // An unfinished update leaves tasks of an older spec.
-        var running = cluster.Tasks[service.ID].Where(task => task.IsRunning()).SelectMany(task => task.Spec.WrittenSources());
-        var releasedSources = present.TaskTemplate.WrittenSources().Union(running)
-            .Except(next?.TaskTemplate.WrittenSources() ?? []);
+        var running = cluster.Tasks[service.ID].Where(task => task.IsRunning()).SelectMany(task => task.Spec.HeldSources());
+        var releasedSources = present.TaskTemplate.HeldSources().Union(running)
+            .Except(next?.TaskTemplate.HeldSources() ?? []);
         // The two have shared what the step's service has already.
-        var newSources = step.Spec.TaskTemplate.WrittenSources().Except(step.Present?.Spec.TaskTemplate.WrittenSources() ?? []);
+        var newSources = step.Spec.TaskTemplate.HeldSources().Except(step.Present?.Spec.TaskTemplate.HeldSources() ?? []);
         var releasedPorts = present.PublishedPorts()
             .Where(port => next?.PublishedPorts().Any(kept => ServiceSpecs.IsSamePort(kept, port)) != true);
         return releasedSources.Intersect(newSources).Any()
-            || DevicesOf(present).Except(DevicesOf(next)).Intersect(DevicesOf(step.Spec).Except(DevicesOf(step.Present?.Spec))).Any()
             || releasedPorts.Any(port => step.Spec.PublishedPorts().Any(wanted => ServiceSpecs.IsSamePort(wanted, port)));
     }
-
-    private static IEnumerable<HostLabel> DevicesOf(ServiceSpec? spec) =>
-        HostLabel.NeededBy(spec).Where(label => label != HostLabel.Wrapper);
 }

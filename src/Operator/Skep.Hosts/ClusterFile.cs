@@ -18,7 +18,8 @@ public static partial class ClusterFile
         "wireguard", "firewall", "allow", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
         "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] Availabilities = ["active", "pause", "drain"];
-    private static readonly string[] HostKeys = ["ssh", "role", "address", "availability", "site", "namespace", "labels", HostLabel.FileKey];
+    private static readonly string[] HostKeys =
+        ["ssh", "role", "address", "availability", "site", "namespace", "labels", HostLabel.FileKey];
 
     /// <summary>Reads a file, whose values may name variables of this process.</summary>
     /// <exception cref="CommandException">There is no such file, or it is not what it may be.</exception>

@@ -423,13 +423,15 @@ public sealed class ClusterMaker(
 
     private Task LookOnceAsync(IEnumerable<SshTarget> hosts, CancellationToken cancellation) => HostLoop.AskAsync(clock, hosts, host => host, async (host, stop) =>
     {
-        var isNew = !_facts.ContainsKey(host);
+        var isNew = !_facts.TryGetValue(host, out var former);
         var facts = HostFacts.Parse(await ssh.RunAsync(host, HostFacts.Script, cancellation: stop));
         _facts[host] = facts;
         lock (_booting)
             _booting.Remove(host);
         if (isNew && !spec.ChangesOnlyAccess)
             tell(host, $"{facts.Hostname}: {facts.System}, {(facts.EngineVersion is { } engine ? $"engine {engine}" : "no engine")}{(facts.SkepVersion is { } skepd ? $", skepd {skepd}" : "")}");
+        if (facts.Wrapper is { IsEnabled: true, AreGpusUnknown: true } && former?.Wrapper?.AreGpusUnknown != true)
+            tell(host, "warning: nvidia-smi fails, so the node's GPU labels are not updated. Run it there to see why");
         if (isNew && facts.SystemImages is [] && spec.SystemImage is { } image && image.For(facts.Architecture) is null)
             tell(host, $"warning: cannot install the system image: {SystemImage.Missing(facts.Architecture)}");
     }, FailUnlessBooting, cancellation);

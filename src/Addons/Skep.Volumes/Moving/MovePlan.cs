@@ -237,7 +237,10 @@ public sealed record MovePlan(Types.Node From, Types.Node To, IReadOnlyList<Type
         var constraints = ConstraintsOn(target.ID, service.Spec.TaskTemplate.Placement?.Constraints ?? []);
         if (constraints.Find(constraint => !Constraint.Match(Constraint.Of([constraint]), NodeTraits.Of(target))) is { } unmet)
             throw new NodeRefusalException(
-                $"{target.Description.Hostname} cannot run {service.Spec.Name}: it does not meet the constraint {unmet}");
+                $"{target.Description.Hostname} cannot run {service.Spec.Name}: it "
+                + (Constraint.Of([unmet])[0].Label?.HostLabel is { } label
+                    ? $"lacks {label.Subject}"
+                    : $"does not meet the constraint {unmet}"));
     }
 
     private static Types.Mount? WrittenFolder(Types.Service service) => service.Spec.TaskTemplate.ContainerSpec!.Mounts!.Find(mount =>

@@ -14,7 +14,7 @@ internal static class GrantChecks
     public static IEnumerable<Finding> Of(ServiceStep step, ClusterFacts cluster)
     {
         var container = step.Spec.TaskTemplate.ContainerSpec;
-        if (!step.IsChange || step.Spec.Replicas() == 0 || HostGrant.Of(container) is not { } grant)
+        if (step is { IsChange: false, Node: null } || step.Spec.Replicas() == 0 || HostGrant.Of(container) is not { } grant)
             yield break;
         var place = $"services.{step.Wanted.Key}";
         if (RefusalOf(step, grant, cluster) is var (key, text))
@@ -32,7 +32,7 @@ internal static class GrantChecks
             yield return Note($"{place}.volumes",
                 $"a mount does not take the service to a node with {mount.Source}. List a device under devices, or add a constraint");
         }
-        if (step.Present is null && step.Spec.Replicas() == 1 && grant.Devices is [_, ..]
+        if (step.Present is null && step.Spec.Replicas() == 1 && grant.Devices?.Any(IsHardware) == true
             && cluster.Nodes.Where(step.Wanted.Spec.Fits).ToList() is [_, _, ..] several)
         {
             yield return Note($"{place}.devices",
@@ -88,6 +88,8 @@ internal static class GrantChecks
     private static string NamesOf(List<Node> nodes) => nodes.Count > MaxNamedNodes
         ? $"all {nodes.Count} nodes that could run it"
         : string.Join(", ", nodes.Select(node => node.Description.Hostname).Order(StringComparer.Ordinal));
+
+    private static bool IsHardware(DeviceMapping device) => device.Source is not ("/dev/net/tun" or "/dev/fuse" or "/dev/kvm");
 
     private static bool IsOld(Node node) =>
         int.TryParse(node.Description.Engine.EngineVersion.Split('.')[0], out var major) && major < AppArmorEngine;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Skep.Docker.Grants;
 using Skep.Docker.Json;
 
 namespace Skep.Planning.Specs;
@@ -72,6 +73,14 @@ public static class ServiceSpecs
     public static IEnumerable<string> WrittenSources(this TaskSpec spec) => DataMounts(spec)
         .Where(mount => !mount.ReadOnly && !mount.Source.EndsWith(".sock", StringComparison.Ordinal) && !VolumeLabels.IsFiles(mount.Source))
         .Select(mount => mount.Source);
+
+    /// <summary>The devices and GPUs that it is granted, as messages name them.</summary>
+    public static IEnumerable<string> Devices(this TaskSpec spec) => HostGrant.Of(spec.ContainerSpec) is { } grant
+        ? HostLabel.NeededBy(grant).Where(label => label != HostLabel.Wrapper).Select(label => label.Subject)
+        : [];
+
+    /// <summary>What a task must release before another service takes it over: the data that it writes, and its devices.</summary>
+    public static IEnumerable<string> HeldSources(this TaskSpec spec) => spec.WrittenSources().Concat(spec.Devices());
 
     /// <summary>Whether its tasks are meant for several nodes, each with a copy of its own of every local volume.</summary>
     public static bool IsPerNode(this ServiceSpec spec) =>

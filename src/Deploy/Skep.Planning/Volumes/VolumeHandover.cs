@@ -2,7 +2,7 @@ using Skep.Planning.Specs;
 
 namespace Skep.Planning.Volumes;
 
-/// <summary>Decides whether a service may start, or a former task still writes to its volume or host folder.</summary>
+/// <summary>Decides whether a service may start, or a former task still has its volume, host folder or device.</summary>
 public static class VolumeHandover
 {
     public static bool IsNeeded(ServiceStep step) => SourcesOf(step).Any();
@@ -22,9 +22,9 @@ public static class VolumeHandover
         {
             var service = services.FirstOrDefault(service => service.ID == task.ServiceID);
             if (service is null || service.ID != step.Present?.ID)
-                return task.Spec.WrittenSources().Except(service?.Spec.TaskTemplate.WrittenSources() ?? []);
+                return task.Spec.HeldSources().Except(service?.Spec.TaskTemplate.HeldSources() ?? []);
             // An update waits for the task that it replaces, but a new replica does not wait for one that was scaled away.
-            return task.IsWanted() ? [] : task.Spec.WrittenSources();
+            return task.IsWanted() ? [] : task.Spec.HeldSources();
         }
         return tasks.Where(task => !task.HasEnded() && IsNearby(task)).SelectMany(GivenUpBy)
             .Intersect(SourcesOf(step)).FirstOrDefault();
@@ -34,6 +34,7 @@ public static class VolumeHandover
     {
         ArgumentNullException.ThrowIfNull(step);
         var startsTasks = step.RestartsTasks || step.Spec.Replicas() > step.Present?.Spec.Replicas();
-        return startsTasks ? step.Spec.TaskTemplate.WrittenSources().Intersect(step.Wanted.Data) : [];
+        var task = step.Spec.TaskTemplate;
+        return startsTasks ? task.WrittenSources().Intersect(step.Wanted.Data).Concat(task.Devices()) : [];
     }
 }

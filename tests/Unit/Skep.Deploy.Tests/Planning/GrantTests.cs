@@ -2,6 +2,7 @@ using Skep.Docker;
 using Skep.Docker.Grants;
 using Skep.Planning;
 using Skep.Planning.Specs;
+using Skep.Planning.Volumes;
 using Skep.UnitTests.Compose;
 using Xunit;
 
@@ -87,13 +88,19 @@ public sealed class GrantTests : PlanFixture
     {
         Label(0, HostLabel.Wrapper, HostLabel.OfDevice("/dev/ttyUSB0")!);
         Apply(Plan(Translate(Stick)));
-        Assert.Equal("shop_app", Assert.Single(Plan(Translate(Stick, "renamed")).Services[0].RemovesFirst).Spec.Name);
+        var step = Plan(Translate(Stick, "renamed")).Services[0];
+        Assert.Equal("shop_app", Assert.Single(step.RemovesFirst).Spec.Name);
+        Assert.Equal("the device /dev/ttyUSB0", VolumeHandover.BusySource(step, services: [], Tasks, Cluster));
+        Tasks[0].Status.State = TaskState.Shutdown;
+        Assert.Null(VolumeHandover.BusySource(step, services: [], Tasks, Cluster));
     }
 
     [Fact]
     public void Data_must_move_to_a_device_on_another_node()
     {
-        Apply(Plan(Translate($"\"init\": true{Data}")));
+        Label(0, HostLabel.Wrapper, HostLabel.OfDevice("/dev/ttyUSB0")!);
+        Apply(Plan(Translate(Stick + Data)));
+        Nodes[0].Spec.Labels!.Clear();
         Label(1, HostLabel.Wrapper, HostLabel.OfDevice("/dev/ttyUSB0")!);
         Assert.EndsWith("skep volume move shop_data w2", Refusal(Plan(Translate(Stick + Data))));
     }

@@ -121,7 +121,12 @@ internal sealed class Handover : IAsyncDisposable
             {
                 Data = ByteString.CopyFrom(ManagerContent.Of(state, raftId, _members.NodeId, _members.Address)),
                 // Stock counts an object's versions by its log, so they go on from here. A service may be one ahead.
-                Metadata = new GroupSnapshotMetadata { Index = state.Version + 1, Term = Members.Term, State = new GroupState { Voters = { raftId } } },
+                Metadata = new GroupSnapshotMetadata
+                {
+                    Index = state.Version + 1,
+                    Term = Members.Term,
+                    State = new GroupState { Voters = { raftId } },
+                },
             });
             try
             {

@@ -87,7 +87,8 @@ public sealed partial class DeployerTests : IAsyncLifetime
         await RefusedAsync("services/create", Service("shop", "copy", Grant));
         await RefusedAsync(await UpdatePathAsync("shop_web"), Service("shop", "web", Grant));
         await RefusedAsync(await UpdatePathAsync("shop_db"), Service("shop", "db", $"{Grant},\"Args\":[\"id\"]"));
-        var restarted = Service("shop", "db", Grant, "\"ForceUpdate\":1").Replace("\"Labels\":{", "\"Labels\":{\"skep.deploy.time\":\"1\",");
+        var restarted = Service("shop", "db", Grant, "\"ForceUpdate\":1")
+            .Replace("\"Labels\":{", "\"Labels\":{\"skep.deploy.time\":\"1\",");
         await As(permit).PostAsync(await UpdatePathAsync("shop_db"), restarted, HttpStatusCode.OK);
         await As("admin").PostAsync(await UpdatePathAsync("shop_db"), Service("shop", "db"), HttpStatusCode.OK);
         await RefusedAsync($"{await UpdatePathAsync("shop_db")}&rollback=previous", Service("shop", "db"));
