@@ -141,7 +141,8 @@ public sealed class DockerApi : IDisposable
         new(handler, name, timeout: System.Threading.Timeout.InfiniteTimeSpan);
 
     /// <summary>Applies to the reads of the calling async method, and of all that it calls. Writes are never repeated.</summary>
-    public void RetryReads(ReadRetry retry) => _retry.Value = retry;
+    /// <param name="retry">Null for none.</param>
+    public void RetryReads(ReadRetry? retry) => _retry.Value = retry;
 
     public Task<Types.SystemInfo> InfoAsync(CancellationToken cancellation) =>
         ReadAsync<Types.SystemInfo>("/info", cancellation);
