@@ -188,7 +188,7 @@ public sealed class DeployTests(SecondCluster second) : SecondClusterTest(second
         var refused = await _folder.DeployAsync(
             "name: vpn\nservices:\n  ok: { image: 'box:1' }\n  vpn: { image: 'box:1', devices: ['/dev/net/tun'] }\n");
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("compose.yaml:4: services.vpn.devices: Swarm services cannot use host devices",
+        Assert.Contains("compose.yaml:4: services.vpn.devices: vpn needs host access (devices: /dev/net/tun)",
             refused.Err, StringComparison.Ordinal);
         Assert.Empty((await Cluster.Docker("service ls -q --filter name=vpn")).Out);
     }

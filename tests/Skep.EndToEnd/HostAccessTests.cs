@@ -17,6 +17,6 @@ public sealed class HostAccessTests
 
     [Fact]
     [Long(Part.Devices)]
-    public Task Each_key_works_as_in_Compose_on_the_oldest_engine() =>
+    public Task Privileged_works_as_in_Compose_on_the_oldest_engine() =>
         LabScript.RunWithFullKernelAsync("host-access", minutes: 30, "oldest");
 }

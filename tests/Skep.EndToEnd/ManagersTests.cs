@@ -23,6 +23,8 @@ public sealed class ManagersTests(ManagerGroup managers) : IClassFixture<Manager
         if (TestContext.Current.TestState?.Result == TestResult.Failed) await managers.RepairAsync();
         var services = (await managers.Docker("h1", "service ls -q")).Lines;
         if (services.Length > 0) await managers.Docker("h1", "service rm " + string.Join(' ', services));
+        // The next test would count them as its own.
+        await Eventually.SeeAsync("the containers to end", 60, () => managers.ContainersAsync("web"), left => left.Length == 0);
     }
 
     [Fact]
