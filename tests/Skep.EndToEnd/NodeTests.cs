@@ -44,6 +44,27 @@ public sealed class NodeTests(Cluster cluster) : ClusterTest(cluster)
     }
 
     [Fact]
+    public async Task An_untrusted_guest_runs_only_what_opts_in_until_it_is_revoked()
+    {
+        OnlySkepd("stock managers have no join tokens with limits");
+        await Guest();
+        string[] tokens = ["-H", Cluster.Peer.Socket(Cluster.Hosts), "node", "token"];
+        var token = (await SkepTool.Run([.. tokens, "create", "-q", "guest", "--untrusted", "--uses", "1"])).Out.Trim();
+        var join = $"swarm join --token {token} {Cluster.Hosts.Address("h1")}:2377";
+        await Cluster.Engine("h3", join);
+        await Cluster.Docker($"{Create} --name private --mode global box:1 sleep 1d");
+        await Cluster.Docker($"{Create} --name public --mode global --constraint node.labels.skep.untrusted!=false box:1 sleep 1d");
+        await Cluster.WaitForReplicas("public", "3/3");
+        await Cluster.WaitForReplicas("private", "2/2");
+        Assert.Empty(await Cluster.Containers("h3", "private"));
+
+        await SkepTool.Run([.. tokens, "revoke", "guest", "--nodes", "--yes"]);
+        await Cluster.WaitForReplicas("public", "2/2");
+        await Cluster.Engine("h3", "swarm leave --force");
+        Assert.Contains("was revoked", (await Cluster.TryEngine("h3", join)).Err, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_guest_joins_leaves_and_is_removed()
     {
         await Guest();

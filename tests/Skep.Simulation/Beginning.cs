@@ -6,6 +6,9 @@ namespace Skep.Simulation;
 /// <summary>Makes the cluster as operators do, before any faults: the first manager, the others as learners and then voters, the nodes, a network.</summary>
 internal sealed class Beginning(World world)
 {
+    /// <summary>So many of the last agents are left to join with a token.</summary>
+    public int Donors { get; init; }
+
     public async Task RunAsync()
     {
         var first = world.Managers[0];
@@ -17,7 +20,7 @@ internal sealed class Beginning(World world)
         await operators.ShowAsync(first);
         foreach (var host in world.Managers.Skip(1))
             await operators.JoinAsync(host, (ulong)host.Number + 1);
-        foreach (var agent in world.Agents)
+        foreach (var agent in world.Agents.SkipLast(Donors))
             await manager.SubmitAsync(new CertificateIssued(agent.NodeId, new Wire.Certificate { Cn = agent.NodeId, Role = Wire.NodeRole.Worker }, Wire.NodeSpec.Types.Availability.Active));
         var network = await manager.CallAsync<Wire.CreateNetworkResponse>(new Wire.CreateNetworkRequest
         {

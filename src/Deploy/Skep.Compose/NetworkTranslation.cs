@@ -46,6 +46,14 @@ internal static class NetworkTranslation
                 + "different nodes. Put the services on one network, and connect by service name");
             return [];
         }
+        if (Docker.NodeTrust.OptsIn(service.Deploy?.Placement?.Constraints))
+        {
+            if (service.Networks?.Keys.Any(network => network != "default") == true || RouteTranslation.NeedsEdges(project, service))
+                findings.Refuse($"services.{key}.networks", "a service for untrusted nodes cannot have networks or routes");
+            else
+                findings.Note($"services.{key}.networks", "a service for untrusted nodes is not on the project's network");
+            return [];
+        }
         List<string> aliases = [key, .. service.ContainerName is { Length: > 0 } name ? [name] : (string[])[], .. LinksTo(project, key)];
         var attachments = new List<NetworkAttachmentConfig>();
         foreach (var (network, attachment) in service.Networks ?? new Dictionary<string, Attachment?> { ["default"] = null })

@@ -59,6 +59,8 @@ internal static class ServiceTranslation
         var holdsHost = grant is not null || ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 });
         if (!isJob)
             AddUpdateOrder(context, spec, mounts, holdsHost);
+        if (IsForUntrusted(spec) && mounts.Data.Count + container.Configs.Count + container.Secrets.Count + context.FileVolumes.Count > 0)
+            findings.Refuse($"services.{key}", "a service for untrusted nodes cannot have secrets, configs, volumes or project files");
         if (container.Mounts is [])
             container.Mounts = null;
         return new WantedService(key, Versioned(spec), StartOrder.Before(project, service), mounts.Data)
@@ -77,6 +79,8 @@ internal static class ServiceTranslation
         return spec;
     }
 
+    private static bool IsForUntrusted(ServiceSpec spec) => Docker.NodeTrust.OptsIn(spec.TaskTemplate.Placement?.Constraints);
+
     /// <summary>Where the old task holds what the new one needs, it must go first.</summary>
     /// <param name="holdsHost">Whether it has a port of the host, or may have a device open.</param>
     private static void AddUpdateOrder(ServiceContext context, ServiceSpec spec, MountTranslation mounts, bool holdsHost)
@@ -88,7 +92,8 @@ internal static class ServiceTranslation
             ? asked == "stop-first"
             : holdsData || context.State.Last(context.Name)?.UpdateConfig?.Order != "start-first";
         var isSingle = spec.Mode.Replicated?.Replicas <= 1 && !Labels.HasAutomaticReplicas(spec.Labels);
-        holdsData |= UnprotectedVolumes.Add(context, spec.TaskTemplate.ContainerSpec!, isSingle && stopsFirst && rollback?.Order != "start-first");
+        var keepsVolumes = isSingle && stopsFirst && rollback?.Order != "start-first" && !IsForUntrusted(spec);
+        holdsData |= UnprotectedVolumes.Add(context, spec.TaskTemplate.ContainerSpec!, keepsVolumes);
         var isSoleWriter = isSingle && mounts.SharedWrites.Count > 0;
         var order = holdsData || isSoleWriter ? "stop-first" : "start-first";
         (spec.UpdateConfig, spec.RollbackConfig) = (UpdateOf(update, order, "rollback"), UpdateOf(rollback, order, "pause"));

@@ -15,12 +15,15 @@ public sealed record ClusterFacts
     /// <summary>The tasks of the project, and of other services that mount its volumes, by service ID.</summary>
     public ILookup<string, SwarmTask> Tasks { get; init; } = Array.Empty<SwarmTask>().ToLookup(task => task.ServiceID);
 
-    /// <summary>All nodes; while nothing needs to change, only those with the project's data.</summary>
+    /// <summary>All trusted nodes; while nothing needs to change, only those with the project's data.</summary>
     public IReadOnlyList<Node> Nodes
     {
         get;
         init => (field, NodesById) = (value, value.ToDictionary(node => node.ID));
     } = [];
+
+    /// <summary>Only services that opt in run there, and no data.</summary>
+    public IReadOnlyList<Node> UntrustedNodes { get; init; } = [];
 
     /// <summary>The names of the configs that the project has or names.</summary>
     public IReadOnlySet<string> Configs { get; init; } = new HashSet<string>();

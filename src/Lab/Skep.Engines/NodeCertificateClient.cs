@@ -5,6 +5,16 @@ using Skep.Wire;
 
 namespace Skep.Engines;
 
+/// <summary>A node's new private key.</summary>
+public sealed class NodeKey : IDisposable
+{
+    public ECDsa Key { get; } = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
+    public ByteString SigningRequest => field ??= NodeSigningRequest.Create(Key);
+
+    public void Dispose() => Key.Dispose();
+}
+
 /// <summary>Gets a certificate for a node as an engine does. The node joins with a token, and later renews with the certificate that it has.</summary>
 public sealed class NodeCertificateClient(TimeProvider time)
 {
@@ -23,10 +33,19 @@ public sealed class NodeCertificateClient(TimeProvider time)
     /// <exception cref="RpcException">The manager refused, or cannot be reached.</exception>
     public async Task<NodeCredentials> JoinAsync(string address, string token, NodeSpec.Types.Availability availability, CancellationToken cancellation)
     {
+        using var key = new NodeKey();
+        return await JoinAsync(address, token, availability, key, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>One attempt of a join. An engine retries with the same key and signing request.</summary>
+    public async Task<NodeCredentials> JoinAsync(
+        string address, string token, NodeSpec.Types.Availability availability, NodeKey key, CancellationToken cancellation)
+    {
         var pem = await FetchPemAsync(address, JoinToken.Parse(token), cancellation).ConfigureAwait(false);
         var roots = _roots is { } last && last.Pem.Span.SequenceEqual(pem.Span) ? last : _roots = ClusterRoots.Parse(pem.Span);
         using var connection = await ManagerConnection.OpenAsync(address, ClusterTls.ForNewcomer(roots, time), cancellation).ConfigureAwait(false);
-        return await RequestAsync(connection, new IssueNodeCertificateRequest { Token = token, Availability = availability }, roots, cancellation).ConfigureAwait(false);
+        return await RequestAsync(connection, new() { Token = token, Availability = availability }, key, roots, cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Gets a new certificate, with a new key, for the same node.</summary>
@@ -37,7 +56,8 @@ public sealed class NodeCertificateClient(TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(credentials);
         using var connection = await ManagerConnection.OpenAsync(address, ClusterTls.ForNode(credentials, time), cancellation).ConfigureAwait(false);
-        return await RequestAsync(connection, new IssueNodeCertificateRequest(), credentials.Roots, cancellation).ConfigureAwait(false);
+        using var key = new NodeKey();
+        return await RequestAsync(connection, new(), key, credentials.Roots, cancellation).ConfigureAwait(false);
     }
 
     private static async Task<ByteString> FetchPemAsync(string address, JoinToken token, CancellationToken cancellation)
@@ -48,17 +68,17 @@ public sealed class NodeCertificateClient(TimeProvider time)
         return answer.Certificate;
     }
 
-    private async Task<NodeCredentials> RequestAsync(ManagerConnection connection, IssueNodeCertificateRequest request, ClusterRoots roots, CancellationToken cancellation)
+    private async Task<NodeCredentials> RequestAsync(
+        ManagerConnection connection, IssueNodeCertificateRequest request, NodeKey key, ClusterRoots roots, CancellationToken cancellation)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        request.Csr = NodeSigningRequest.Create(key);
+        request.Csr = key.SigningRequest;
         var issued = await CallAsync(connection, RpcMethod.IssueNodeCertificate, request, IssueNodeCertificateResponse.Parser, cancellation).ConfigureAwait(false);
         while (true)
         {
             var status = await CallAsync(connection, RpcMethod.NodeCertificateStatus, new NodeCertificateStatusRequest { NodeId = issued.NodeId }, NodeCertificateStatusResponse.Parser, cancellation).ConfigureAwait(false);
             // An answer for another request has the former certificate.
             if (status.Status?.State is IssuanceStatus.Types.State.Issued or IssuanceStatus.Types.State.Rotate && status.Certificate.Csr.Equals(request.Csr))
-                return new NodeCredentials(status.Certificate.Certificate_.Span, key, roots);
+                return new NodeCredentials(status.Certificate.Certificate_.Span, key.Key, roots);
             await System.Threading.Tasks.Task.Delay(PollInterval, time, cancellation).ConfigureAwait(false);
         }
     }

@@ -97,7 +97,8 @@ internal sealed class AgentFleet : IDisposable
     private async Task JoinAsync(int index, CancellationToken cancellation)
     {
         var random = new Random(unchecked((_options.Seed * AgentSeeds) + index));
-        var credentials = await GetCertificateAsync(index, cancellation);
+        if (await GetCertificateAsync(index, cancellation) is not { } credentials)
+            return;
         var settings = new AgentSettings
         {
             Description = Descriptions.Of(_options.Prefix + (index + 1).ToString("d" + Digits(_options.Count), CultureInfo.InvariantCulture)),
@@ -128,18 +129,25 @@ internal sealed class AgentFleet : IDisposable
         return new SimulatedEngine(_executor, isSlow ? _options.Trouble.SlowFactor : 1, isStuck);
     }
 
-    private async Task<NodeCredentials> GetCertificateAsync(int index, CancellationToken cancellation)
+    /// <returns>Null if the token admits no more nodes.</returns>
+    private async Task<NodeCredentials?> GetCertificateAsync(int index, CancellationToken cancellation)
     {
+        using var key = new NodeKey();
         for (var attempt = 0; ; attempt++)
         {
             var manager = _options.Managers[(index + attempt) % _options.Managers.Count];
             try
             {
-                return await _certificates.JoinAsync(manager, _options.Token, Wire.NodeSpec.Types.Availability.Active, cancellation);
+                return await _certificates.JoinAsync(manager, _options.Token, Wire.NodeSpec.Types.Availability.Active, key, cancellation);
             }
             catch (FormatException e)
             {
                 throw new CommandException(e.Message);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.InvalidArgument && Figures.Joined > 0)
+            {
+                Figures.JoinFailed($"join: {e.Status.Detail}");
+                return null;
             }
             catch (RpcException e) when (e.StatusCode is StatusCode.InvalidArgument or StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.FailedPrecondition or StatusCode.Unimplemented)
             {

@@ -77,9 +77,12 @@ public sealed class DispatcherService(
         {
             var status = updates[i].Status;
             if (status is null || (status.CalculateSize() is var bytes && bytes > NodeLimits.StatusTextLength && !NodeLimits.Fit(status)))
+            {
                 updates.RemoveAt(i);
-            else
-                size += bytes;
+                continue;
+            }
+            NodeLimits.MakePrintable(status);
+            size += bytes;
         }
         session.ReportedAt = time.GetElapsedTime(0);
         if (_allowances.Spend(nodeId, size, session.ReportedAt) is { Ticks: > 0 } delay)

@@ -148,8 +148,12 @@ internal sealed class ChangeReader
         var entry = new HistoryEntry { At = at, Kind = "node", Name = name, What = "removed", Node = name };
         if (node is null)
             return entry;
+        var token = node.Token.Length > 0 ? $"with the token {node.Token}" : node.Certificate is null ? null : "with the worker token";
         if (old is null)
-            return entry with { What = "joined" };
+            return entry with { What = "joined", Why = token };
+        // Only now does the node have the name by which people look for it.
+        if (old.Description is null && node is { Description: not null, Token.Length: > 0 })
+            return entry with { What = "ready", Why = $"joined {token}" };
         if (old.Status?.State != node.Status?.State)
             return entry with { What = node.Status?.State.ToString().ToLowerInvariant() ?? "", Why = node.Status is { Message.Length: > 0 } status ? status.Message : null };
         if (old.Spec?.Availability != node.Spec?.Availability)

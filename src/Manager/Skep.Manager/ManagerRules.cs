@@ -17,6 +17,7 @@ public static class ManagerRules
     public static IReadOnlyList<IRule> After(Func<ulong> formerLeader) =>
     [
         new MissingNodesRule(),
+        new MissingNodesRule { IsForTrusted = false },
         new UnseenNodesRule(),
         new ExpiredNodesRule(),
         new NodeMoveRule(),

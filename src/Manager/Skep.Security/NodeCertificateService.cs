@@ -1,4 +1,5 @@
 using Skep.Leader.Nodes;
+using Skep.Leader.Trust;
 using Skep.Wire;
 using Task = System.Threading.Tasks.Task;
 
@@ -55,10 +56,14 @@ public sealed class NodeCertificateService(IManager manager, CertificateSigner s
         var isWorker = JoinToken.AreSame(cluster.RootCa.JoinTokens.Worker, request.Token);
         if (isManager)
             throw RefuseManager(context);
-        if (!isWorker)
-            throw refusals.Refuse(context, StatusCode.InvalidArgument, "A valid join token is necessary to join this cluster");
-        var nodeId = ClusterFactory.NewId();
-        await IssueAsync(context, cluster, request.Csr, nodeId, request.Availability).ConfigureAwait(false);
+        var hash = isWorker ? ByteString.Empty : NodeTokens.HashOf(request.Token);
+        var nodeId = isWorker ? ClusterFactory.NewId() : NodeTokens.NodeIdOf(hash, request.Csr);
+        // The leader decides. This check keeps strangers from costing a signature.
+        var refusal = manager.Store.Read(state =>
+            isWorker || state.Nodes.ContainsKey(nodeId) ? null : NodeTokens.RefusalOf(state, hash, time.GetUtcNow()));
+        if (refusal is not null)
+            throw refusals.Refuse(context, StatusCode.InvalidArgument, refusal);
+        await IssueAsync(context, cluster, request.Csr, new(nodeId, new(), request.Availability) { TokenHash = hash }).ConfigureAwait(false);
         SecurityMetrics.Issued("join");
         logger.NodeJoins(nodeId, context.Peer);
         return new IssueNodeCertificateResponse { NodeId = nodeId, NodeMembership = NodeSpec.Types.Membership.Accepted };
@@ -70,18 +75,19 @@ public sealed class NodeCertificateService(IManager manager, CertificateSigner s
         // Only engines renew here, and they are workers. A skepd calls Managers/Renew. On a host without an engine, the node has the id of its skepd.
         var node = manager.Store.Read(state => state.Managers.ContainsKey(caller.NodeId) ? null : state.Nodes.GetValueOrDefault(caller.NodeId))
             ?? throw refusals.Refuse(context, StatusCode.NotFound, $"node {caller.NodeId} not found when attempting to renew certificate");
-        await IssueAsync(context, cluster, request.Csr, node.Id, node.Spec.Availability).ConfigureAwait(false);
+        await IssueAsync(context, cluster, request.Csr, new(node.Id, new(), node.Spec.Availability) { IsRenewal = true })
+            .ConfigureAwait(false);
         SecurityMetrics.Issued("renewal");
         logger.NodeRenewed(node.Id, context.Peer);
         return new IssueNodeCertificateResponse { NodeId = node.Id, NodeMembership = node.Spec.Membership };
     }
 
-    private async Task IssueAsync(ServerCallContext context, Cluster cluster, ByteString csr, string nodeId, NodeSpec.Types.Availability availability)
+    private async Task IssueAsync(ServerCallContext context, Cluster cluster, ByteString csr, CertificateIssued unsigned)
     {
         try
         {
-            var certificate = await signer.IssueAsync(cluster, csr, nodeId, context.CancellationToken).ConfigureAwait(false);
-            await manager.SubmitAsync(new CertificateIssued(nodeId, certificate, availability), context.CancellationToken).ConfigureAwait(false);
+            var certificate = await signer.IssueAsync(cluster, csr, unsigned.NodeId, context.CancellationToken).ConfigureAwait(false);
+            await manager.SubmitAsync(unsigned with { Certificate = certificate }, context.CancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (SigningRefusal.Of(e) is { } refusal)
         {

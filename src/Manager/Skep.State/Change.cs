@@ -34,6 +34,8 @@ public sealed record ErrandRecordChange(ErrandRecord? Old, ErrandRecord? New) : 
 
 public sealed record NamespaceChange(Wire.ClusterNamespace? Old, Wire.ClusterNamespace? New) : ObjectChange<Wire.ClusterNamespace>(Old, New);
 
+public sealed record TokenChange(Wire.NodeToken? Old, Wire.NodeToken? New) : ObjectChange<Wire.NodeToken>(Old, New);
+
 public sealed record TaskChange(TaskRecord? Old, TaskRecord? New) : ObjectChange<TaskRecord>(Old, New)
 {
     /// <summary>Where the task is in its table, and so probably in a copy of the table. It saves the copy a lookup.</summary>

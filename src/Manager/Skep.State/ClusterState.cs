@@ -17,7 +17,8 @@ public sealed class ClusterState
     private TaskStatusRecord? _allocatedStatus; // shared by all tasks that the present batch allocates
 
     // A snapshot stores the tables in this order.
-    public ClusterState() => _tables = [Managers, Nodes, Sessions, Services, Networks, Secrets, Configs, ErrandRecords, Namespaces];
+    public ClusterState() =>
+        _tables = [Managers, Nodes, Sessions, Services, Networks, Secrets, Configs, ErrandRecords, Namespaces, Tokens];
 
     /// <summary>The number of the last batch; 0 if there was none. The API shows it as Version.Index of the objects that the batch changed.</summary>
     public ulong Version { get; private set; }
@@ -64,6 +65,10 @@ public sealed class ClusterState
     /// <summary>By name.</summary>
     public ObjectTable<Wire.ClusterNamespace> Namespaces { get; } = new(space => space.Id, (old, now) => new NamespaceChange(old, now),
         m => m.PutNamespace?.Namespace, m => m.RemoveNamespace?.Id, r => r.Namespace, space => new() { Namespace = space });
+
+    /// <summary>The join tokens with limits, by name.</summary>
+    public ObjectTable<Wire.NodeToken> Tokens { get; } = new(token => token.Id, (old, now) => new TokenChange(old, now),
+        m => m.PutToken, m => m.RemoveToken?.Id, r => r.Token, token => new() { Token = token });
 
     public TaskTable Tasks { get; private init; } = new();
 

@@ -20,6 +20,7 @@ public static class Formats
         MutationKind.AssignTasks => 2,
         MutationKind.PutErrandRecord or MutationKind.RemoveErrandRecord => 3,
         MutationKind.PutNamespace or MutationKind.RemoveNamespace => 4,
+        MutationKind.PutToken or MutationKind.RemoveToken => 5,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "no format"),
     };
 
@@ -30,6 +31,7 @@ public static class Formats
         RecordKind.Service or RecordKind.Network or RecordKind.Secret or RecordKind.Config or RecordKind.TaskSpec or RecordKind.Task => 1,
         RecordKind.ErrandRecord => 2,
         RecordKind.Namespace => 3,
+        RecordKind.Token => 4,
         _ => throw new ArgumentOutOfRangeException(nameof(record), record, "no format"),
     };
 

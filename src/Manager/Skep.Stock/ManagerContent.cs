@@ -22,6 +22,8 @@ public static class ManagerContent
                 + "To run one: docker service update --force NAME";
         foreach (var note in UnpinnedServices.NotesOn(state))
             yield return note;
+        if (state.Tokens.Values.Any(token => !token.Spec.Automatic))
+            yield return "Docker's built-in managers do not accept the join tokens of skep node token";
         yield return "Docker's built-in managers keep no history; skepd's stays in its data directory";
         yield return "Docker's built-in managers have no roles or tokens: only admins with a certificate keep their access";
     }
@@ -36,6 +38,12 @@ public static class ManagerContent
             yield return "Nodes have host access, which Docker's built-in managers cannot limit to admins. "
                 + $"Revoke the users with other roles ({string.Join(", ", users)}), "
                 + $"or remove {HostLabel.FileKey} from cluster.yaml and run: skep apply.";
+        }
+        if (state.Nodes.Values.Where(node => !Docker.NodeTrust.IsTrusted(node.Spec?.Annotations?.Labels)).ToList() is [_, ..] untrusted)
+        {
+            var tokens = untrusted.Select(node => node.Token).Distinct().Order(StringComparer.Ordinal);
+            yield return "Docker's built-in managers would send secrets and network keys to nodes that are untrusted or await "
+                + $"approval. Remove those nodes first: skep node token revoke --nodes {string.Join(' ', tokens)}.";
         }
         if (state.Namespaces.Count > 0)
         {

@@ -127,6 +127,11 @@ internal static class StatusCommand
                 $"  [yellow]{node.Description.Hostname}[/]: {node.Status.State.Name()}, {AvailabilityOf(node)}");
         if (status.Nodes.Count(IsRemarkable) - MostNodes is > 0 and var more)
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
+        var tokens = status.Overview?.Tokens ?? [];
+        if (tokens.Where(token => token.IsUntrusted).ToList() is [_, ..] donors)
+            Console.WriteLine($"  {donors.Sum(one => one.Ready)} of {donors.Sum(one => one.Nodes)} untrusted nodes ready: skep node token ls");
+        if (tokens.Sum(token => token.Pending) is > 0 and var pending)
+            Console.WriteLine($"  {Amounts.Say((pending, "node"))} awaiting approval: skep node approve");
         if (status.Silent is [_, ..] silent)
         {
             AnsiConsole.MarkupLineInterpolated(

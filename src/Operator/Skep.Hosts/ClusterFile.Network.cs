@@ -10,13 +10,16 @@ public static partial class ClusterFile
     private static ClusterSpec WithNetwork(ClusterSpec spec, Dictionary<string, YamlNode> root, Func<string, bool?> flag, Reader reader)
     {
         var mesh = root.GetValueOrDefault("wireguard") is { } given ? MeshOf(given, reader) : null;
+        List<IPNetwork> Ranges(string name) =>
+            root.GetValueOrDefault(name) is { } ranges ? [.. reader.List(ranges).Select(range => RangeOf(range, reader))] : [];
         spec = spec with
         {
             Mesh = mesh,
             // VXLAN listens on every address, so without the firewall strangers could send into the mesh's networks.
             HasFirewall = flag("firewall") ?? mesh is not null,
             RemovesFirewall = flag("firewall") == false,
-            Allow = root.GetValueOrDefault("allow") is { } ranges ? [.. reader.List(ranges).Select(range => RangeOf(range, reader))] : [],
+            Allow = Ranges("allow"),
+            AllowUntrusted = Ranges("allow-untrusted"),
             OpensPorts = flag("open-ports"),
             EncryptsOverlays = flag("encrypt-overlays"),
             UsesPrivateNetwork = flag("private-network"),

@@ -15,7 +15,7 @@ public static partial class ClusterFile
 
     private const string SiteLabel = Docker.AffinityRule.SiteLabel;
     private static readonly string[] Keys = ["version", "name", "cluster", "stock", "skep", "engine", "settings", "tls", "rebalance", "max-cost",
-        "wireguard", "firewall", "allow", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
+        "wireguard", "firewall", "allow", "allow-untrusted", "open-ports", "encrypt-overlays", "private-network", EngineSource.Key,
         "managers", "workers", "machines", "namespaces", "addons", "hosts"];
     private static readonly string[] Availabilities = ["active", "pause", "drain"];
     private static readonly string[] HostKeys =

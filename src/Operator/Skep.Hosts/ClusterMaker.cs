@@ -52,6 +52,7 @@ public sealed class ClusterMaker(
     private readonly HashSet<string> _noted = [];
     /// <summary>See <see cref="NodeDrain.Turn"/>.</summary>
     private readonly AsyncLock _moveTurn = new();
+    private readonly WorkerTokens _tokens = new(clock);
     /// <summary>A service can wait for one of its nodes at a time.</summary>
     private readonly AsyncLock _dataTurn = new();
     private volatile bool _isStopped;
@@ -235,6 +236,8 @@ public sealed class ClusterMaker(
             : node;
         seen = seen with { Nodes = [.. seen.Nodes.Select(Labelled)] };
         var plan = await Planner.PlanAsync(spec, _managers?.Api, seen, scope, _failures.Keys.ToHashSet(), cancellation);
+        if (_managers is not null)
+            await WorkerTokens.CheckManagersAsync(_managers.Api, plan.Changes, cancellation);
         (Seen, Nodes, Costs) = (plan.Seen, plan.Seen.Nodes, plan.Costs);
         foreach (var note in plan.Notes.Where(_noted.Add))
             tell(null, $"note: {note}");
@@ -358,7 +361,7 @@ public sealed class ClusterMaker(
             var drain = _managers is null
                 ? null
                 : new NodeDrain(_managers.Api, guard, clock, text => tell(host, text)) { Turn = _moveTurn };
-            var work = new HostWork(spec, ssh, clock, packages) { Drain = drain, AllHosts = _facts.Select(host => host.Value) }
+            var work = new HostWork(spec, ssh, clock, packages) { Drain = drain, Tokens = _tokens, AllHosts = _facts.Select(host => host.Value) }
                 .DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
             for (var pause = news; await Task.WhenAny(work, Task.Delay(pause, clock, CancellationToken.None)) != work
                 && change.Text.Length > 0; pause = LaterNews)

@@ -271,6 +271,7 @@ public static class ClusterPlan
             .Concat(node.IsNew && !host.Labels.ContainsKey(DockerLabels.PruneImages) ? [KeyValuePair.Create(DockerLabels.PruneImages, (string?)"true")] : [])
             .Concat(host.Machine is { } machine ? [KeyValuePair.Create(NodeFacts.MachineLabel, (string?)machine)] : [])
             .Concat(!host.Labels.ContainsKey(DockerLabels.Namespace) && spec.Namespaces.Any(space => space.Name == node.Labels.GetValueOrDefault(DockerLabels.Namespace)) ? [KeyValuePair.Create(DockerLabels.Namespace, (string?)null)] : [])
+            .UnionBy(NetworkPlan.PublicAddressOf(spec, host, facts), label => label.Key)
             .UnionBy(WrapperPlan.LabelsOf(host, facts, node), label => label.Key)
             .Where(label => node.Labels.GetValueOrDefault(label.Key) != label.Value).ToDictionary();
         if (labels.Count > 0 || availability != node.Availability)

@@ -71,6 +71,9 @@ public sealed record ClusterSpec
 
     public IReadOnlyList<System.Net.IPNetwork> Allow { get; init; } = [];
 
+    /// <summary>The sources of untrusted nodes, which may reach only the managers' port.</summary>
+    public IReadOnlyList<System.Net.IPNetwork> AllowUntrusted { get; init; } = [];
+
     /// <summary>Whether Skep maintains the cluster's rules in the hosts' own firewalls; null until the user has decided.</summary>
     public bool? OpensPorts { get; init; }
 

@@ -15,6 +15,8 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
 {
     public const int ClusterPort = 2377;
 
+    public WorkerTokens Tokens { get; init; } = new(clock);
+
     /// <summary>Null as long as there is no cluster.</summary>
     public NodeDrain? Drain { get; init; }
 
@@ -176,6 +178,8 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
         // The ingress network is created with the cluster.
         if (NetworkPlan.LabelsOf(spec, spec.Mesh is null ? mtu : facts.Network.Mtu) is { Count: > 0 } labels)
             request.Spec.Labels = labels;
+        if (!spec.HasStockManagers && facts.SkepVersion is { } skepd && !Versions.IsOlder(skepd, than: WorkerTokens.Since))
+            (request.Spec.Labels ??= [])[WorkerTokens.ClusterLabel] = "short-lived";
         var networks = AllHosts.SelectMany(other => other.Addresses.Concat(other.Routes)).Append(request.AdvertiseAddr);
         if (AddressPools.Choose(AddressPools.Parse(networks)) is { Count: > 0 } pools)
             (request.DefaultAddrPool, request.SubnetSize) = ([.. pools.Select(pool => pool.ToString())], 24);
@@ -194,7 +198,9 @@ internal sealed class HostWork(ClusterSpec spec, ISsh ssh, TimeProvider clock, P
             ListenAddr = $"0.0.0.0:{ClusterPort}",
             AdvertiseAddr = AdvertisedBy(spec, host, facts),
             RemoteAddrs = [.. managerAddresses.Select(address => $"{address}:{ClusterPort}")],
-            JoinToken = await managers.TokenAsync(role, cancellation),
+            JoinToken = role == HostRole.Worker && socket == HostFacts.EngineSocket
+                ? await Tokens.GetAsync(managers, cancellation)
+                : await managers.TokenAsync(role, cancellation),
         }, cancellation);
         return SwarmPart.From((await api.InfoAsync(cancellation)).Swarm);
     }

@@ -61,6 +61,8 @@ public sealed class DockerApi : IDisposable
 
     public NodeClient Nodes => new(this);
 
+    public TokenClient Tokens => new(this);
+
     public NetworkClient Networks => new(this);
 
     public ObjectClient<Types.Config, Types.ConfigSpec> Configs => new(this, "/configs", config => config.Spec);

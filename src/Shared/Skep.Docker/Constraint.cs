@@ -42,8 +42,12 @@ public sealed partial class Constraint
         }
     }
 
-    /// <summary>True if the node satisfies all constraints.</summary>
-    public static bool Match(IReadOnlyList<Constraint> constraints, in NodeTraits node)
+    /// <summary>True if the node satisfies all constraints, and is trusted enough for them.</summary>
+    public static bool Match(IReadOnlyList<Constraint> constraints, in NodeTraits node) =>
+        AreMet(constraints, node) && NodeTrust.Suffices(node.Labels, constraints);
+
+    /// <summary>Like <see cref="Match"/>, but ignores whether the node is trusted.</summary>
+    public static bool AreMet(IReadOnlyList<Constraint> constraints, in NodeTraits node)
     {
         foreach (var constraint in constraints)
         {
@@ -76,7 +80,7 @@ public sealed partial class Constraint
         return new Constraint(key, equal, value);
     }
 
-    private bool Matches(in NodeTraits node)
+    public bool Matches(in NodeTraits node)
     {
         if (KeyIs("node.id"))
             return Compare(node.Id);

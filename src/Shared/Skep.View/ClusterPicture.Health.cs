@@ -44,7 +44,7 @@ public abstract partial class ClusterPicture
     private (HealthReport, Applications) Judge()
     {
         var (causes, fullNetworks) = FindCauses();
-        var facts = new HealthFacts(Nodes, Services, Time)
+        var facts = new HealthFacts(TrustedNodes, Services, Time)
         {
             Namespace = Namespace,
             IsPaused = IsPaused,

@@ -11,6 +11,8 @@ public abstract partial class ClusterPicture
     /// <summary>The first screen names no more problems than this.</summary>
     private const int MaxProblems = 50;
 
+    private const int MaxTokens = 200;
+
     private Lazy<Overview> _overview;
 
     private readonly Lazy<Addresses> _addresses;
@@ -25,6 +27,11 @@ public abstract partial class ClusterPicture
     public Overview Overview => _overview.Value;
 
     private Dictionary<string, NodeRow> NodesById => field ??= Nodes.ToDictionary(node => node.Id);
+
+    /// <summary>Only these count for the cluster's health.</summary>
+    private List<NodeRow> TrustedNodes => field ??= [.. Nodes.Where(node => NodeTrust.IsTrusted(node.Labels))];
+
+    protected virtual IEnumerable<TokenRow> Tokens => [];
 
     private ReleaseRecords Releases => field ??= new(Configs, Time);
 
@@ -157,7 +164,7 @@ public abstract partial class ClusterPicture
 
     private Overview MakeOverview()
     {
-        var odd = OddTasks;
+        var (odd, nodes) = (OddTasks, TrustedNodes);
         long Tasks(Func<string, bool> state) => odd.Values.Sum(groups => groups.Where(group => state(group.State)).Sum(group => (long)group.Count));
         var unknown = HealthReport.Conditions.Where(condition => condition is { State: Condition.Unknown, Causes: [] });
         return new(
@@ -169,15 +176,17 @@ public abstract partial class ClusterPicture
             [.. HealthReport.Problems.Take(MaxProblems)],
             HealthReport.Problems.Count,
             [.. Cases.Select(RolloutOf).OfType<Rollout>().Take(MaxProblems)],
-            new(Nodes.Count, Nodes.Count(node => node.State == "ready"), Nodes.Count(node => node.State is "down" or "disconnected"), Nodes.Count(node => node.Availability == "drain"), Nodes.Count(node => node.Availability == "pause")),
+            new(nodes.Count, nodes.Count(node => node.State == "ready"), nodes.Count(node => node.State is "down" or "disconnected"),
+                nodes.Count(node => node.Availability == "drain"), nodes.Count(node => node.Availability == "pause")),
             new(Services.Count, Services.Count(service => service.IsWhole)),
             new(Services.Sum(service => service.Wanted), Services.Sum(service => service.Running), Tasks(TaskStates.IsWaiting), Tasks(TaskStates.IsStarting)),
             Managers)
         {
             Name = ClusterName.Of(Labels),
-            Resting = $"{ClusterProblems.Resting(Nodes)} {PauseText}".Trim(),
+            Resting = $"{ClusterProblems.Resting(nodes)} {PauseText}".Trim(),
             Unknown = [.. unknown.DistinctBy(condition => condition.Evidence).Take(MaxProblems)],
             Applications = ApplicationsOf(new(Take: MaxProblems)),
+            Tokens = [.. Tokens.Take(MaxTokens)],
             IsOutdated = !HasLeader,
             LastKnown = HasLeader ? null : LastChange,
         };

@@ -41,7 +41,14 @@ public sealed record Overview(
 
     /// <summary>When that was; null if it is not known.</summary>
     public DateTimeOffset? LastKnown { get; init; }
+
+    /// <summary>The join tokens with the most nodes.</summary>
+    public IReadOnlyList<TokenRow> Tokens { get => field ?? []; init; }
 }
+
+/// <summary>The nodes that have joined with one token.</summary>
+/// <param name="Pending">Those that await approval.</param>
+public sealed record TokenRow(string Name, bool IsUntrusted, int Nodes, int Ready, int Pending, long RunningTasks);
 
 /// <summary>A service whose tasks are being exchanged or started.</summary>
 /// <param name="Text">What happens, in words.</param>

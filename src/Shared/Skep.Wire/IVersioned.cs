@@ -32,6 +32,8 @@ public partial class Network : IVersioned;
 
 public partial class ClusterNamespace : IVersioned;
 
+public partial class NodeToken : IVersioned;
+
 /// <summary>A config or a secret.</summary>
 public interface IContent : IVersioned
 {

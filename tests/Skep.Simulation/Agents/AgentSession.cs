@@ -74,6 +74,7 @@ internal sealed class AgentSession(World world, SimulatedAgent agent, ManagerHos
 
     private void Heed(Wire.SessionMessage message)
     {
+        agent.Wiretap?.Invoke(message);
         // The last number of 10.0.0.N is the manager's place, counted from 1.
         if (message.Managers.Count > 0)
             agent.KnownManagers = [.. message.Managers.Select(m => int.Parse(m.Peer.Addr.Split(':')[0].Split('.')[3], System.Globalization.CultureInfo.InvariantCulture) - 1)];
@@ -101,6 +102,7 @@ internal sealed class AgentSession(World world, SimulatedAgent agent, ManagerHos
                 return;
             if (message.Type == Wire.AssignmentsMessage.Types.Type.Incremental && message.AppliesTo != sequence)
                 throw new ConnectionLostException($"a gap in the assignments: {message.AppliesTo} after {sequence}");
+            agent.Wiretap?.Invoke(message);
             sequence = message.ResultsIn;
             agent.Tasks.Take(message, host.Name);
         }
@@ -127,7 +129,7 @@ internal sealed class AgentSession(World world, SimulatedAgent agent, ManagerHos
 
     private Wire.NodeDescription Description() => new()
     {
-        Hostname = agent.NodeId,
+        Hostname = agent.Hostname,
         Platform = new Wire.Platform { Os = "linux", Architecture = "x86_64" },
         Resources = new Wire.Resources { NanoCpus = 4_000_000_000, MemoryBytes = 8L << 30 },
         Engine = new Wire.EngineDescription { EngineVersion = "28.0.0", Plugins = { new Wire.PluginDescription { Type = "Network", Name = "overlay" } } },

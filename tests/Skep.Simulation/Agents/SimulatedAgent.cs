@@ -20,6 +20,7 @@ internal sealed class SimulatedAgent
         _world = world;
         Number = FirstNumber + number;
         NodeId = $"node{number:00}";
+        Hostname = NodeId;
         Random = world.NewRandom($"agent {number}");
         Tasks = new AgentTasks(world, this);
     }
@@ -29,6 +30,11 @@ internal sealed class SimulatedAgent
     public string NodeId { get; }
 
     public string Address => $"10.0.1.{Number - FirstNumber + 1}";
+
+    public string Hostname { get; set; }
+
+    /// <summary>Gets every message from a manager's streams.</summary>
+    public Action<Google.Protobuf.IMessage>? Wiretap { get; set; }
 
     public Random Random { get; }
 

@@ -36,6 +36,8 @@ internal sealed class StateHash
             Put(config.Id, config);
         foreach (var space in state.Namespaces.Values)
             Put($"namespace {space.Id}", space);
+        foreach (var token in state.Tokens.Values)
+            Put($"token {token.Id}", token);
         foreach (var record in state.ErrandRecords.Values)
             Put($"errand {record.Id}", record);
         foreach (var session in state.Sessions.Values)
@@ -54,6 +56,7 @@ internal sealed class StateHash
                 case ClusterChange cluster: Put("cluster", cluster.New); break;
                 case ManagerChange manager: Put($"manager {(manager.New ?? manager.Old)!.Id}", manager.New); break;
                 case NodeChange node: Put((node.New ?? node.Old)!.Id, node.New); break;
+                case TokenChange token: Put($"token {token.Either.Id}", token.New); break;
                 case NamespaceChange space: Put($"namespace {space.Either.Id}", space.New); break;
                 case ErrandRecordChange record: Put($"errand {record.Either.Id}", record.New); break;
                 case SessionChange session: Put($"session {(session.New ?? session.Old)!.NodeId}", session.New); break;

@@ -189,7 +189,7 @@ internal static class PlanChecks
         // Constraints that contradict the volume pin have a refusal of their own.
         var spec = step.Spec;
         if (!step.IsChange || step.Node is not null || spec.Replicas() == 0
-            || cluster.Nodes.Any(node => ClusterFacts.WhyUnavailable(node) is null && spec.Fits(node)))
+            || cluster.Nodes.Concat(cluster.UntrustedNodes).Any(node => ClusterFacts.WhyUnavailable(node) is null && spec.Fits(node)))
         {
             return null;
         }

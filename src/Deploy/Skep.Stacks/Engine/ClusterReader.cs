@@ -59,8 +59,11 @@ internal sealed class ClusterReader(DeployContext context, string project)
         };
     }
 
-    public async Task<ClusterFacts> WithAllNodesAsync(ClusterFacts cluster, CancellationToken cancellation) =>
-        cluster with { Nodes = await _api.Nodes.ListAsync(cancellation) };
+    public async Task<ClusterFacts> WithAllNodesAsync(ClusterFacts cluster, CancellationToken cancellation)
+    {
+        var byTrust = (await _api.Nodes.ListAllAsync(cancellation)).ToLookup(node => node.IsTrusted());
+        return cluster with { Nodes = [.. byTrust[true]], UntrustedNodes = [.. byTrust[false]] };
+    }
 
     public Task<IReadOnlyList<Types.NetworkResource>> NetworksAsync(CancellationToken cancellation) =>
         _api.Networks.ListAsync(cancellation);

@@ -42,7 +42,7 @@ internal sealed class SwarmApi(DockerApi api)
         (await api.Nodes.ListAsync(cancellation, Filter.Managers))
             .FirstOrDefault(node => node.ManagerStatus is { Leader: true })?.ManagerStatus!.Addr;
 
-    public async Task<IReadOnlyList<Types.Node>> NodesAsync(CancellationToken cancellation) => await api.Nodes.ListAsync(cancellation);
+    public async Task<IReadOnlyList<Types.Node>> NodesAsync(CancellationToken cancellation) => await api.Nodes.ListAllAsync(cancellation);
 
     /// <summary>Does <c>docker events</c> for nodes.</summary>
     public async IAsyncEnumerable<Types.EventMessage> NodeEventsAsync(

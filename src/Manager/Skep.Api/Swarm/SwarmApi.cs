@@ -45,6 +45,7 @@ public sealed class SwarmApi : IDisposable
         new ClusterEndpoints(swarm).Map(routes, fresh);
         new NodeEndpoints(swarm).Map(fresh);
         new NamespaceEndpoints(swarm).Map(fresh);
+        new TokenEndpoints(swarm, time).Map(fresh);
         new ServiceEndpoints(swarm).Map(fresh);
         new AdmissionEndpoints(swarm, servesRoles).Map(fresh);
         new NodeVolumeEndpoints(swarm, volumes).Map(fresh);

@@ -351,7 +351,7 @@ internal sealed class SwarmLifecycle : ISwarmLifecycle, IAsyncDisposable
         Forget();
         if (await _client.JoinAsync(join, advertise.ToString(), JoinTimeout, cancellation).ConfigureAwait(false) is not { } joined)
         {
-            // This is a stock manager, which knows only engines.
+            // Stock managers and join tokens with limits admit only engines.
             await _engine.JoinAsWorkerAsync(join, cancellation).ConfigureAwait(false);
             await ReadEngineAsync(cancellation).ConfigureAwait(false);
             return true;

@@ -12,6 +12,7 @@ internal sealed class AssignmentSet(TaskMessages messages, string nodeId, Urgent
     private readonly Dictionary<string, HashSet<string>> _configUsers = [];
     private ToldTask? _lastTold;
     private long _sent;
+    private bool _isTrusted; // a node never loses its trust
 
     /// <summary>Returns everything that the node must have. The node removes what is not in it.</summary>
     public List<OutgoingChange> Everything(ClusterState state)
@@ -45,6 +46,9 @@ internal sealed class AssignmentSet(TaskMessages messages, string nodeId, Urgent
         // A node is told of a task only when the task is assigned to it.
         if (task.State < Wire.TaskState.Assigned)
             return;
+        _isTrusted = _isTrusted || state.Trusts(nodeId);
+        if (!_isTrusted && (state.Nodes.GetValueOrDefault(nodeId)?.IsPending() != false || !UntrustedTasks.Allow(state, task)))
+            return;
         if (task.IsTerminal)
             urgent.Remove(task.Id);
         var told = _told.GetValueOrDefault(task.Id);
@@ -61,7 +65,7 @@ internal sealed class AssignmentSet(TaskMessages messages, string nodeId, Urgent
         if (told is null && !task.IsTerminal)
             AddDependencies(state, task, changes);
         urgent.Told(state, task);
-        changes.Add(Change(new OutgoingAssignment { Task = messages.Make(state, task) }, Action.Update));
+        changes.Add(Change(new OutgoingAssignment { Task = messages.Make(state, task, _isTrusted) }, Action.Update));
     }
 
     private void Remove(string taskId, TaskSpecRecord spec, List<OutgoingChange> changes)

@@ -65,13 +65,14 @@ public sealed class NodeFeeds : IDisposable
                     _tasks.Add(task);
                     CollectionsMarshal.GetValueRefOrAddDefault(_ofService, task.ServiceId, out _)++;
                     break;
-                case NodeChange { New: { } node }:
-                    Tell(node.Id, null);
-                    break;
+                case NodeChange moved when TrustedNodes.PublicAddressOf(moved.Old) != TrustedNodes.PublicAddressOf(moved.New):
                 case ClusterChange cluster when SessionMessages.Show(cluster):
                 case ManagerChange:
                     foreach (var nodeId in _byNode.Keys)
                         Tell(nodeId, null);
+                    break;
+                case NodeChange { New: { } node }:
+                    Tell(node.Id, null);
                     break;
             }
         }

@@ -10,7 +10,8 @@ internal sealed class TaskMessages
     private readonly ConditionalWeakTable<Wire.Network, ByteString> _networks = [];
     private readonly ConditionalWeakTable<Wire.Endpoint, ByteString> _endpoints = [];
 
-    public OutgoingTask Make(ClusterState state, TaskRecord task)
+    /// <param name="isTrusted">Service labels and the options of the default log driver may have passwords.</param>
+    public OutgoingTask Make(ClusterState state, TaskRecord task, bool isTrusted = true)
     {
         var names = EngineNames.Of(task);
         var message = new OutgoingTask
@@ -22,10 +23,10 @@ internal sealed class TaskMessages
             Slot = task.ShownSlot,
             NodeId = task.NodeId,
             Annotations = names.Task,
-            ServiceAnnotations = names.Service,
+            ServiceAnnotations = isTrusted ? names.Service : new() { Name = names.Service.Name },
             Status = task.Status.ToWire(),
             DesiredState = task.DesiredState,
-            LogDriver = task.Spec.Spec.LogDriver ?? state.Cluster?.Spec.TaskDefaults?.LogDriver,
+            LogDriver = task.Spec.Spec.LogDriver ?? (isTrusted ? state.Cluster?.Spec.TaskDefaults?.LogDriver : null),
             SpecVersion = new Wire.Version { Index = task.Spec.Version },
         };
         message.AssignedGenericResources.AddRange(task.GenericResources);

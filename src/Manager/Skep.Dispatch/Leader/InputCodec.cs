@@ -7,7 +7,8 @@ namespace Skep.Dispatch.Leader;
 internal static class InputCodec
 {
     private static readonly Dictionary<string, MessageDescriptor> ControlMessages =
-        Wire.ControlReflection.Descriptor.MessageTypes.Concat(Wire.NamespacesReflection.Descriptor.MessageTypes).ToDictionary(message => message.Name, StringComparer.Ordinal);
+        new[] { Wire.ControlReflection.Descriptor, Wire.NamespacesReflection.Descriptor, Wire.TokensReflection.Descriptor }
+            .SelectMany(file => file.MessageTypes).ToDictionary(message => message.Name, StringComparer.Ordinal);
 
     public static ForwardedInput Encode(Input input) => input switch
     {
@@ -18,7 +19,14 @@ internal static class InputCodec
         RemoveManager remove => new ForwardedInput { RemoveManager = remove.Id },
         CertificateIssued issued => new ForwardedInput
         {
-            CertificateIssued = new ForwardedCertificate { NodeId = issued.NodeId, Certificate = issued.Certificate, Availability = issued.Availability },
+            CertificateIssued = new ForwardedCertificate
+            {
+                NodeId = issued.NodeId,
+                Certificate = issued.Certificate,
+                Availability = issued.Availability,
+                TokenHash = issued.TokenHash,
+                IsRenewal = issued.IsRenewal,
+            },
         },
         HostWithoutEngine host => new ForwardedInput { HostWithoutEngine = new ForwardedHost { NodeId = host.NodeId, Hostname = host.Hostname, Address = host.Address } },
         NodeArrived arrived => new ForwardedInput
@@ -54,7 +62,12 @@ internal static class InputCodec
         ForwardedInput.InputOneofCase.ManagerReport => new ManagerReport(input.ManagerReport.Id, input.ManagerReport.NodeId, input.ManagerReport.Address, input.ManagerReport.Run, input.ManagerReport.Format),
         ForwardedInput.InputOneofCase.ManagerCertified => new ManagerCertified(input.ManagerCertified.Id, input.ManagerCertified.TlsInfo),
         ForwardedInput.InputOneofCase.RemoveManager => new RemoveManager(input.RemoveManager),
-        ForwardedInput.InputOneofCase.CertificateIssued => new CertificateIssued(input.CertificateIssued.NodeId, input.CertificateIssued.Certificate, input.CertificateIssued.Availability),
+        ForwardedInput.InputOneofCase.CertificateIssued => new CertificateIssued(
+            input.CertificateIssued.NodeId, input.CertificateIssued.Certificate, input.CertificateIssued.Availability)
+        {
+            TokenHash = input.CertificateIssued.TokenHash,
+            IsRenewal = input.CertificateIssued.IsRenewal,
+        },
         ForwardedInput.InputOneofCase.HostWithoutEngine => new HostWithoutEngine(input.HostWithoutEngine.NodeId, input.HostWithoutEngine.Hostname, input.HostWithoutEngine.Address),
         ForwardedInput.InputOneofCase.NodeArrived => new NodeArrived(input.NodeArrived.NodeId, input.NodeArrived.Description, input.NodeArrived.Address, input.NodeArrived.Run, input.NodeArrived.SessionId)
         {

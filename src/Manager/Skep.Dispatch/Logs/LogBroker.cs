@@ -124,6 +124,10 @@ public sealed class LogBroker : ILogReader, IDisposable
         }
     }
 
+    /// <summary>Whether a message claims to be from a task of another node. A task may be removed before its last lines arrive.</summary>
+    internal bool IsForeign(Wire.LogContext source) =>
+        _store.Read(state => state.Tasks.Find(source.TaskId) is { NodeId.Length: > 0 } task && task.NodeId != source.NodeId);
+
     /// <summary>Notes that a node has published everything, or has failed to.</summary>
     internal void Done(LogSubscription subscription, string nodeId, string? failure)
     {

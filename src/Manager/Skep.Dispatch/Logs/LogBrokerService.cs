@@ -62,7 +62,7 @@ public sealed class LogBrokerService(LogBroker broker) : Wire.LogBroker.LogBroke
         }
     }
 
-    private static void Check(PublishLogsMessage message, string nodeId, LogSubscription? subscription)
+    private void Check(PublishLogsMessage message, string nodeId, LogSubscription? subscription)
     {
         if (message.SubscriptionId.Length == 0)
             throw new RpcException(new Status(StatusCode.InvalidArgument, "missing subscription ID"));
@@ -71,5 +71,7 @@ public sealed class LogBrokerService(LogBroker broker) : Wire.LogBroker.LogBroke
         // A node may only publish its own messages.
         if (message.Messages.FirstOrDefault(m => m.Context?.NodeId != nodeId) is { } foreign)
             throw new RpcException(new Status(StatusCode.PermissionDenied, $"invalid NodeID: expected={nodeId};received={foreign.Context?.NodeId}"));
+        if (message.Messages.Any(m => broker.IsForeign(m.Context)))
+            throw new RpcException(new Status(StatusCode.PermissionDenied, "cannot publish logs of a task on another node"));
     }
 }

@@ -26,9 +26,16 @@ internal static class SessionMessages
         // Each of these addresses must have an engine of the cluster beside it, because nodes begin their gossip there (port 7946).
         var managers = ServingManagers(state);
         var target = managers.FirstOrDefault(manager => manager.Id == session.MovesTo);
+        var isOutside = Docker.NodeTrust.IsUntrusted(node.Spec.Annotations?.Labels);
         foreach (var manager in managers)
-            message.Managers.Add(new WeightedPeer { Peer = new Peer { NodeId = manager.NodeId, Addr = AddressFor(session, manager) }, Weight = target is null || manager == target ? Weight : -Weight });
-        message.NetworkBootstrapKeys.AddRange(cluster.NetworkBootstrapKeys);
+        {
+            var address = isOutside ? TrustedNodes.PublicAddressOf(state, manager) : AddressFor(session, manager);
+            var weight = target is null || manager == target ? Weight : -Weight;
+            message.Managers.Add(new WeightedPeer { Peer = new Peer { NodeId = manager.NodeId, Addr = address }, Weight = weight });
+        }
+        // Without keys, an engine starts no gossip, and so needs no open port.
+        if (node.IsTrusted())
+            message.NetworkBootstrapKeys.AddRange(cluster.NetworkBootstrapKeys);
         return message;
     }
 

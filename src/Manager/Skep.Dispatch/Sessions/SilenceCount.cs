@@ -2,7 +2,7 @@ using Skep.Docker;
 
 namespace Skep.Dispatch.Sessions;
 
-/// <summary>Tells whether many of this manager's nodes are silent at once. The manager itself may then be cut off.</summary>
+/// <summary>Tells whether many of this manager's trusted nodes are silent at once. The manager itself may then be cut off.</summary>
 /// <param name="isHeard">Whether a recorded session is here, and has no overdue heartbeat.</param>
 internal sealed class SilenceCount(IManager manager, Func<HeldSession, bool> isHeard, TimeProvider time)
 {
@@ -30,7 +30,7 @@ internal sealed class SilenceCount(IManager manager, Func<HeldSession, bool> isH
 
     private bool AreManyIn(ClusterState state)
     {
-        var own = state.Sessions.Values.Where(session => session.Run == manager.Self.Run
+        var own = state.Sessions.Values.Where(session => session.Run == manager.Self.Run && state.Trusts(session.NodeId)
             && state.Nodes.GetValueOrDefault(session.NodeId) is { Status.State: not Wire.NodeStatus.Types.State.Down }).ToList();
         return SilentNodes.AreMany(own.Count(session => !isHeard(session)), own.Count);
     }

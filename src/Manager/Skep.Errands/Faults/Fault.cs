@@ -1,3 +1,4 @@
+using Skep.Leader.Trust;
 using NodeState = Skep.Wire.NodeStatus.Types.State;
 using UpdateState = Skep.Wire.UpdateStatus.Types.UpdateState;
 
@@ -42,7 +43,8 @@ internal readonly record struct Fault(FaultKind Kind, string Name)
     public static IReadOnlyList<Fault> In(ClusterState state)
     {
         var faults = new List<Fault>();
-        faults.AddRange(state.Nodes.Values.Where(node => node.Status?.State == NodeState.Down).Select(node => new Fault(FaultKind.NodeDown, node.Description is { Hostname.Length: > 0 } known ? known.Hostname : node.Id)));
+        faults.AddRange(state.Nodes.Values.Where(node => node.Status?.State == NodeState.Down && node.IsTrusted()).Select(node =>
+            new Fault(FaultKind.NodeDown, node.Description is { Hostname.Length: > 0 } known ? known.Hostname : node.Id)));
         foreach (var service in state.Services.Values)
         {
             var counts = state.Tasks.CountsOf(service.Id);

@@ -92,7 +92,9 @@ public sealed class AllocationRule : IIndexingRule
             case ClusterChange cluster: NoteCluster(cluster.Old, cluster.New); break;
             case NetworkChange network: NoteNetwork(network.Old, network.New); break;
             case ServiceChange service: NoteService(service.Old, service.New); break;
-            case NodeChange { New: { } node, Old: var old } when old?.Owner != node.Owner: _nodes.Add(node.Id); break;
+            case NodeChange { New: { } node, Old: var old } when (old?.Owner, old?.IsTrusted()) != (node.Owner, node.IsTrusted()):
+                _nodes.Add(node.Id);
+                break;
             case TaskChange task: NoteTask(task.Old, task.New); break;
         }
     }
@@ -307,7 +309,7 @@ public sealed class AllocationRule : IIndexingRule
 
     private void AllocateNode(Turn turn, string id)
     {
-        if (!turn.State.Nodes.TryGetValue(id, out var node))
+        if (!turn.State.Nodes.TryGetValue(id, out var node) || !node.IsTrusted())
             return;
         var ingress = _ledger.IngressOf(node.Owner);
         var wanted = _nodeNetworks.Of(id).Where(n => n != ingress && _ledger.AddressesOf(n) is not null).Order(StringComparer.Ordinal).ToList();

@@ -15,7 +15,8 @@ internal sealed class NodeNetworks
     {
         var (needed, others) = (0, 0);
         var owner = task.IsAttachment ? null : state.NodeOwnerFor(task.Spec.ServiceAnnotations);
-        foreach (var node in state.Nodes.Values.Where(node => (owner is null || node.Owner == owner) && !node.Attachments.Any(attachment => attachment.Network?.Id == networkId)))
+        var nodes = state.Nodes.Values.Where(node => (owner is null || node.Owner == owner) && node.IsTrusted());
+        foreach (var node in nodes.Where(node => !node.Attachments.Any(attachment => attachment.Network?.Id == networkId)))
         {
             if (node.Id == task.NodeId || CountOf(node.Id, networkId) > 0)
                 needed++;

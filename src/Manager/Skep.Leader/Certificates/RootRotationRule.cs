@@ -3,7 +3,7 @@ namespace Skep.Leader.Certificates;
 /// <summary>
 /// Completes a rotation of the root CA. It tells the nodes, some at a time, to renew their certificates. When every node and every skepd (standbys too) reports a
 /// certificate of the new root, that becomes the root of the cluster. As in SwarmKit, nodes that are down count too, because they would be locked out for good. A
-/// node that will not return must be removed.
+/// node that will not return must be removed. Nodes that are not trusted get a deadline instead.
 /// </summary>
 public sealed class RootRotationRule : IRule
 {
@@ -12,10 +12,13 @@ public sealed class RootRotationRule : IRule
 
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan s_untrustedGrace = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<string> _nodes = [];
     private readonly HashSet<string> _managers = [];
     private CertificateIssuer? _issuer;
     private bool _isStale;
+    private DateTimeOffset _untrustedDeadline;
 
     public bool HasWork => _isStale || IsComplete;
 
@@ -29,6 +32,7 @@ public sealed class RootRotationRule : IRule
         _nodes.Clear();
         _managers.Clear();
         _issuer = state.Cluster?.RootCa is { RootRotation: not null } root ? CertificateIssuer.Of(root) : null;
+        _untrustedDeadline = now + s_untrustedGrace + (Interval * state.Nodes.Count / BatchSize);
         NextDue = _issuer is null ? null : now;
         if (_issuer is null)
             return;
@@ -82,6 +86,8 @@ public sealed class RootRotationRule : IRule
     private void TellNodes(Turn turn)
     {
         NextDue = turn.Now + Interval;
+        if (_untrustedDeadline <= turn.Now)
+            _nodes.RemoveWhere(id => !turn.State.Trusts(id));
         foreach (var node in _nodes.Select(id => turn.State.Nodes[id]).Where(MustBeTold).Take(BatchSize).ToList())
         {
             var told = node.Clone();

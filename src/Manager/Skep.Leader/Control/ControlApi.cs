@@ -26,6 +26,9 @@ internal static class ControlApi
         Wire.UpdateClusterRequest update => ClusterControl.Update(turn, update),
         Wire.PutNamespaceRequest put => NamespaceControl.Put(turn, put),
         Wire.RemoveNamespaceRequest remove => NamespaceControl.Remove(turn, remove),
+        Wire.CreateTokenRequest create => TokenControl.Create(turn, create),
+        Wire.RevokeTokenRequest revoke => TokenControl.Revoke(turn, revoke),
+        Wire.ApproveNodeRequest approve => TokenControl.Approve(turn, approve),
         _ => throw new ControlException(ControlError.Unimplemented, $"{request.Descriptor.Name} is not implemented"),
     };
 }

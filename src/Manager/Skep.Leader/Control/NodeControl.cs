@@ -17,6 +17,7 @@ internal static class NodeControl
             throw Refusals.FailedPrecondition($"node {NameOf(turn.State, present.Id)} has no engine that could run tasks: its availability stays drain");
         Refusals.ThrowIfOutOfSequence(request.NodeVersion, present.Meta);
         RequireNamespace(turn.State, present.Spec, request.Spec);
+        TrustedNodes.CheckUpdate(present, request.Spec, NameOf(turn.State, present.Id));
         ChangeRole(turn, request);
         var node = present.Clone();
         node.Spec = request.Spec.Clone();
@@ -34,27 +35,46 @@ internal static class NodeControl
         if (request.NodeId.Length == 0)
             throw Refusals.InvalidArgument();
         var node = turn.State.Nodes.GetValueOrDefault(request.NodeId) ?? throw Refusals.NotFound("node", request.NodeId);
-        var manager = ManagerOn(turn.State, node.Id);
-        if (manager is { IsMember: true })
-            throw Refusals.FailedPrecondition($"node {node.Id} is a cluster manager and is a member of the raft cluster. It must be demoted to worker before removal");
-        if (!request.Force && node.Status?.State == Wire.NodeStatus.Types.State.Ready)
-            throw Refusals.FailedPrecondition($"node {node.Id} is not down and can't be removed");
-        if (turn.State.Cluster is null)
-            throw new ControlException(ControlError.Internal, "could not fetch cluster object");
-        LockedOut.Add(turn, node.Id, ExpiryOf(node));
-        if (manager is not null)
-            ManagerInputs.Remove(turn, manager.Id);
-        OrphanTasks(turn, node.Id);
-        turn.Emit(new Mutation { RemoveNode = new RemoveObject { Id = node.Id } });
+        Remove(turn, [node], request.Force);
         return new Wire.RemoveNodeResponse();
     }
+
+    /// <summary>Removes all of the nodes, or none.</summary>
+    public static void Remove(Turn turn, IReadOnlyList<Wire.Node> nodes, bool force)
+    {
+        foreach (var node in nodes)
+        {
+            if (ManagerOn(turn.State, node.Id) is { IsMember: true })
+                throw Refusals.FailedPrecondition($"node {node.Id} is a cluster manager and is a member of the raft cluster. "
+                    + "It must be demoted to worker before removal");
+            if (!force && node.Status?.State == Wire.NodeStatus.Types.State.Ready)
+                throw Refusals.FailedPrecondition($"node {node.Id} is not down and can't be removed");
+        }
+        if (turn.State.Cluster is null)
+            throw new ControlException(ControlError.Internal, "could not fetch cluster object");
+
+        LockedOut.Add(turn, nodes.Select(node => (node.Id, ExpiryOf(node))));
+        foreach (var node in nodes)
+        {
+            if (ManagerOn(turn.State, node.Id) is { } manager)
+                ManagerInputs.Remove(turn, manager.Id);
+            OrphanTasks(turn, node.Id);
+            turn.Emit(new Mutation { RemoveNode = new RemoveObject { Id = node.Id } });
+        }
+    }
+
+    /// <summary>Why no node can belong to a namespace.</summary>
+    public static ControlException NamespaceRefusal(ClusterState state, string name) => state.Namespaces.ContainsKey(name)
+        ? Refusals.FailedPrecondition(
+            $"namespace {name} shares the common nodes. For nodes of its own: skep namespace update {name} --own-nodes")
+        : Refusals.NotFound("namespace", name);
 
     /// <summary>A slip in the name would make the node a common one.</summary>
     private static void RequireNamespace(ClusterState state, Wire.NodeSpec present, Wire.NodeSpec wanted)
     {
         var name = wanted.Annotations?.Labels.GetValueOrDefault(Wire.FullName.Label);
         if (name is not null && state.Namespaces.Count > 0 && name != present.Annotations?.Labels.GetValueOrDefault(Wire.FullName.Label) && name != NodeMoveRule.GoalOf(state, wanted))
-            throw state.Namespaces.ContainsKey(name) ? Refusals.FailedPrecondition($"namespace {name} shares the common nodes. For nodes of its own: skep namespace update {name} --own-nodes") : Refusals.NotFound("namespace", name);
+            throw NamespaceRefusal(state, name);
     }
 
     /// <summary>Changes the role of the skepd on the node's host. The engine always stays a worker.</summary>

@@ -61,6 +61,9 @@ internal static class ServiceControl
         Names.RequireDnsName(state, spec.Annotations);
         ServiceSpecValidation.Validate(spec);
         ServiceReferences.RequireNetworks(state, spec);
+        // Clients send them unasked, also for public images, and have no way to remove them.
+        if (UntrustedTasks.OptsIn(spec))
+            spec.Task.Container?.PullOptions = null;
         InnerNames.Widen(spec);
         return spec;
     }

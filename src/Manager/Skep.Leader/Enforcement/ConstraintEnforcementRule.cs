@@ -108,7 +108,7 @@ public sealed class ConstraintEnforcementRule : IRule
         // tasks still have the old ones.
         var placement = state.Services.TryGetValue(task.ServiceId, out var service) ? service.Spec.Task?.Placement : task.Spec.Spec.Placement;
         if (placement is null || placement.Constraints.Count == 0)
-            return true;
+            return node.IsTrusted();
         if (!cache.TryGetValue(placement, out var constraints))
             cache[placement] = constraints = Constraint.Of(placement.Constraints);
         return Eligibility.Match(constraints, node, role);

@@ -13,6 +13,7 @@ public static class Admission
     /// <param name="used">What the namespace uses before this write; null for what it uses now.</param>
     internal static void Admit(ClusterState state, Wire.ServiceSpec? present, Wire.ServiceSpec spec, NamespaceUse? used = null)
     {
+        UntrustedTasks.Admit(state, spec);
         if (state.NodeOwnerFor(spec.Annotations) is null && NetworkKinds.NeedsIngress(spec))
             throw Refusals.InvalidArgument(
                 $"a service with the label {Wire.FullName.EverywhereLabel} cannot use the routing mesh: publish its "

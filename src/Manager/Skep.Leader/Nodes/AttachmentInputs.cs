@@ -7,6 +7,8 @@ internal static class AttachmentInputs
 {
     public static string Attach(Turn turn, AttachNetwork attach)
     {
+        if (turn.State.Nodes.GetValueOrDefault(attach.NodeId)?.IsTrusted() == false)
+            throw new ControlException(ControlError.PermissionDenied, "this node is not trusted with the cluster's networks");
         var network = turn.State.Networks.GetValueOrDefault(attach.Config.Target)
             ?? turn.State.Networks.Values.FirstOrDefault(n => Wire.FullName.OnEngines(n.Spec) == attach.Config.Target);
         if (network is null || turn.State.NodeOwnerFor(network.Spec.Annotations.Namespace) != (turn.State.Nodes.GetValueOrDefault(attach.NodeId)?.Owner ?? ""))

@@ -17,11 +17,14 @@ public static class LockedOut
 
     /// <param name="id">The id of a node or a manager, which is the name in its certificate.</param>
     /// <param name="expiry">The expiry of the certificate; null if it is unknown, and the id stays locked out for ever.</param>
-    internal static void Add(Turn turn, string id, Timestamp? expiry)
+    internal static void Add(Turn turn, string id, Timestamp? expiry) => Add(turn, [(id, expiry)]);
+
+    internal static void Add(Turn turn, IEnumerable<(string Id, Timestamp? Expiry)> removed)
     {
         var cluster = turn.State.Cluster!.Clone();
         ForgetExpired(turn, cluster);
-        cluster.BlacklistedCertificates[id] = new Wire.BlacklistedCertificate { Expiry = expiry };
+        foreach (var (id, expiry) in removed)
+            cluster.BlacklistedCertificates[id] = new Wire.BlacklistedCertificate { Expiry = expiry };
         turn.Emit(new Mutation { PutCluster = new PutCluster { Cluster = cluster } });
     }
 

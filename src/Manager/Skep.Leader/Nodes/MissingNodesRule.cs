@@ -25,7 +25,7 @@ public sealed class MissingNodesRule : IRule
     private readonly WorkSet<string> _nodes = new();
     private readonly Dictionary<string, DateTimeOffset> _deadlines = [];
     private readonly PriorityQueue<string, DateTimeOffset> _timers = new();
-    private readonly HashSet<string> _down = [];
+    private readonly HashSet<string> _ignored = []; // nodes that are down, or belong to the other instance
     private EvictionPause _pause = new();
     private bool _someReturned;
     private bool _someLeft;
@@ -33,6 +33,9 @@ public sealed class MissingNodesRule : IRule
     private bool _managersChanged;
     private int _membersGone;
     private bool _termBegins;
+
+    /// <summary>Nodes that are not trusted have an instance of their own, so that they never pause the others' evictions.</summary>
+    public bool IsForTrusted { get; init; } = true;
 
     public bool HasWork => _managersChanged || _nodes.Count > 0;
 
@@ -42,7 +45,7 @@ public sealed class MissingNodesRule : IRule
     {
         _deadlines.Clear();
         _timers.Clear();
-        _down.Clear();
+        _ignored.Clear();
         _pause = new();
         _nodes.Clear();
         foreach (var nodeId in state.Nodes.Keys)
@@ -83,12 +86,13 @@ public sealed class MissingNodesRule : IRule
         while (!turn.Exhausted && _nodes.TryTake(out var nodeId))
         {
             var node = turn.State.Nodes.GetValueOrDefault(nodeId);
-            if (node?.Status?.State == NodeState.Down)
-                _down.Add(nodeId);
+            var isOwn = node?.IsTrusted() == IsForTrusted;
+            if (node is not null && (!isOwn || node.Status?.State == NodeState.Down))
+                _ignored.Add(nodeId);
             else
-                _down.Remove(nodeId);
-            if (node is not null)
-                Look(turn, node);
+                _ignored.Remove(nodeId);
+            if (isOwn)
+                Look(turn, node!);
             else
                 _deadlines.Remove(nodeId);
         }
@@ -107,7 +111,7 @@ public sealed class MissingNodesRule : IRule
     private void UpdatePause(Turn turn)
     {
         // After --force-new-cluster the operator has said that hosts are gone, and the deadlines are longer already.
-        var total = turn.State.Nodes.Count - _down.Count;
+        var total = turn.State.Nodes.Count - _ignored.Count;
         _pause.Update(turn.Now, Heartbeats.PeriodOf(turn.State), _deadlines.Count, _isForced ? int.MaxValue : total, _someReturned, _someLeft);
         (_someReturned, _someLeft, _isForced) = (false, false, _isForced && _deadlines.Count > 0);
     }

@@ -7,10 +7,14 @@ internal static class NodeInputs
 {
     public static void CertificateIssued(Turn turn, CertificateIssued issued)
     {
+        var exists = turn.State.Nodes.ContainsKey(issued.NodeId);
+        // An engine has retried its join.
+        if (exists && !issued.TokenHash.IsEmpty)
+            return;
         // A node that is removed while it renews its certificate must not come back with the new one.
-        if (LockedOut.Contains(turn.State, issued.NodeId))
+        if (LockedOut.Contains(turn.State, issued.NodeId) || (issued.IsRenewal && !exists))
             throw new ControlException(ControlError.NotFound, $"node {issued.NodeId} not found when attempting to renew certificate");
-        if (turn.State.Nodes.Count >= NodeLimits.Nodes && !turn.State.Nodes.ContainsKey(issued.NodeId))
+        if (turn.State.Nodes.Count >= NodeLimits.Nodes && !exists)
             throw new ControlException(ControlError.FailedPrecondition,
                 $"the cluster has reached its limit of {NodeLimits.Nodes} nodes: remove unused ones with docker node rm");
         var node = turn.State.Nodes.GetValueOrDefault(issued.NodeId)?.Clone() ?? new Wire.Node
@@ -26,6 +30,8 @@ internal static class NodeInputs
             Status = new Wire.NodeStatus { State = Wire.NodeStatus.Types.State.Unknown },
             VXLANUDPPort = turn.State.Cluster?.VXLANUDPPort ?? 0,
         };
+        if (!issued.TokenHash.IsEmpty)
+            NodeTokens.Admit(turn, issued.TokenHash, node);
         node.Certificate = issued.Certificate.Clone();
         node.VXLANUDPPort = turn.State.Cluster?.VXLANUDPPort ?? 0;
         turn.Emit(new Mutation { PutNode = new PutNode { Node = node } });
@@ -65,10 +71,8 @@ internal static class NodeInputs
             held.EngineStartedAt = arrived.IsResumed ? session?.EngineStartedAt : SwarmTime.ToWire(turn.Now);
             turn.Emit(new Mutation { SetNodeSession = held });
         }
-        if (arrived.Description is { } description && !description.Equals(present.Description))
+        if (arrived.Description is { } description && NodeClaims.Apply(present, description) is var node && !ReferenceEquals(node, present))
         {
-            var node = present.Clone();
-            node.Description = description.Clone();
             node.Status = new Wire.NodeStatus { State = Wire.NodeStatus.Types.State.Ready, Addr = arrived.Address };
             turn.Emit(new Mutation { PutNode = new PutNode { Node = node } });
         }
@@ -111,14 +115,15 @@ internal static class NodeInputs
         if (!turn.State.Nodes.TryGetValue(lost.NodeId, out var node) || node.Status?.State != Wire.NodeStatus.Types.State.Ready
             || (turn.State.Sessions.GetValueOrDefault(lost.NodeId)?.SessionId ?? "") != lost.SessionId)
             return;
-        var (state, message) = lost.IsOneOfMany || AreOthersAwaited(turn.State)
+        var (state, message) = lost.IsOneOfMany || AreOthersAwaited(turn.State, node)
             ? (Wire.NodeStatus.Types.State.Unknown, $"{SilentNodes.MessagePrefix}: several nodes are silent or reconnecting")
             : (Wire.NodeStatus.Types.State.Down, lost.Message);
         turn.Emit(new Mutation { SetNodeStatus = new SetNodeStatus { NodeId = lost.NodeId, State = state, Message = message } });
     }
 
     /// <summary>While nodes reconnect, some register and then give up waiting. Their manager reports each of them alone.</summary>
-    private static bool AreOthersAwaited(ClusterState state) => state.ReconnectingNodes.Skip(1).Any();
+    private static bool AreOthersAwaited(ClusterState state, Wire.Node lost) =>
+        state.ReconnectingNodes.Where(id => state.Trusts(id) == lost.IsTrusted()).Skip(1).Any();
 
     private static Wire.Node Find(Turn turn, string nodeId) =>
         turn.State.Nodes.GetValueOrDefault(nodeId) ?? throw new ControlException(ControlError.NotFound, $"node {nodeId} not found");

@@ -48,6 +48,14 @@ public static class NodeLimits
         return status.CalculateSize() <= StatusBytes;
     }
 
+    /// <summary>Replaces the control characters in a status, which commands such as docker service ps would send to a terminal.</summary>
+    public static void MakePrintable(Wire.TaskStatus status)
+    {
+        ArgumentNullException.ThrowIfNull(status);
+        (status.Message, status.Err) = (Printable(status.Message), Printable(status.Err));
+        status.Container?.ContainerId = Printable(status.Container.ContainerId);
+    }
+
     internal static void RequireRoomFor(AttachNetwork attach, ClusterState state)
     {
         var nodeId = attach.NodeId;
@@ -65,6 +73,10 @@ public static class NodeLimits
         foreach (var manager in unproven.OrderBy(manager => manager.JoinedAt).Take(unproven.Count - UnprovenSkepds + 1))
             turn.Emit(new Mutation { RemoveManager = new RemoveObject { Id = manager.Id } });
     }
+
+    private static string Printable(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        ? string.Concat(text.Select(letter => char.IsControl(letter) && letter is not ('\n' or '\t') ? ' ' : letter))
+        : text;
 
     private static string Cut(string text)
     {

@@ -48,6 +48,7 @@ public static partial class PermissionTable
         (Impact.Cluster, "skep.", "name colour paused recovery network.mtu network.mesh network.encrypted addons.*"),
         (Impact.Cluster, "skep.", "namespace host machine decision drained maintenance exchange prune-images simulated"),
         (Impact.Cluster, "skep.", "files unprotected uninstalling host-access host-access.*"),
+        (Impact.Cluster, "skep.", "token untrusted pending claimed-hostname public-address join-tokens"),
     ];
 
     private static readonly FrozenDictionary<string, Impact> s_labels = s_labelRows

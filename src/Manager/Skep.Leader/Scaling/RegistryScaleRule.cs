@@ -61,7 +61,7 @@ internal sealed class RegistryScaleRule : IRule
     }
 
     private static bool IsMember(Node node, Placement placement) =>
-        node is { Owner.Length: 0, Description: { } description } && !NodeStates.IsDrained(node)
+        node is { Owner.Length: 0, Description: { } description } && node.IsTrusted() && !NodeStates.IsDrained(node)
         && (placement.Platforms.Count == 0 || placement.Platforms.Any(platform => NodeFilters.Runs(description.Platform, platform)));
 
     private static bool IsAvailable(Node node) => node.Status?.State == NodeStatus.Types.State.Ready && !NodeStates.IsPaused(node);

@@ -14,6 +14,10 @@ public static class Eligibility
     }
 
     /// <param name="role">See <see cref="NodeRoles"/>.</param>
-    public static bool Match(IReadOnlyList<Constraint> constraints, Wire.Node node, Wire.NodeRole role) => constraints.Count == 0 || Constraint.Match(constraints,
-        new(node.Id, node.Description?.Hostname ?? "", role == Wire.NodeRole.Manager, node.Status?.Addr, node.Description?.Platform?.Os, node.Description?.Platform?.Architecture, node.Spec?.Annotations?.Labels, node.Description?.Engine?.Labels));
+    public static bool Match(IReadOnlyList<Constraint> constraints, Wire.Node node, Wire.NodeRole role) =>
+        constraints.Count == 0 ? node.IsTrusted() : Constraint.Match(constraints, TraitsOf(node, role));
+
+    internal static Docker.NodeTraits TraitsOf(Wire.Node node, Wire.NodeRole role) => new(
+        node.Id, node.Description?.Hostname ?? "", role == Wire.NodeRole.Manager, node.Status?.Addr, node.Description?.Platform?.Os,
+        node.Description?.Platform?.Architecture, node.Spec?.Annotations?.Labels, node.Description?.Engine?.Labels);
 }

@@ -7,7 +7,8 @@ namespace Skep.Leader.Scheduling;
 /// <param name="Owner">Whose node it must be; null if anybody's will do.</param>
 /// <param name="Pin">The records of its volumes; null if there are none.</param>
 internal readonly record struct NodeDemand(
-    string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume, string? Owner, VolumePin? Pin)
+    string Constraints, string Platforms, string VolumeDrivers, string NetworkDrivers, string LogDriver, bool ClusterVolume,
+    string? Owner, VolumePin? Pin, bool AllowsUntrusted)
 {
     public static NodeDemand Of(ClusterState state, TaskRecord task)
     {
@@ -22,7 +23,8 @@ internal readonly record struct NodeDemand(
             mounts is not null && mounts.Any(m => m.Type == Wire.Mount.Types.Type.Cluster),
             // The node itself has asked for an attachment. A service's present labels count, as a change of them makes no new tasks.
             task.IsAttachment ? null : state.NodeOwnerFor((state.TaskSpecOf(task.ServiceId) ?? task.Spec).ServiceAnnotations),
-            VolumePin.Of(state, task));
+            VolumePin.Of(state, task),
+            UntrustedTasks.Allow(state, task));
     }
 
     private static string DriversOf(ClusterState state, IReadOnlyList<Attachment> attachments)

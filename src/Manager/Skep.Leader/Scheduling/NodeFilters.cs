@@ -22,6 +22,8 @@ internal sealed class NodeFilters
             Add(Obstacle.Data, _ => false, _ => $"must wait until skep volume has {(held.IsHeld ? "copied" : "confirmed")} {held.Volume}");
         foreach (var record in ofNode.Pin?.Records.DistinctBy(record => record.NodeId) ?? [])
             Add(Obstacle.Data, node => node.Node.Id == record.NodeId, _ => $"does not have the data of volume {record.Volume}");
+        Add(Obstacle.Constraints, node => node.Node.IsTrusted() || (ofNode.AllowsUntrusted && !node.Node.IsPending()),
+            node => node.Node.IsPending() ? "awaits approval" : "is untrusted");
         Add(Obstacle.NotReady, node => node.IsReady, node => node.WhyNotReady());
         if (ofNode.Owner is { } owner)
             Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");
@@ -31,8 +33,8 @@ internal sealed class NodeFilters
         if (RequiredPlugins.Of(ofNode) is { } plugins)
             Add(Obstacle.Plugins, node => plugins.AreOn(node.Node), _ => $"lacks one of the plugins {plugins}");
         if (Constraint.Of(spec.Placement?.Constraints) is { Count: > 0 } constraints)
-            Add(Obstacle.Constraints, node => Eligibility.Match(constraints, node.Node, node.Role),
-                node => NodeObstacle.Of([.. constraints.Where(one => !Eligibility.Match([one], node.Node, node.Role))]));
+            Add(Obstacle.Constraints, node => Constraint.AreMet(constraints, Eligibility.TraitsOf(node.Node, node.Role)),
+                node => NodeObstacle.Of([.. constraints.Where(one => !one.Matches(Eligibility.TraitsOf(node.Node, node.Role)))]));
         if (spec.Placement?.Platforms is { Count: > 0 } platforms)
             Add(Obstacle.Platform, node => platforms.Any(p => Runs(node.Node.Description?.Platform, p)), node => $"has {node.Node.Description?.Platform?.Architecture}, and the image is for {string.Join(", ", platforms.Select(p => p.Architecture).Distinct())}");
         var ports = NodeLoad.HostPorts(task.Endpoint).ToArray();
@@ -70,7 +72,9 @@ internal sealed class NodeFilters
             if (_filters.FindIndex(filter => !filter.Check(node)) is >= 0 and var first)
                 failures[first]++;
         }
-        return string.Join("; ", _filters.Zip(failures).Where(f => f.Second > 0).OrderByDescending(f => f.Second).Select(f => f.First.Obstacle.On(f.Second)));
+        return string.Join("; ", _filters.Zip(failures).Where(f => f.Second > 0)
+            .AggregateBy(f => f.First.Obstacle, 0, (sum, f) => sum + f.Second)
+            .OrderByDescending(f => f.Value).Select(f => f.Key.On(f.Value)));
     }
 
     /// <summary>All that keeps the tasks from a node.</summary>

@@ -26,6 +26,9 @@ public sealed class NodeRoom
     {
         var affinity = ServiceAffinity.Of(_state, _affinities.Value, task, () => new(_state));
         var filters = new NodeFilters(task, NodeDemand.Of(_state, task), affinity);
-        return [.. (filters.DependOnTasks ? _used : _empty).Value.Where(node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner).Select(node => (node.Node, filters.ObstaclesOn(node)))];
+        return [.. (filters.DependOnTasks ? _used : _empty).Value
+            .Where(node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner)
+            .Where(node => filters.OfNode.AllowsUntrusted || node.Node.IsTrusted())
+            .Select(node => (node.Node, filters.ObstaclesOn(node)))];
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using Skep.Leader.Certificates;
+using Skep.Leader.Trust;
 using Skep.Rpc.Server;
 using Skep.Wire;
 using Task = System.Threading.Tasks.Task;
@@ -20,8 +21,11 @@ public sealed class ManagersService(
         // Both tokens are always compared, so that the duration does not tell which one was nearly right.
         var isManager = JoinToken.AreSame(cluster.RootCa.JoinTokens.Manager, request.Token);
         var isWorker = JoinToken.AreSame(cluster.RootCa.JoinTokens.Worker, request.Token);
+        // The caller then lets only its engine join, as it does with stock managers.
+        if (manager.Store.Read(state => NodeTokens.Find(state, NodeTokens.HashOf(request.Token))) is not null)
+            throw new RpcException(new Status(StatusCode.Unimplemented, "this token admits only engines"));
         if (!isManager && !isWorker)
-            throw refusals.Refuse(context, StatusCode.InvalidArgument, "A valid join token is necessary to join this cluster");
+            throw refusals.Refuse(context, StatusCode.InvalidArgument, NodeTokens.Invalid);
         RequireAddress(context, request.Addr);
         var joined = new State.Manager
         {

@@ -8,12 +8,12 @@ namespace Skep.Cli.Volumes;
 internal static class NodeCommand
 {
     public static Command Create(Option<string?> host) => new("node", """
-        Empty, recover or expel a node.
+        Admit, empty, recover or expel nodes.
 
         Examples:
           skep node empty w1          before maintenance
           skep node recover w1        after it is permanently lost
-        """) { CreateEmpty(), CreateRecover(), ExpelCommand.Create(host) };
+        """) { Tokens.TokenCommands.Token(), Tokens.TokenCommands.Approve(), CreateEmpty(), CreateRecover(), ExpelCommand.Create(host) };
 
     private static Command CreateEmpty()
     {

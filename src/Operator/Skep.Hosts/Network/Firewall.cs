@@ -10,6 +10,9 @@ namespace Skep.Hosts.Network;
 /// <param name="DataPort">That of VXLAN.</param>
 public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
 {
+    /// <inheritdoc cref="ClusterSpec.AllowUntrusted"/>
+    public IReadOnlyList<IPNetwork> UntrustedSources { get; init; } = [];
+
     /// <summary>
     /// The first two lines make loading it atomic and repeatable. The chain comes before Docker's DNAT, which takes the
     /// registry's port past every input chain. An accept here does not overrule a drop in another table.
@@ -31,7 +34,7 @@ public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
                 ct direction reply accept
                 fib daddr type unicast accept comment "not for this host"
                 ip saddr @allowed4 accept
-                ip6 saddr @allowed6 accept
+                ip6 saddr @allowed6 accept{{string.Concat(UntrustedSources.Select(UntrustedRule))}}
                 counter drop
             }
         }
@@ -53,7 +56,10 @@ public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
             throw new CommandException($"the firewall would cut off the node {stranger.Hostname}, which is not in cluster.yaml. "
                 + $"Add the node to that file as a host, or add its address: allow: [{stranger.Address}]");
         }
-        return new([.. sources.Distinct().OrderBy(source => source.ToString(), StringComparer.Ordinal)], seen.DataPort);
+        return new([.. sources.Distinct().OrderBy(source => source.ToString(), StringComparer.Ordinal)], seen.DataPort)
+        {
+            UntrustedSources = spec.AllowUntrusted,
+        };
     }
 
     private static IEnumerable<NodeFacts> KnownNodes(ClusterSpec spec, Observation seen) =>
@@ -62,6 +68,9 @@ public sealed record Firewall(IReadOnlyList<IPNetwork> Sources, uint DataPort)
     /// <summary>A stock manager's node may say 0.0.0.0.</summary>
     internal static IEnumerable<IPAddress> AddressesOf(NodeFacts node) =>
         IPAddress.TryParse(node.Address, out var address) && !address.Equals(IPAddress.Any) && !IPAddress.IsLoopback(address) ? [address] : [];
+
+    private static string UntrustedRule(IPNetwork source) =>
+        $"\n        {(source.BaseAddress.AddressFamily == AddressFamily.InterNetwork ? "ip" : "ip6")} saddr {source} tcp dport 2377 accept";
 
     private string Elements(AddressFamily family) =>
         Sources.Where(source => source.BaseAddress.AddressFamily == family).ToList() is [_, ..] some ? $"elements = {{ {string.Join(", ", some)} }}; " : "";

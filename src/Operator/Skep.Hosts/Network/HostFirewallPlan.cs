@@ -97,6 +97,9 @@ public static class HostFirewallPlan
         List<int> ports = spec.Addons.Any(addon => addon.Addon == Addon.Edge && !addon.IsWanted) ? [] : [80, 443];
         if (spec.Tls == TlsPlaces.All || (spec.Tls == TlsPlaces.Managers && host.Role == HostRole.Manager))
             ports.Add(HostAccess.Port);
-        return ports.Where(port => !firewall.HasAdminRuleFor(port)).Select(port => new PortRule("tcp", [port]));
+        var untrusted = (host.Role == HostRole.Manager ? spec.AllowUntrusted : [])
+            .Select(source => source.PrefixLength == 0 ? (IPNetwork?)null : source).Distinct();
+        return ports.Where(port => !firewall.HasAdminRuleFor(port)).Select(port => new PortRule("tcp", [port]))
+            .Concat(untrusted.Select(source => new PortRule("tcp", [HostWork.ClusterPort], source)));
     }
 }

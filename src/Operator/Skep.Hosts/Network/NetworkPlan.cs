@@ -57,6 +57,16 @@ public static class NetworkPlan
         return labels;
     }
 
+    /// <summary>The label with a manager's address for untrusted nodes, which cannot use the mesh or a private network.</summary>
+    internal static Dictionary<string, string?> PublicAddressOf(ClusterSpec spec, HostSpec host, HostFacts facts)
+    {
+        if (spec.AllowUntrusted.Count == 0 || host.Role != HostRole.Manager)
+            return [];
+        var address = facts.Addresses.Prepend(host.Target.Host).OrderBy(one => one.Contains(':', StringComparison.Ordinal))
+            .FirstOrDefault(one => IPAddress.TryParse(one, out _) && PublicAddresses.Contains(one));
+        return new() { [NodeTrust.PublicAddressLabel] = address ?? Mesh.EndpointOf(host, facts)?.ToString() };
+    }
+
     private static string? Obstacle(IPNetwork subnet, HostSpec host, HostFacts facts)
     {
         if (Mesh.EndpointOf(host, facts) is null)

@@ -52,6 +52,7 @@ public sealed class TaskContainer : IDisposable
         if (onlyExecs && permit is { Role: Role.Developer or Role.Operator, Namespace.Length: > 0 })
         {
             var node = await api.Nodes.GetAsync(task.NodeId, cancellation);
+            RequireTrusted(node);
             var own = await api.Containers.GetAsync(task.ContainerId!, cancellation);
             return new(ssh, host: null, own, $"{task.Name} on {node.Description.Hostname}") { Manager = endpoint, ManagerHost = host, IsThroughManager = true };
         }
@@ -114,10 +115,17 @@ public sealed class TaskContainer : IDisposable
     {
         if (NodeFacts.From(node).Host is { } host)
             return SshTarget.Parse(host);
+        RequireTrusted(node);
         // A manager's node may report an address that others cannot use. The address at which the other managers reach it works.
         var address = node.ManagerStatus?.Addr is { Length: > 0 } manager ? manager[..manager.LastIndexOf(':')].Trim('[', ']') : node.Status.Addr;
         var manners = cluster.StartsWith("ssh://", StringComparison.Ordinal) ? SshTarget.Parse(cluster["ssh://".Length..].Split('/')[0]) : new SshTarget(null, address, null);
         return manners with { Host = address };
+    }
+
+    private static void RequireTrusted(Types.Node node)
+    {
+        if (!node.IsTrusted())
+            throw new CommandException($"the task runs on {node.Description.Hostname}, and Skep does not connect to untrusted nodes");
     }
 
     /// <summary>Opens a connection to the API of the engine that runs the container.</summary>

@@ -43,7 +43,7 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
         catch (IncompleteLogException) when (found[0].IsService)
         {
             var tasks = await api.Tasks.ListAnyAsync(Filter.Service, found.Select(choice => choice.ServiceId), cancellation);
-            if (!LacksOnlyRemovedNodes(tasks, await api.Nodes.ListAsync(cancellation)))
+            if (!LacksOnlyRemovedNodes(tasks, await api.Nodes.ListAllAsync(cancellation)))
                 throw;
             context.Warn("the logs are incomplete: some tasks ran on a node that was removed from the cluster");
         }

@@ -35,6 +35,8 @@ internal sealed class PublishedPorts(OperationContext context, DockerApi api)
         if (tasks.FirstOrDefault(task => task.IsRunning()) is not { } running)
             return [];
         var node = await api.Nodes.GetAsync(running.NodeID, cancellation);
+        if (!node.IsTrusted())
+            return [];
         var host = TaskContainer.HostOf(node, cluster: "").Host;
         var ports = new ProjectTask(await api.Services.GetAsync(step.Name, cancellation), running, "").Ports
             .Where(port => ServiceSpecs.ProtocolOf(port) == "tcp").Take(MaxPortsPerService);

@@ -17,7 +17,7 @@ public static class SwarmPoints
         limit.CancelAfter(Limit);
         try
         {
-            var nodes = await api.Nodes.ListAsync(limit.Token);
+            var nodes = await api.Nodes.ListAllAsync(limit.Token);
             var services = await api.Services.ListAsync(limit.Token);
             await using var tasks = await api.FollowAsync("/tasks", limit.Token);
             return await MakeAsync(nodes, services, tasks, time, limit.Token);

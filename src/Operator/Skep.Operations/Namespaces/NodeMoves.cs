@@ -23,7 +23,7 @@ internal sealed class NodeMoves(DockerApi api, IReadOnlyList<Types.Node> nodes, 
     /// <param name="label">KEY or KEY=VALUE; null for none.</param>
     public static async Task<IReadOnlyList<Types.Node>> FindAsync(DockerApi api, IEnumerable<string> names, string? label, CancellationToken cancellation)
     {
-        List<Types.Node> found = label is null ? [] : [.. await api.Nodes.ListAsync(cancellation, Filter.NodeLabel(label))];
+        List<Types.Node> found = label is null ? [] : [.. await api.Nodes.ListAllAsync(cancellation, Filter.NodeLabel(label))];
         if (label is not null && found.Count == 0)
             throw new CommandException($"no node has the label {label}");
         foreach (var name in names)

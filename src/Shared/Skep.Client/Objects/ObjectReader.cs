@@ -12,7 +12,7 @@ public class ObjectReader<T>(DockerApi api, string path)
 
     protected string Path => path;
 
-    public Task<IReadOnlyList<T>> ListAsync(CancellationToken cancellation, params Filter[] filters) =>
+    public virtual Task<IReadOnlyList<T>> ListAsync(CancellationToken cancellation, params Filter[] filters) =>
         api.ListAsync<T>(path, cancellation, filters);
 
     /// <summary>Lists the objects that match the filter for any of the values; none if there are no values.</summary>
@@ -21,7 +21,7 @@ public class ObjectReader<T>(DockerApi api, string path)
     {
         var found = new List<T>();
         foreach (var filters in values.Distinct().Select(filter).Chunk(MaxFilters))
-            found.AddRange(await ListAsync(cancellation, filters));
+            found.AddRange(await api.ListAsync<T>(path, cancellation, filters));
         return [.. found.DistinctBy(one => one.ID)];
     }
 

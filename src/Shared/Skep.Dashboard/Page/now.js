@@ -12,8 +12,9 @@ export function now(place) {
     const unknown = h("ul.doubts");
     const applications = h("section.applications");
     const changes = h("section.changes");
+    const tokens = h("section.tokens");
     const comb = new Comb(() => Math.max(300, innerHeight - 220 - changes.offsetHeight));
-    place.append(h("div.first", {}, h("div", {}, sentence, troubles.element, unknown, applications), h("div", {}, comb.element, changes)));
+    place.append(h("div.first", {}, h("div", {}, sentence, troubles.element, unknown, applications, tokens), h("div", {}, comb.element, changes)));
     return {
         close: () => comb.close(),
         update(overview) {
@@ -21,6 +22,7 @@ export function now(place) {
             troubles.show(overview.Troubles, overview.TroublesTotal);
             show(unknown, overview.Unknown.slice(0, 5).map(({ Evidence }) => h("li", {}, h("i.cell", { title: "unknown" }), " ", Evidence)));
             show(applications, applicationCards(overview));
+            show(tokens, byToken(overview));
             show(changes, rollouts(overview));
             groupLabel().then(label => comb.load(label)).catch(() => { /* The next news brings the map. */ });
         },
@@ -62,6 +64,16 @@ function welcome({ Services, Nodes }) {
         h("p", {}, "Deploy a Compose project from its folder: ", command("skep deploy")),
         h("p", {}, "Or create a single service: ", command("docker service create --name web --publish 80:80 nginx")),
         Nodes.Total === 1 && h("p", {}, "To add a node, get the join command: ", command("docker swarm join-token worker")));
+}
+
+/** Who has contributed how many nodes. */
+function byToken({ Tokens }) {
+    const row = ({ Name, IsUntrusted, Nodes, Ready, Pending, RunningTasks }) => h("tr", {},
+        h("td", {}, h("a", { href: `#/nodes?filter=${encodeURIComponent(`skep.token=${Name}`)}` }, Name), IsUntrusted && " (untrusted)"),
+        h("td", {}, `${number(Ready)} of ${number(Nodes)}`, Pending > 0 && `, ${number(Pending)} awaiting approval`),
+        h("td", {}, number(RunningTasks)));
+    const head = h("tr", {}, ["Token", "Nodes ready", "Running tasks"].map(title => h("th", { scope: "col" }, title)));
+    return Tokens?.length > 0 && [h("h2", {}, "Nodes by join token"), h("table", {}, head, Tokens.map(row))];
 }
 
 function rollouts({ Rollouts }) {

@@ -10,6 +10,8 @@ namespace Skep.Docker.Json;
 [JsonSerializable(typeof(IEnumerable<Types.Secret>))]
 [JsonSerializable(typeof(IEnumerable<Types.Config>))]
 [JsonSerializable(typeof(IEnumerable<Types.ClusterNamespace>))]
+[JsonSerializable(typeof(IEnumerable<Types.NodeToken>))]
+[JsonSerializable(typeof(Types.NodeTokenRevocation))]
 [JsonSerializable(typeof(Types.AdmissionRequest))]
 [JsonSerializable(typeof(Types.AdmissionResult))]
 [JsonSerializable(typeof(Types.VolumeListResponse))]

@@ -11,6 +11,9 @@ public sealed class Node : StoredObject
 
     /// <summary>Whether the scheduler may place new tasks on it.</summary>
     public bool TakesTasks() => Status.State == NodeState.Ready && Spec.Availability == "active";
+
+    /// <summary>False if it is untrusted, or awaits approval.</summary>
+    public bool IsTrusted() => NodeTrust.IsTrusted(Spec.Labels);
 }
 
 [OmitEmpty]

@@ -59,6 +59,18 @@ public sealed class LogBrokerServiceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_cannot_speak_for_the_task_of_another()
+    {
+        var reading = Read();
+        var lines = Lines(await Asked(), "n1");
+        _store.Apply(Batches.Of(
+            DateTimeOffset.UnixEpoch, Batches.Service("db", "box:1"), Batches.Tasks("db", 1), Batches.Assign("db-1", "n2")));
+        lines.Messages[0].Context.TaskId = "db-1";
+        await Refused(StatusCode.PermissionDenied, "cannot publish logs of a task on another node", Lines(lines.SubscriptionId, "n1"), lines);
+        await Assert.ThrowsAsync<LogsIncompleteException>(() => reading);
+    }
+
+    [Fact]
     public async Task Ids_are_checked()
     {
         var reading = Read();

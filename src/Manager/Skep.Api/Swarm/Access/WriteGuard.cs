@@ -145,7 +145,8 @@ internal sealed class WriteGuard(ClusterState state, Asker asker)
         bool Changes(string name) =>
             node.Spec.Annotations?.Labels.GetValueOrDefault(name) != update.Spec.Annotations.Labels.GetValueOrDefault(name);
         var hostLabels = update.Spec.Annotations.Labels.Keys.Concat(node.Spec.Annotations?.Labels.Keys ?? []).Where(HostLabel.IsOne);
-        return Array.Find([FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host, .. hostLabels], Changes) is { } label
+        string[] ofAdmins = [FullName.Label, NodeRoles.ExchangeLabel, DockerLabels.Host, NodeTrust.PublicAddressLabel, .. hostLabels];
+        return Array.Find(ofAdmins, Changes) is { } label
             ? $"only admins can change the label {label}"
             : null;
     }

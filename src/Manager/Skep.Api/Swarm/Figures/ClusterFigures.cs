@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Skep.Api.Swarm.Conversion;
 using Skep.Leader.Allocation;
 using Skep.Leader.Scheduling;
+using Skep.Leader.Trust;
 
 namespace Skep.Api.Swarm.Figures;
 
@@ -41,12 +42,14 @@ internal sealed class ClusterFigures
     {
         (Tasks, Failures, var failures) = counter.Count();
         _status = status;
-        (_nodes, _managers, var services, var networks, Root) = store.Read(state => (
+        (var nodes, _managers, var services, var networks, Root) = store.Read(state => (
             state.Nodes.Values.ToList(),
             new ManagerStatuses(state, status),
             state.Services.Values.Select(service => (Service: service, Counts: state.Tasks.CountsOf(service.Id))).ToList(),
             state.Networks.Values.ToList(),
             state.Cluster?.RootCa?.CaCert));
+        _nodes = nodes.FindAll(node => node.IsTrusted());
+        UntrustedNodes = nodes.Where(node => !node.IsTrusted()).CountBy(node => Words.NodeState.Of(node.Status.State)).ToDictionary();
         Nodes = _nodes
             .CountBy(node => (_managers.IsManager(node.Id) ? "manager" : "worker", Words.NodeState.Of(node.Status?.State ?? default), Words.Availability.Of(node.Spec?.Availability ?? default)))
             .ToDictionary();
@@ -80,6 +83,9 @@ internal sealed class ClusterFigures
 
     /// <summary>How many more managers may fail before the cluster can change nothing any more; -1 if there is no leader now.</summary>
     public int QuorumMargin => _status.LeaderId.Length == 0 ? -1 : _managers.Reachable - ((_managers.Reachable + _managers.Unreachable) / 2) - 1;
+
+    /// <summary>By state. The other figures leave these nodes out, so that they raise no alert.</summary>
+    public IReadOnlyDictionary<string, int> UntrustedNodes { get; }
 
     /// <summary>Numbers of nodes, by role, state and availability.</summary>
     public IReadOnlyDictionary<(string Role, string State, string Availability), int> Nodes { get; }

@@ -56,6 +56,8 @@ public sealed class ClusterMetrics : IDisposable
             from state in Words.NodeState.All.Values
             from availability in Words.Availability.All.Values
             select new Figure(figures.Nodes.GetValueOrDefault((role, state, availability)), role, state, availability));
+        Gauge("skep_cluster_untrusted_nodes", "Nodes that are untrusted or await approval, by state. Other metrics omit them.", ["state"],
+            figures => Words.NodeState.All.Values.Select(state => new Figure(figures.UntrustedNodes.GetValueOrDefault(state), state)));
         Gauge("skep_cluster_certificates_ending",
             "Nodes whose certificate has expired, or is in the last tenth of its lifetime.", figures => figures.EndingCertificates(_certificates, time.GetUtcNow()));
         Gauge("skep_cluster_managers",
@@ -128,7 +130,7 @@ public sealed class ClusterMetrics : IDisposable
             if (_figures is null || _time.GetElapsedTime(_looked) > _life)
             {
                 (_figures, _looked) = (new ClusterFigures(_store, _counter, _lifecycle.Status), _time.GetTimestamp());
-                _life = LookAgainAfter + (_figures.Nodes.Values.Sum() * LifePerNode);
+                _life = LookAgainAfter + ((_figures.Nodes.Values.Sum() + _figures.UntrustedNodes.Values.Sum()) * LifePerNode);
             }
             return _figures;
         }

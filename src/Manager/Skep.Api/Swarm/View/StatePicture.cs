@@ -149,6 +149,8 @@ internal sealed class StatePicture : ClusterPicture
             ? BackupState.OfCluster(key.Spec.Annotations.Labels)
             : null;
 
+    protected override IEnumerable<TokenRow> Tokens => TokenUse.Of(_state);
+
     protected override DateTimeOffset? LastChange => _state.Time;
 
     protected override Addresses ReadAddresses(string suffix) => StateAddresses.Of(_state, suffix.TrimStart('@'), Services, Time);

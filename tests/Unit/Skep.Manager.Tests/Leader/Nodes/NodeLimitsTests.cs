@@ -33,6 +33,14 @@ public sealed class NodeLimitsTests
     }
 
     [Fact]
+    public void A_status_keeps_its_lines_and_loses_terminal_escapes()
+    {
+        var status = new Wire.TaskStatus { Message = "\u009b2J", Err = "größer\n\tat \e[2J\r" };
+        NodeLimits.MakePrintable(status);
+        Assert.Equal((" 2J", "größer\n\tat  [2J "), (status.Message, status.Err));
+    }
+
+    [Fact]
     public void Of_nodes_that_never_came_the_oldest_are_forgotten()
     {
         _harness.AddNode("seen");

@@ -1,0 +1,99 @@
+using Skep.Client;
+using Skep.Docker;
+using Skep.Planning.Nodes;
+
+namespace Skep.Operations.Clusters;
+
+/// <summary>Creates and revokes join tokens, and approves their nodes.</summary>
+public sealed class TokenOperations(OperationContext context, DockerApi api)
+{
+    public bool IsDryRun { get; init; }
+
+    public async Task<IReadOnlyList<Types.NodeToken>> ListAsync(CancellationToken cancellation) =>
+        await api.Tokens.ListAsync(cancellation) ?? throw new CommandException("these managers do not support join tokens with limits. "
+            + "Migrate Docker's built-in managers with 'skep cluster adopt', or upgrade skepd with 'skep upgrade'");
+
+    public async Task<Types.NodeToken> CreateAsync(Types.NodeTokenSpec spec, CancellationToken cancellation)
+    {
+        var isFirst = await ListAsync(cancellation) is [];
+        var token = await api.Tokens.CreateAsync(spec, cancellation);
+        if (isFirst)
+            context.Errors.WriteLine("note: this is the cluster's first such token, so its managers now need Skep 0.4.0 or newer");
+        return token;
+    }
+
+    /// <param name="abandoned">The data that may stay behind on trusted nodes.</param>
+    /// <returns>The changes as text.</returns>
+    public async Task<IReadOnlyList<string>> RevokeAsync(
+        IReadOnlyList<string> names, bool removesNodes, IReadOnlySet<string> abandoned, CancellationToken cancellation)
+    {
+        var tokens = await FindAsync(names, cancellation);
+        var changes = tokens.ConvertAll(token => $"revoke the token {token.ID}, and {(removesNodes ? "remove" : "keep")} "
+            + $"{Amounts.Say((token.NodeIDs.Count, "node"))} with {Amounts.Say((token.RunningTasks, "running task"))}");
+        changes.ForEach(context.Report);
+        if (removesNodes)
+            await CheckRemovalAsync(tokens, abandoned, cancellation);
+        if (!context.Proceed(IsDryRun, asks: removesNodes))
+            return changes;
+        foreach (var token in tokens)
+            await api.Tokens.RevokeAsync(token.ID, [], cancellation);
+        // More nodes may have joined until the revocation.
+        foreach (var token in removesNodes ? await FindAsync(names, cancellation) : [])
+        {
+            foreach (var nodes in token.NodeIDs.Chunk(Types.NodeTokenRevocation.MaxNodes))
+            {
+                await api.Tokens.RevokeAsync(token.ID, nodes, cancellation);
+                context.Report($"removed {Amounts.Say((nodes.Length, "node"))} of {token.ID}");
+            }
+        }
+        context.Report(removesNodes
+            ? "Revoked. Containers on removed nodes keep running until their owners run: docker swarm leave"
+            : "Revoked.");
+        return changes;
+    }
+
+    /// <param name="token">Null for those of all tokens.</param>
+    public async Task<List<Types.Node>> ListPendingAsync(string? token, CancellationToken cancellation)
+    {
+        await FindAsync(token is null ? [] : [token], cancellation);
+        var nodes = await api.Nodes.ListAllAsync(cancellation, Filter.NodeLabel(NodeTrust.PendingLabel));
+        return [.. nodes.Where(node => token is null || node.Spec.Labels!.GetValueOrDefault(NodeTrust.TokenLabel) == token)];
+    }
+
+    /// <param name="token">Also approves all nodes of this token.</param>
+    /// <returns>The nodes that awaited approval.</returns>
+    public async Task<List<Types.Node>> ApproveAsync(IReadOnlyList<string> names, string? token, CancellationToken cancellation)
+    {
+        var nodes = token is null ? [] : await ListPendingAsync(token, cancellation);
+        foreach (var name in names)
+            nodes.Add(await api.Nodes.GetAsync(name, cancellation));
+        var pending = nodes.Where(node => NodeTrust.IsPending(node.Spec.Labels)).DistinctBy(node => node.ID).ToList();
+        foreach (var node in pending)
+        {
+            await api.Nodes.ApproveAsync(node.ID, cancellation);
+            context.Report($"approved {node.ID} ({(await api.Nodes.GetAsync(node.ID, cancellation)).Description.Hostname})");
+        }
+        if (pending.Count == 0)
+            context.Report("None of these nodes awaits approval.");
+        return pending;
+    }
+
+    private async Task<List<Types.NodeToken>> FindAsync(IReadOnlyList<string> names, CancellationToken cancellation)
+    {
+        var tokens = (await ListAsync(cancellation)).ToDictionary(token => token.ID);
+        if (names.Any(name => name.StartsWith("SWMTKN", StringComparison.Ordinal)))
+            throw new CommandException("pass the token's name, not the token itself. See: skep node token ls");
+        return [.. names.Distinct().Select(name =>
+            tokens.GetValueOrDefault(name) ?? throw new CommandException($"no such token: {name}. See: skep node token ls"))];
+    }
+
+    private async Task CheckRemovalAsync(List<Types.NodeToken> tokens, IReadOnlySet<string> abandoned, CancellationToken cancellation)
+    {
+        var actions = tokens.SelectMany(token => token.NodeIDs).ToDictionary(id => id, _ => NodeAction.Remove);
+        var guard = DataGuards.Create(ssh: null, abandoned);
+        var costs = await guard.CostsAsync(api, actions, cancellation);
+        if (costs.FirstOrDefault(cost => cost.Node.Spec.Role == "manager") is { Hostname: var manager })
+            throw new CommandException($"{manager} is a manager now. First run: docker node demote {manager}");
+        DataGuards.Report(guard, costs, IsDryRun, context.Output);
+    }
+}
