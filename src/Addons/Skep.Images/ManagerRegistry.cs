@@ -24,6 +24,12 @@ internal sealed class ManagerRegistry(DockerApi api) : HttpMessageHandler
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var answer = await api.ForwardAsync(request.Method, $"/skep/registry?path={Uri.EscapeDataString(request.RequestUri!.PathAndQuery)}", request.Content, cancellationToken);
+        if (answer.StatusCode == System.Net.HttpStatusCode.NotFound
+            && api.Refusal(answer, await answer.Content.ReadAsStringAsync(cancellationToken)).Error == DockerError.UnknownRoute)
+        {
+            answer.Dispose();
+            throw new CommandException("skepd has stopped on the manager that relays to the built-in registry. Run the command again");
+        }
         // The registry's own errors have other codes.
         if ((int)answer.StatusCode is not (401 or 403 or 412 or 502))
             return answer;

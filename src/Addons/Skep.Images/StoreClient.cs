@@ -104,8 +104,12 @@ public sealed class StoreClient : IDisposable
         {
             try
             {
-                if (!await HasAsync(name, part.Digest, cancellation))
-                    await SendAsync(part.Digest, archive.Open(part), IsWorthPacking(archive.Open(part)));
+                if (await HasAsync(name, part.Digest, cancellation))
+                    return;
+                // A layer that was left out is lost only if the registry has answered, and not the engine of a stopped manager.
+                if (part.From < 0)
+                    await ListAsync(cancellation);
+                await SendAsync(part.Digest, archive.Open(part), IsWorthPacking(archive.Open(part)));
             }
             finally
             {

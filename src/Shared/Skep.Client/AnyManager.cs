@@ -144,16 +144,23 @@ internal sealed class AnyManager(
     {
         try
         {
-            using var ping = new HttpRequestMessage(HttpMethod.Get, new Uri(managers[manager].Address, "/_ping"));
-            using var answer = await _managers[manager].SendAsync(ping, cancellation);
-            // Newer engines say what they are in the swarm. One that was demoted cannot help.
-            return answer.IsSuccessStatusCode && !(answer.Headers.TryGetValues("Swarm", out var role) && role.First() != "active/manager")
+            using var answer = await GetAsync("/_ping");
+            // A demoted node cannot help, nor can the engine that answers while skepd is down. Before Docker 23, a ping does not tell.
+            using var swarm = answer.Headers.TryGetValues("Swarm", out var role) ? null : await GetAsync("/swarm");
+            return answer.IsSuccessStatusCode
+                && (swarm is null ? role!.First() == "active/manager" : swarm.StatusCode != System.Net.HttpStatusCode.ServiceUnavailable)
                 ? new(null, answer.Headers.Contains(Docker.PingHeaders.NoLeader))
                 : new(new HttpRequestException("not a swarm manager", null, answer.StatusCode));
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
         {
             return new(e);
+        }
+
+        async Task<HttpResponseMessage> GetAsync(string path)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(managers[manager].Address, path));
+            return await _managers[manager].SendAsync(request, cancellation);
         }
     }
 

@@ -86,6 +86,13 @@ public sealed class AnyManagerTests : IDisposable
         await Assert.ThrowsAsync<DockerException>(() => api.ReadBytesAsync("/nodes", Cancellation));
     }
 
+    [Fact]
+    public async Task An_old_engine_that_answers_for_a_stopped_skepd_is_left()
+    {
+        _managers[0].IsOldWorker = true;
+        Assert.Equal("m1", await ReadAsync());
+    }
+
     private void Tick() => _time.Advance(TimeSpan.FromSeconds(1));
 
     private async Task<string> ReadAsync()
@@ -100,6 +107,9 @@ public sealed class AnyManagerTests : IDisposable
         public bool IsSilent { get; set; }
 
         public bool IsUnavailable { get; set; }
+
+        /// <summary>Docker 20.10 answers pings without saying what it is in the swarm.</summary>
+        public bool IsOldWorker { get; set; }
 
         public bool LacksLeader { get; set; }
 
@@ -116,7 +126,7 @@ public sealed class AnyManagerTests : IDisposable
             if (address.AbsolutePath == "/poll")
                 await News.Task.WaitAsync(cancellationToken);
             var answer = new HttpResponseMessage { Content = new StringContent(address.Host) };
-            if (IsUnavailable)
+            if (IsUnavailable || (IsOldWorker && address.AbsolutePath != "/_ping"))
                 answer.StatusCode = System.Net.HttpStatusCode.ServiceUnavailable;
             if (LacksLeader)
                 answer.Headers.Add(Docker.PingHeaders.NoLeader, "true");
