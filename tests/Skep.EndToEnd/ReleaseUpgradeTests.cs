@@ -13,20 +13,26 @@ public sealed class ReleaseUpgradeTests
 
     [Fact]
     [Long(Part.Upgrade2)]
-    public Task A_rolling_upgrade_from_0_2_keeps_containers_secrets_schedules_and_every_write() => TestAsync("0.2.0");
+    public Task A_rolling_upgrade_from_0_2_keeps_containers_secrets_schedules_and_every_write() =>
+        TestAsync("0.2.0", UpgradeAsync);
 
     [Fact]
     [Long(Part.Upgrade3)]
-    public Task A_rolling_upgrade_from_0_3_keeps_containers_secrets_schedules_and_every_write() => TestAsync("0.3.0");
+    public Task A_rolling_upgrade_from_0_3_keeps_containers_secrets_schedules_and_every_write() =>
+        TestAsync("0.3.0", UpgradeAsync);
 
-    private static async Task TestAsync(string version)
+    [Fact]
+    [Long(Part.Upgrade3)]
+    public Task An_upgrade_from_0_3_can_be_rolled_back_until_the_first_join_token() => TestAsync("0.3.0", RollBackAsync);
+
+    private static async Task TestAsync(string version, Func<Hosts, Release, Task> test)
     {
         Assert.SkipWhen(Cluster.WhyUnavailable() is not null, Cluster.WhyUnavailable() ?? "");
         var release = await Release.BuildAsync(version);
         await using var hosts = await Hosts.Up(4);
         try
         {
-            await UpgradeAsync(hosts, release);
+            await test(hosts, release);
         }
         finally
         {
@@ -46,9 +52,7 @@ public sealed class ReleaseUpgradeTests
         foreach (var upgraded in Managers)
         {
             Assert.Equal(release.Version, await VersionAsync(hosts, upgraded));
-            await hosts.Stop(upgraded, "skepd");
-            await StartAsync(hosts, upgraded, SkepdPeer.Program);
-            await WaitForManagersAsync(hosts);
+            await ReplaceAsync(hosts, upgraded, SkepdPeer.Program);
             Assert.NotEqual(release.Version, await VersionAsync(hosts, upgraded));
 
             // Managers of both versions take writes, and each sees those of the others.
@@ -71,6 +75,30 @@ public sealed class ReleaseUpgradeTests
 
         // Operators may upgrade their own skep later.
         Assert.Contains("Its next run is at", (await RunAsync(release.Skep, ["-H", SkepdPeer.SocketOn(hosts, "h1"), "why", "report"])).Out, StringComparison.Ordinal);
+    }
+
+    private static async Task RollBackAsync(Hosts hosts, Release release)
+    {
+        string[] create = ["-H", SkepdPeer.SocketOn(hosts, "h1"), "node", "token", "create", "ann", "--untrusted"];
+        await CreateClusterAsync(hosts, release);
+        foreach (var manager in Managers)
+            await ReplaceAsync(hosts, manager, SkepdPeer.Program);
+        await DockerAsync(hosts, "h1", $"{Cluster.Create} --name web box:1 sleep 1d");
+
+        await ReplaceAsync(hosts, "h3", release.Skepd);
+        await DockerAsync(hosts, "h3", "service inspect web");
+        await SkepTool.Refuses("upgrade", create);
+
+        await ReplaceAsync(hosts, "h3", SkepdPeer.Program);
+        await Eventually.SeeAsync("the first token", 30, () => SkepTool.Try(create), result => result.ExitCode == 0);
+        Assert.Equal("ann", $"{Assert.Single(await EngineHttp.ListAsync(SkepdPeer.SocketOn(hosts, "h3"), "/skep/tokens"))?["ID"]}");
+    }
+
+    private static async Task ReplaceAsync(Hosts hosts, string host, string skepd)
+    {
+        await hosts.Stop(host, "skepd");
+        await StartAsync(hosts, host, skepd);
+        await WaitForManagersAsync(hosts);
     }
 
     private static async Task CreateClusterAsync(Hosts hosts, Release release)

@@ -54,6 +54,8 @@ internal static class RestartTranslation
                     $"restart: '{text}' is not a number of retries. Use a value such as on-failure:3")),
             ["on-failure"] => OnFailure(context, isJob, attempts: null),
             _ when isScheduled => new() { Condition = "on-failure", MaxAttempts = 3 },
+            // Untrusted nodes come and go, and each lost one costs an attempt.
+            _ when isJob && context.IsForUntrusted => new() { Condition = "on-failure", MaxAttempts = 3 },
             // As in Compose, a migration runs once.
             _ when isJob => new() { Condition = "none" },
             _ => new() { Condition = "any" },

@@ -29,6 +29,8 @@ internal sealed class ServiceContext(ProjectContext context, string key)
     /// <summary>Null if that is not known.</summary>
     public ImageSettings? Image => State.Images.GetValueOrDefault(Service.Image ?? "");
 
+    public bool IsForUntrusted => Docker.NodeTrust.OptsIn(Service.Deploy?.Placement?.Constraints);
+
     /// <summary>Whether to translate as release 0.2.0 did. A service keeps that form until it changes anyway.</summary>
     public bool IsLegacy { get; init; }
 

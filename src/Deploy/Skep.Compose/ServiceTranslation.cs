@@ -59,11 +59,11 @@ internal static class ServiceTranslation
         var holdsHost = grant is not null || ports.Exists(port => port is { PublishMode: "host", PublishedPort: > 0 });
         if (!isJob)
             AddUpdateOrder(context, spec, mounts, holdsHost);
-        if (IsForUntrusted(spec) && mounts.Data.Count + container.Configs.Count + container.Secrets.Count + context.FileVolumes.Count > 0)
-            findings.Refuse($"services.{key}", "a service for untrusted nodes cannot have secrets, configs, volumes or project files");
+        if (context.IsForUntrusted)
+            RefuseWhatIsPrivate(context, container, mounts);
         if (container.Mounts is [])
             container.Mounts = null;
-        return new WantedService(key, Versioned(spec), StartOrder.Before(project, service), mounts.Data)
+        return new WantedService(key, Versioned(spec), StartOrder.Before(project, service), context.IsForUntrusted ? [] : mounts.Data)
         {
             AlwaysPulls = service.PullPolicy is { ValueKind: JsonValueKind.String } policy && policy.GetString() == "always",
             RestartsAlways = RestartTranslation.RestartsAlways(context),
@@ -79,7 +79,15 @@ internal static class ServiceTranslation
         return spec;
     }
 
-    private static bool IsForUntrusted(ServiceSpec spec) => Docker.NodeTrust.OptsIn(spec.TaskTemplate.Placement?.Constraints);
+    private static void RefuseWhatIsPrivate(ServiceContext context, ContainerSpec container, MountTranslation mounts)
+    {
+        var found = container.Secrets is [_, ..] ? "secrets"
+            : container.Configs is [_, ..] || context.FileVolumes.Count > 0 ? "configs or files of the project"
+            : mounts.Data is [var data, ..] ? $"data in volumes or host folders, such as {data}"
+            : null;
+        if (found is not null)
+            context.Findings.Refuse($"services.{context.Key}", $"a service for untrusted nodes cannot have {found}");
+    }
 
     /// <summary>Where the old task holds what the new one needs, it must go first.</summary>
     /// <param name="holdsHost">Whether it has a port of the host, or may have a device open.</param>
@@ -92,7 +100,7 @@ internal static class ServiceTranslation
             ? asked == "stop-first"
             : holdsData || context.State.Last(context.Name)?.UpdateConfig?.Order != "start-first";
         var isSingle = spec.Mode.Replicated?.Replicas <= 1 && !Labels.HasAutomaticReplicas(spec.Labels);
-        var keepsVolumes = isSingle && stopsFirst && rollback?.Order != "start-first" && !IsForUntrusted(spec);
+        var keepsVolumes = isSingle && stopsFirst && rollback?.Order != "start-first" && !context.IsForUntrusted;
         holdsData |= UnprotectedVolumes.Add(context, spec.TaskTemplate.ContainerSpec!, keepsVolumes);
         var isSoleWriter = isSingle && mounts.SharedWrites.Count > 0;
         var order = holdsData || isSoleWriter ? "stop-first" : "start-first";

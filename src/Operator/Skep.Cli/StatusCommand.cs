@@ -129,9 +129,9 @@ internal static class StatusCommand
             AnsiConsole.MarkupLineInterpolated($"  and {more} more: docker node ls");
         var tokens = status.Overview?.Tokens ?? [];
         if (tokens.Where(token => token.IsUntrusted).ToList() is [_, ..] donors)
-            Console.WriteLine($"  {donors.Sum(one => one.Ready)} of {donors.Sum(one => one.Nodes)} untrusted nodes ready: skep node token ls");
+            Console.WriteLine($"  {donors.Sum(one => one.Ready)} of {donors.Sum(one => one.Nodes)} untrusted nodes ready");
         if (tokens.Sum(token => token.Pending) is > 0 and var pending)
-            Console.WriteLine($"  {Amounts.Say((pending, "node"))} awaiting approval: skep node approve");
+            Console.WriteLine($"  {Amounts.Say((pending, "node"))} awaiting approval by an admin: skep node approve");
         if (status.Silent is [_, ..] silent)
         {
             AnsiConsole.MarkupLineInterpolated(

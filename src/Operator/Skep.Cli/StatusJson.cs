@@ -13,6 +13,8 @@ internal static class StatusJson
     {
         ["nodes"] = status.Nodes.Count,
         ["nodes_ready"] = status.Ready,
+        ["untrusted_nodes"] = status.Overview?.Tokens.Sum(token => token.IsUntrusted ? token.Nodes : 0) ?? 0,
+        ["nodes_awaiting_approval"] = status.Overview?.Tokens.Sum(token => token.Pending) ?? 0,
         ["managers"] = status.Nodes.Count(node => node.ManagerStatus is not null),
         ["leader"] = status.Leader,
         ["services"] = Json.Array(status.Services.Select(service => new JsonObject

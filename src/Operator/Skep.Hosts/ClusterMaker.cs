@@ -479,10 +479,11 @@ public sealed class ClusterMaker(
     /// <summary>The users are read each time, so that a long run does not bring back one who is revoked meanwhile.</summary>
     private async Task<Observation> ReadClusterAsync(DockerApi api, bool isDryRun, CancellationToken cancellation)
     {
-        var (nodes, services) = (await api.Nodes.ListAsync(cancellation), await api.Services.ListAsync(cancellation));
+        var (nodes, services) = (await api.Nodes.ListAllAsync(cancellation), await api.Services.ListAsync(cancellation));
         var granted = services.Where(service => HostGrant.IsIn(service.Spec) || HostGrant.IsIn(service.PreviousSpec));
-        var seen = new Observation(_facts, NodeFacts.From(nodes, services), ClusterId)
+        var seen = new Observation(_facts, NodeFacts.From([.. nodes.Where(node => node.IsTrusted())], services), ClusterId)
         {
+            UntrustedNodes = nodes.Where(node => !node.IsTrusted()).ToDictionary(node => node.ID, node => node.Description.Hostname),
             GrantedServices = [.. granted.Select(service => service.Spec)],
         };
         var hasFirewall = spec.HasFirewall || _facts.Any(host => host.Value.Network.HostFirewall is not null);

@@ -230,6 +230,12 @@ public static class ClusterPlan
         var facts = seen.Hosts[host.Target];
         if (seen.NodeOf(host.Target) is not { } node)
         {
+            if (seen.UntrustedNodes.TryGetValue(facts.Engine.NodeId, out var untrusted))
+            {
+                yield return new HostChange.Stuck(host, $"it is the node {untrusted}, which is untrusted or awaits approval. "
+                    + "Skep manages only trusted hosts: remove this one from cluster.yaml, or see: skep node approve");
+                yield break;
+            }
             if (seen.WasRemoved(host.Target))
             {
                 yield return new HostChange.Stuck(host,

@@ -19,6 +19,9 @@ public sealed record Observation(IReadOnlyDictionary<SshTarget, HostFacts> Hosts
     /// <summary>The services that ask for host access, or would after a rollback.</summary>
     public IReadOnlyList<Types.ServiceSpec> GrantedServices { get; init; } = [];
 
+    /// <summary>The names of the nodes that are untrusted or await approval, by ID. They are not among <see cref="Nodes"/>.</summary>
+    public IReadOnlyDictionary<string, string> UntrustedNodes { get; init; } = new Dictionary<string, string>();
+
     internal static uint DataPortOrDefault(uint? reported) => reported is > 0 and var port ? port : DefaultDataPort;
 
     /// <summary>The cluster's node on a host; null if the host has none.</summary>

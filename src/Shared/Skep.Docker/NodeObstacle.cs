@@ -12,7 +12,7 @@ public enum ObstacleKind
     /// <summary>The node is drained or paused.</summary>
     Unavailable,
 
-    /// <summary>It fails constraints, and all of them are about its labels.</summary>
+    /// <summary>It fails constraints, and all of them are about labels that can be edited.</summary>
     Labels,
 
     Resources,
@@ -22,6 +22,11 @@ public enum ObstacleKind
 
     /// <summary>It lacks the runtime wrapper, a device or a GPU.</summary>
     HostAccess,
+
+    /// <summary>The service has not opted in to untrusted nodes.</summary>
+    Untrusted,
+
+    Unapproved,
 }
 
 /// <summary>A constraint on a label of the node.</summary>
@@ -43,6 +48,8 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
     public static readonly NodeObstacle NotResponding = new(ObstacleKind.NotResponding, "is not responding");
     public static readonly NodeObstacle Drained = new(ObstacleKind.Unavailable, "is drained");
     public static readonly NodeObstacle Paused = new(ObstacleKind.Unavailable, "is paused");
+    public static readonly NodeObstacle Untrusted = new(ObstacleKind.Untrusted, "is untrusted, and the service has not opted in");
+    public static readonly NodeObstacle Unapproved = new(ObstacleKind.Unapproved, "awaits approval");
 
     private const string And = " and ";
     private const string Separator = ", and ";
@@ -79,9 +86,10 @@ public sealed partial record NodeObstacle(ObstacleKind Kind, string Text)
         ? new(match.Groups["name"].Value, match.Groups["value"].Value, IsRequired: match.Groups["lacks"].Success)
         : null;
 
-    private static NodeObstacle WithLabels(string text, List<LabelRule?> labels) => labels.Contains(null)
-        ? new(ObstacleKind.Other, text)
-        : new(ObstacleKind.Labels, text) { Labels = [.. labels.OfType<LabelRule>()] };
+    private static NodeObstacle WithLabels(string text, List<LabelRule?> labels) =>
+        labels.Exists(label => label is null || NodeTrust.Labels.Contains(label.Name))
+            ? new(ObstacleKind.Other, text)
+            : new(ObstacleKind.Labels, text) { Labels = [.. labels.OfType<LabelRule>()] };
 
     [GeneratedRegex(@"^(?:(?<lacks>lacks)|has) the label (?<name>[^=]+)=(?<value>.*)\z")]
     private static partial Regex LabelPattern();

@@ -126,13 +126,15 @@ public abstract partial class ClusterPicture
         return addresses.Count == 0 ? page : page with { Rows = [.. page.Rows.Select(service => service with { Addresses = [.. addresses[service.Id]] })] };
     }
 
-    private static bool HasFault(NodeRow node) => node.State != "ready" || node.Manager == "unreachable";
+    private static bool HasFault(NodeRow node) =>
+        Docker.NodeTrust.IsTrusted(node.Labels) && (node.State != "ready" || node.Manager == "unreachable");
 
     private static NodeCell Cell(NodeRow node)
     {
         var state = node.State switch
         {
             "ready" => node.Availability switch { "drain" => 'x', "pause" => 'p', _ => 'r' },
+            _ when !Docker.NodeTrust.IsTrusted(node.Labels) => 'o',
             "down" => 'd',
             _ => 'u',
         };

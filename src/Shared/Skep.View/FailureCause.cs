@@ -12,6 +12,19 @@ internal sealed record FailureCause(Cause Cause, string Why, Remedy Remedy)
 
     public static FailureCause Of(ServiceCase about, TaskRow task)
     {
+        var cause = OfError(about, task);
+        if (NodeTrust.IsTrusted(about.Nodes.FirstOrDefault(node => node.Id == task.NodeId)?.Labels))
+            return cause;
+        // Nobody here can log in to that node, and it gets no registry credentials.
+        Remedy drain = $"{task.Node} is untrusted. If its tasks fail only there: {Run.UpdateNode(task.Node, "--availability drain")}";
+        var otherwise = cause.Cause == Cause.PullFailed
+            ? Remedy.Of($"Its image must be public")
+            : Remedy.Of($"Otherwise, check the logs: {Run.Logs(about.Service)}");
+        return cause with { Remedy = drain.Then(otherwise) };
+    }
+
+    private static FailureCause OfError(ServiceCase about, TaskRow task)
+    {
         var (service, needs, error, node) = (about.Service, about.Needs(), TaskErrors.Parse(task.Error), task.Node);
         var rollback = RollbackAdvice.ForTasks(about);
         Remedy RollBackOr(Remedy otherwise) => rollback ?? otherwise;

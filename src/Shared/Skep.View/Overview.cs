@@ -74,7 +74,7 @@ public sealed record ManagerRow(string NodeId, string Name, string Role, string 
 public sealed record NodeGroup(string Name, IReadOnlyList<NodeCell> Nodes);
 
 /// <summary>A node as a cell of the map. Thousands are sent at once, so the names are short.</summary>
-/// <param name="S">State: r ready, d down, u unknown or disconnected, p paused, x drained.</param>
+/// <param name="S">State: r ready, d down, u unknown or disconnected, p paused, x drained, o offline and untrusted.</param>
 /// <param name="L">Load: the larger share of reserved cores or memory, in percent.</param>
 /// <param name="T">Tasks that should run there.</param>
 public sealed record NodeCell(string Id, string N, char S, int L, int T);

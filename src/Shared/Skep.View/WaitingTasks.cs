@@ -96,6 +96,15 @@ internal static class WaitingTasks
     /// <summary>A node that can take the task after one command, the least change first. Else the service must ask for less.</summary>
     private static Remedy RemedyFor(ServiceCase about, IReadOnlyList<NodeObstacles> nodes)
     {
+        // Such a node is drained until its approval.
+        if (nodes.FirstOrDefault(node => node.Obstacles.Select(one => one.Kind).Except([ObstacleKind.Unavailable])
+            .SequenceEqual([ObstacleKind.Unapproved])) is { } waiting)
+            return $"if you know {waiting.Node}: {Run.AsAdmin($"skep node approve {waiting.Node}")}";
+        if (nodes.Any(node => node.Obstacles is [{ Kind: ObstacleKind.Untrusted }]))
+        {
+            return $"if the owners of untrusted nodes may see its image and environment: "
+                + $"{Run.Update(about.Service.Name, $"--constraint-add {NodeTrust.OptIn}")}";
+        }
         static bool NeedsLabels(NodeObstacles node) => node.Obstacles.Any(obstacle => obstacle.Kind == ObstacleKind.Labels);
         var best = nodes.Where(node => node.Obstacles.All(IsSetting))
             .OrderBy(NeedsLabels).ThenBy(node => node.Obstacles.Count).ThenBy(node => node.Node, StringComparer.Ordinal)

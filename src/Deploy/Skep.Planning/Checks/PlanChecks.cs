@@ -204,6 +204,9 @@ internal static class PlanChecks
         var hint = cluster.Nodes.FirstOrDefault(
             node => node.Status.State == NodeState.Ready && spec.Fits(node))?.Description.Hostname is { } inactive
             ? $"Run: docker node update --availability active {inactive}. If cluster.yaml sets another availability for it, remove that line"
+            : !NodeTrust.OptsIn(spec.Constraints())
+                && cluster.UntrustedNodes.Any(node => Constraint.AreMet(Constraint.Of(spec.Constraints()), NodeTraits.Of(node)))
+            ? $"Only nodes that are untrusted or await approval do. To use untrusted nodes, add the constraint {NodeTrust.OptIn}"
             : "See: docker node ls";
         return new(place, $"no available node meets the constraints {string.Join(", ", spec.Constraints())}. {hint}",
             plan.Release.IsAddon);

@@ -53,6 +53,10 @@ internal static class NamespaceControl
             turn.Emit(new Mutation { RemoveConfig = new() { Id = id } });
         foreach (var id in secrets[true].Select(secret => secret.Id).Order(StringComparer.Ordinal))
             turn.Emit(new Mutation { RemoveSecret = new() { Id = id } });
+        // They would admit nodes to the next namespace of this name.
+        var tokens = state.Tokens.Values.Where(token => token.Spec.Namespace == name);
+        foreach (var id in tokens.Select(token => token.Id).Order(StringComparer.Ordinal))
+            TokenControl.Revoke(turn, new() { Name = id });
         turn.Emit(new Mutation { RemoveNamespace = new() { Id = name } });
         RemoveIngress(turn, name);
         return present;

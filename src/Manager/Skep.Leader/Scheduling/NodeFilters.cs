@@ -23,7 +23,7 @@ internal sealed class NodeFilters
         foreach (var record in ofNode.Pin?.Records.DistinctBy(record => record.NodeId) ?? [])
             Add(Obstacle.Data, node => node.Node.Id == record.NodeId, _ => $"does not have the data of volume {record.Volume}");
         Add(Obstacle.Constraints, node => node.Node.IsTrusted() || (ofNode.AllowsUntrusted && !node.Node.IsPending()),
-            node => node.Node.IsPending() ? "awaits approval" : "is untrusted");
+            node => node.Node.IsPending() ? NodeObstacle.Unapproved : NodeObstacle.Untrusted);
         Add(Obstacle.NotReady, node => node.IsReady, node => node.WhyNotReady());
         if (ofNode.Owner is { } owner)
             Add(Obstacle.Constraints, node => node.Node.Owner == owner, node => node.Node.Owner.Length > 0 ? $"belongs to namespace {node.Node.Owner}" : "is a common node");

@@ -26,9 +26,13 @@ public sealed class NodeRoom
     {
         var affinity = ServiceAffinity.Of(_state, _affinities.Value, task, () => new(_state));
         var filters = new NodeFilters(task, NodeDemand.Of(_state, task), affinity);
-        return [.. (filters.DependOnTasks ? _used : _empty).Value
-            .Where(node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner)
-            .Where(node => filters.OfNode.AllowsUntrusted || node.Node.IsTrusted())
-            .Select(node => (node.Node, filters.ObstaclesOn(node)))];
+        var nodes = Array.FindAll(
+            (filters.DependOnTasks ? _used : _empty).Value, node => (filters.OfNode.Owner ?? node.Node.Owner) == node.Node.Owner);
+        // Untrusted nodes explain nothing, unless the service opts in or its constraints leave no others.
+        var constraints = Constraint.Of(task.Spec.Spec.Placement?.Constraints);
+        var trusted = Array.FindAll(nodes, node => !Docker.NodeTrust.IsUntrusted(node.Node.Spec?.Annotations?.Labels));
+        var isForTrusted = !filters.OfNode.AllowsUntrusted
+            && trusted.Any(node => Constraint.AreMet(constraints, Eligibility.TraitsOf(node.Node, node.Role)));
+        return [.. (isForTrusted ? trusted : nodes).Select(node => (node.Node, filters.ObstaclesOn(node)))];
     }
 }

@@ -27,6 +27,8 @@ internal static class TokenCommands
             """) { names, token }, async (arguments, tokens, cancellation) =>
         {
             var (nodes, all) = (arguments.GetValue(names) ?? [], arguments.GetValue(token));
+            if (nodes is [_, ..] && all is not null)
+                throw new CommandException("name either nodes or --token, not both");
             var lists = nodes is [] && all is null;
             var pending = await (lists ? tokens.ListPendingAsync(null, cancellation) : tokens.ApproveAsync(nodes, all, cancellation));
             if (lists || arguments.IsJson())
@@ -55,8 +57,9 @@ internal static class TokenCommands
               skep node token create rack-b --uses 20 --expires 1h --label rack=b
             """) { name, expires, uses, labels, space, approve, untrusted, quiet }, async (arguments, tokens, cancellation) =>
         {
-            if (!Durations.TryParse(arguments.GetValue(expires)!, out var lifetime))
-                throw new CommandException(Durations.Invalid(expires.Name, arguments.GetValue(expires)!));
+            // A bare number could mean days as well as seconds.
+            if (!Durations.TryParse(arguments.GetValue(expires)!, out var lifetime, bareUnit: ""))
+                throw new CommandException($"invalid duration '{arguments.GetValue(expires)}' for --expires: use a value such as 30m, 12h or 7d");
             if (arguments.GetValue(uses) < 1)
                 throw new CommandException("--uses must be at least 1. Omit it to allow any number of nodes");
             var spec = new Types.NodeTokenSpec

@@ -47,7 +47,7 @@ internal static class TokenOutput
         else if (nodes.Count == 0)
             Console.WriteLine("No node awaits approval.");
         else
-            TextTable.Write(["ID", "TOKEN", "CLAIMED HOSTNAME", "ADDRESS", "STATE"], nodes.Select(Row));
+            TextTable.Write(["NODE", "TOKEN", "CLAIMED HOSTNAME", "ADDRESS", "STATE"], nodes.Select(Row));
     }
 
     private static string[] Row(Types.NodeToken token) =>
@@ -59,13 +59,14 @@ internal static class TokenOutput
         $"{token.ReadyNodes}/{token.NodeIDs.Count}",
         token.Spec.NeedsApproval ? $"{token.PendingNodes}" : "-",
         $"{token.RunningTasks}",
-        (token.Spec.Untrusted ? "untrusted" : "trusted") + (token.Spec.Namespace is [_, ..] space ? $", in {space}" : "")
+        (token.Spec.Untrusted ? "untrusted" : "trusted") + (token.Spec.NeedsApproval ? ", need approval" : "")
+            + (token.Spec.Namespace is [_, ..] space ? $", in {space}" : "")
             + string.Concat((token.Spec.Labels ?? []).Select(label => $", {label.Key}={label.Value}")),
     ];
 
     private static string[] Row(Types.Node node) =>
     [
-        node.ID,
+        node.Description.Hostname is [_, ..] name ? name : node.ID,
         node.Spec.Labels!.GetValueOrDefault(NodeTrust.TokenLabel, ""),
         node.Spec.Labels!.GetValueOrDefault(NodeTrust.HostnameLabel, ""),
         node.Status.Addr,

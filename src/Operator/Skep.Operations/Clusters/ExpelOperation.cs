@@ -22,7 +22,7 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
         var changes = new List<string>();
         if (name is not null)
         {
-            var node = await api.Nodes.GetAsync(name, cancellation);
+            var node = await FindAsync(name, cancellation);
             if (node.ManagerStatus is not null
                 && (await api.Nodes.ListAsync(cancellation, Filter.Managers)).All(manager => manager.ID == node.ID))
                 throw new CommandException($"cannot expel {node.Description.Hostname}, the only manager. "
@@ -30,6 +30,7 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
             changes.Add($"{(node.ManagerStatus is null ? "remove" : "demote and remove")} node {node.Description.Hostname}");
         }
         changes.Add("rotate the root CA and both join tokens");
+        changes.AddRange(await EffectsOnTokensAsync(cancellation));
         if ((await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers)
             changes.Add("rotate the unlock key");
         return changes;
@@ -40,6 +41,8 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
         if (name is not null)
             await RemoveAsync(name, cancellation);
         var isLocked = (await api.Swarm.GetAsync(cancellation)).Spec.EncryptionConfig.AutoLockManagers;
+        foreach (var effect in await EffectsOnTokensAsync(cancellation))
+            context.Report($"the rotation will {effect}");
         await api.Swarm.RotateAsync(unlockKey: isLocked, cancellation);
         context.Report(isLocked
             ? "rotated the join tokens and the unlock key. See: docker swarm join-token, docker swarm unlock-key"
@@ -52,9 +55,24 @@ public sealed class ExpelOperation(OperationContext context, DockerApi api, stri
         return new(isLocked, isRotated, [.. secrets.Select(secret => secret.Spec.Name).Order(StringComparer.Ordinal)]);
     }
 
+    private async Task<Types.Node> FindAsync(string node, CancellationToken cancellation) =>
+        await api.Nodes.GetAsync(node, cancellation) is var found && found.IsTrusted() ? found : throw new CommandException(
+            $"{node} was never trusted with a key, so none needs to be rotated. To remove it: docker node rm --force {node}");
+
+    private async Task<List<string>> EffectsOnTokensAsync(CancellationToken cancellation)
+    {
+        var tokens = (await api.Tokens.ListAsync(cancellation) ?? []).Where(token => !token.Spec.Automatic).ToList();
+        var effects = new List<string>();
+        if (tokens.Where(token => token.State == Types.NodeToken.Valid).Select(token => token.ID).ToList() is [_, ..] valid)
+            effects.Add($"revoke the join tokens {string.Join(", ", valid)}");
+        if (tokens.Exists(token => token.Spec.Untrusted && token.NodeIDs.Count > 0))
+            effects.Add("lock out the untrusted nodes that are offline");
+        return effects;
+    }
+
     private async Task RemoveAsync(string node, CancellationToken cancellation)
     {
-        if ((await api.Nodes.GetAsync(node, cancellation)).ManagerStatus is not null)
+        if ((await FindAsync(node, cancellation)).ManagerStatus is not null)
         {
             context.Report($"demoting {node} …");
             await api.Nodes.UpdateAsync(node, spec => spec.Role = "worker", cancellation);

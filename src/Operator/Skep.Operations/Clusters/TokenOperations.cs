@@ -60,22 +60,26 @@ public sealed class TokenOperations(OperationContext context, DockerApi api)
         return [.. nodes.Where(node => token is null || node.Spec.Labels!.GetValueOrDefault(NodeTrust.TokenLabel) == token)];
     }
 
-    /// <param name="token">Also approves all nodes of this token.</param>
-    /// <returns>The nodes that awaited approval.</returns>
+    /// <param name="token">Approves all nodes of this token.</param>
+    /// <returns>The nodes that it has approved.</returns>
     public async Task<List<Types.Node>> ApproveAsync(IReadOnlyList<string> names, string? token, CancellationToken cancellation)
     {
         var nodes = token is null ? [] : await ListPendingAsync(token, cancellation);
         foreach (var name in names)
-            nodes.Add(await api.Nodes.GetAsync(name, cancellation));
-        var pending = nodes.Where(node => NodeTrust.IsPending(node.Spec.Labels)).DistinctBy(node => node.ID).ToList();
-        foreach (var node in pending)
+        {
+            nodes.Add(await api.Nodes.FindAsync(name, cancellation) ?? throw new CommandException(
+                $"no such node: {name}. A claimed hostname is not accepted. For the nodes' names, run: skep node approve"));
+        }
+        var approved = new List<Types.Node>();
+        foreach (var node in nodes.Where(node => NodeTrust.IsPending(node.Spec.Labels)).DistinctBy(node => node.ID))
         {
             await api.Nodes.ApproveAsync(node.ID, cancellation);
-            context.Report($"approved {node.ID} ({(await api.Nodes.GetAsync(node.ID, cancellation)).Description.Hostname})");
+            approved.Add(await api.Nodes.GetAsync(node.ID, cancellation));
+            context.Report($"approved {node.ID} ({approved[^1].Description.Hostname})");
         }
-        if (pending.Count == 0)
+        if (approved.Count == 0)
             context.Report("None of these nodes awaits approval.");
-        return pending;
+        return approved;
     }
 
     private async Task<List<Types.NodeToken>> FindAsync(IReadOnlyList<string> names, CancellationToken cancellation)
@@ -94,6 +98,11 @@ public sealed class TokenOperations(OperationContext context, DockerApi api)
         var costs = await guard.CostsAsync(api, actions, cancellation);
         if (costs.FirstOrDefault(cost => cost.Node.Spec.Role == "manager") is { Hostname: var manager })
             throw new CommandException($"{manager} is a manager now. First run: docker node demote {manager}");
+        foreach (var cost in costs)
+        {
+            context.Report($"remove the trusted node {cost.Hostname}"
+                + (cost.Node.Spec.Labels?.ContainsKey(DockerLabels.Host) == true ? ". Remove it from cluster.yaml too" : ""));
+        }
         DataGuards.Report(guard, costs, IsDryRun, context.Output);
     }
 }

@@ -28,6 +28,8 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
     /// <summary>Lines that have come and are not printed yet.</summary>
     private const int MostWaiting = 1000;
 
+    private const int MaxNames = 5;
+
     private static readonly TimeSpan InterruptLimit = TimeSpan.FromMilliseconds(300);
 
     private readonly ConcurrentDictionary<string, Task<ReleaseHistory>> _releases = new();
@@ -43,18 +45,28 @@ public sealed class TaskLogs(OperationContext context, DockerApi api, LogQuery q
         catch (IncompleteLogException) when (found[0].IsService)
         {
             var tasks = await api.Tasks.ListAnyAsync(Filter.Service, found.Select(choice => choice.ServiceId), cancellation);
-            if (!LacksOnlyRemovedNodes(tasks, await api.Nodes.ListAllAsync(cancellation)))
+            var nodes = await api.Nodes.ListAllAsync(cancellation);
+            var silent = nodes.Where(node => node.Status.State != Docker.NodeState.Ready)
+                .IntersectBy(tasks.Select(task => task.NodeID), node => node.ID).Select(node => node.Description.Hostname).ToList();
+            var message = "the logs are incomplete: some tasks ran on " + (silent.Count > 0
+                ? $"nodes that are not connected ({Amounts.Shorten(silent, MaxNames)})"
+                : "a node that was removed from the cluster");
+            if (LacksOnlyRemovedOrUntrustedNodes(tasks, nodes))
+                context.Warn(message);
+            else if (silent.Count > 0)
+                throw new CommandException(message);
+            else
                 throw;
-            context.Warn("the logs are incomplete: some tasks ran on a node that was removed from the cluster");
         }
     }
 
     /// <summary>Managers remember the tasks of a removed node, and keep asking for logs that nobody can send.</summary>
-    internal static bool LacksOnlyRemovedNodes(IEnumerable<Types.Task> tasks, IReadOnlyList<Types.Node> nodes)
+    /// <remarks>Untrusted nodes come and go, so their absence is no error either.</remarks>
+    internal static bool LacksOnlyRemovedOrUntrustedNodes(IEnumerable<Types.Task> tasks, IReadOnlyList<Types.Node> nodes)
     {
         var silent = tasks.Select(task => task.NodeID).Where(id => id.Length > 0)
             .Except(nodes.Where(node => node.Status.State == Docker.NodeState.Ready).Select(node => node.ID)).ToHashSet();
-        return silent.Count > 0 && !nodes.Any(node => silent.Contains(node.ID));
+        return silent.Count > 0 && !nodes.Any(node => silent.Contains(node.ID) && node.IsTrusted());
     }
 
     private async Task<IReadOnlyList<TaskChoice>> FindAsync(ServiceNames services, string[] names, CancellationToken cancellation)

@@ -9,8 +9,8 @@ const heading = 30;
 const gap = 22;
 
 /** What a cell's colour means. The canvas takes the colours from these swatches, so the style sheet alone decides. */
-const kinds = [["load0", "little"], ["load1"], ["load2"], ["load3"], ["load4", "all reserved"], ["down", "down"], ["unknown", "unknown"], ["off", "drained or paused"]];
-const words = { r: "ready", d: "down", u: "unknown", p: "paused", x: "drained" };
+const kinds = [["load0", "little"], ["load1"], ["load2"], ["load3"], ["load4", "all reserved"], ["down", "down"], ["unknown", "unknown"], ["off", "not in use"]];
+const words = { r: "ready", d: "down", u: "unknown", p: "paused", x: "drained", o: "offline (untrusted)" };
 
 const kindOf = node => node.S === "r" ? `load${Math.min(4, Math.floor((node.U ?? node.L) / 20))}` : { d: "down", u: "unknown" }[node.S] ?? "off";
 

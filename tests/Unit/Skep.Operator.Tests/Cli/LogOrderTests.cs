@@ -60,12 +60,16 @@ public sealed class LogOrderTests
     [InlineData("up removed", true)]
     [InlineData("up removed down", false)]
     [InlineData("up", false)]
-    public void Missing_logs_are_no_error_if_their_node_was_removed(string places, bool isExpected)
+    [InlineData("up donor", true)]
+    [InlineData("donor down", false)]
+    public void Missing_logs_are_no_error_if_their_node_was_removed_or_is_untrusted(string places, bool isExpected)
     {
-        var nodes = DockerObject.List<Docker.Types.Node>(
-            """[{"ID":"up","Status":{"State":"ready"}}, {"ID":"down","Status":{"State":"down"}}]""");
+        var nodes = DockerObject.List<Docker.Types.Node>("""
+            [{"ID":"up","Status":{"State":"ready"}}, {"ID":"down","Status":{"State":"down"}},
+             {"ID":"donor","Spec":{"Labels":{"skep.untrusted":"true"}},"Status":{"State":"down"}}]
+            """);
         var tasks = places.Split(' ').Select(node => new Docker.Types.Task { NodeID = node });
-        Assert.Equal(isExpected, TaskLogs.LacksOnlyRemovedNodes(tasks, nodes));
+        Assert.Equal(isExpected, TaskLogs.LacksOnlyRemovedOrUntrustedNodes(tasks, nodes));
     }
 
     private static LogLine Line(int second) => new(IsError: false, $"{second}", "n", "t", Encoding.UTF8.GetBytes("x\n"));

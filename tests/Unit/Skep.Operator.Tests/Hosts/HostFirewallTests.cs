@@ -19,6 +19,7 @@ public sealed class HostFirewallTests
     [InlineData("encrypt-overlays: true\naddons: {edge: false}", $"{Swarm}, ESP from 192.0.2.2")]
     [InlineData("firewall: true\nallow: [192.0.2.0/24]", $"{Swarm} from 192.0.2.0/24; {Web}")]
     [InlineData("tls: managers", $"{Swarm} from 192.0.2.2; 80/tcp, 443/tcp, 2376/tcp from anywhere")]
+    [InlineData("allow-untrusted: [203.0.113.0/24]", $"{Swarm} from 192.0.2.2; {Web}; 2377/tcp from 203.0.113.0/24")]
     public void The_plan_opens_only_what_the_cluster_uses(string keys, string rules) =>
         Assert.Equal($"ufw: allow {rules}", Assert.Single(Plan(keys, Firewall(FirewallKind.Ufw))).Text);
 

@@ -75,6 +75,17 @@ public sealed class NetworkPlanTests
     }
 
     [Fact]
+    public void Untrusted_nodes_reach_only_the_managers_port()
+    {
+        var spec = Parse("firewall: true\nallow-untrusted: [203.0.113.0/24, '2001:db8::/32']\nhosts: [192.0.2.1]");
+        var hosts = new Dictionary<SshTarget, HostFacts> { [spec.Hosts[0].Target] = new() { Addresses = ["192.0.2.1"] } };
+        var rules = Firewall.Of(spec, new(hosts, [], "abc")).Text.Split('\n', StringSplitOptions.TrimEntries);
+        Assert.Equal(
+            ["ip saddr 203.0.113.0/24 tcp dport 2377 accept", "ip6 saddr 2001:db8::/32 tcp dport 2377 accept"],
+            rules.Where(rule => spec.AllowUntrusted.Any(range => rule.Contains($"{range}", StringComparison.Ordinal))));
+    }
+
+    [Fact]
     public void Only_a_file_that_says_so_removes_the_firewall()
     {
         var spec = Parse("hosts: [192.0.2.1]") with { ClusterId = "abc" };

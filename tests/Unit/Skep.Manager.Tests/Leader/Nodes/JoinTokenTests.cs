@@ -87,6 +87,16 @@ public sealed class JoinTokenTests
     }
 
     [Fact]
+    public void A_token_does_not_outlive_its_namespace()
+    {
+        _cluster.PutNamespace("team", spec => spec.OwnNodes = true);
+        var token = Create(new() { Namespace = "team" });
+        _cluster.Call<Wire.ClusterNamespace>(new Wire.RemoveNamespaceRequest { Name = "team" });
+        _cluster.PutNamespace("team", spec => spec.OwnNodes = true);
+        Refuses("was revoked", () => Join("a", token));
+    }
+
+    [Fact]
     public void A_node_gets_its_hostname_tasks_and_networks_when_it_is_approved()
     {
         var global = Start(Specs.Global("agent"));
@@ -146,6 +156,18 @@ public sealed class JoinTokenTests
         Assert.Empty(Skep.Stock.ManagerContent.ObstaclesOf(_cluster.State));
     }
 
+    [Theory]
+    [InlineData("node.labels.rack==b", false, "docker service update --constraint-add node.labels.skep.untrusted==true web")]
+    [InlineData("node.labels.skep.token==ann", true, "skep node approve ann-a")]
+    [InlineData("node.labels.skep.token==bob", false, null)]
+    public void Why_names_the_missing_opt_in_or_approval(string constraint, bool waits, string? command)
+    {
+        Join("a", Create(new() { Untrusted = !waits, NeedsApproval = waits, Labels = { ["rack"] = "b" } }));
+        var web = Start(Specs.Replicated("web", 1, spec => spec.Task.Placement = new() { Constraints = { constraint } }));
+        _cluster.Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal(command, _cluster.Picture.Why(web).SelectMany(problem => problem.Remedy.Commands).SingleOrDefault()?.Line);
+    }
+
     [Fact]
     public void The_registry_does_not_grow_for_nodes_that_cannot_run_it()
     {
@@ -183,6 +205,7 @@ public sealed class JoinTokenTests
         _cluster.Advance(TimeSpan.FromMinutes(1));
         var overview = _cluster.Picture.Overview;
         Assert.Equal((before, 0), (overview.ProblemsTotal, overview.Nodes.Down));
+        Assert.Equal(0, _cluster.Picture.NodesOf(new(Faults: true)).Total);
         Assert.Equal(new("ann", IsUntrusted: true, Nodes: 2, Ready: 1, Pending: 0, RunningTasks: 2), Assert.Single(overview.Tokens));
     }
 
