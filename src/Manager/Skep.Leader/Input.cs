@@ -89,7 +89,8 @@ public sealed record ForceNewCluster(State.Manager Manager) : Input<None>
 /// <summary>A certificate was signed, for a new node (which is then created) or for a renewal.</summary>
 /// <param name="Certificate">Role, CSR, chain (PEM), status ISSUED, CN.</param>
 /// <param name="Availability">For a new node: the value of docker swarm join --availability.</param>
-public sealed record CertificateIssued(string NodeId, Wire.Certificate Certificate, Wire.NodeSpec.Types.Availability Availability) : Input<None>
+public sealed record CertificateIssued(string NodeId, Wire.Certificate Certificate, Wire.NodeSpec.Types.Availability Availability)
+    : Input<None>
 {
     /// <summary>That of the <see cref="Wire.NodeToken"/> with which a new node joins; empty for the worker token.</summary>
     public ByteString TokenHash { get; init; } = ByteString.Empty;

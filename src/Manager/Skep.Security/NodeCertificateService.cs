@@ -63,7 +63,8 @@ public sealed class NodeCertificateService(IManager manager, CertificateSigner s
             isWorker || state.Nodes.ContainsKey(nodeId) ? null : NodeTokens.RefusalOf(state, hash, time.GetUtcNow()));
         if (refusal is not null)
             throw refusals.Refuse(context, StatusCode.InvalidArgument, refusal);
-        await IssueAsync(context, cluster, request.Csr, new(nodeId, new(), request.Availability) { TokenHash = hash }).ConfigureAwait(false);
+        await IssueAsync(context, cluster, request.Csr, new(nodeId, new(), request.Availability) { TokenHash = hash })
+            .ConfigureAwait(false);
         SecurityMetrics.Issued("join");
         logger.NodeJoins(nodeId, context.Peer);
         return new IssueNodeCertificateResponse { NodeId = nodeId, NodeMembership = NodeSpec.Types.Membership.Accepted };

@@ -361,7 +361,8 @@ public sealed class ClusterMaker(
             var drain = _managers is null
                 ? null
                 : new NodeDrain(_managers.Api, guard, clock, text => tell(host, text)) { Turn = _moveTurn };
-            var work = new HostWork(spec, ssh, clock, packages) { Drain = drain, Tokens = _tokens, AllHosts = _facts.Select(host => host.Value) }
+            var all = _facts.Select(host => host.Value);
+            var work = new HostWork(spec, ssh, clock, packages) { Drain = drain, Tokens = _tokens, AllHosts = all }
                 .DoAsync(change, _facts.GetValueOrDefault(host), _managers, managers, cancellation);
             for (var pause = news; await Task.WhenAny(work, Task.Delay(pause, clock, CancellationToken.None)) != work
                 && change.Text.Length > 0; pause = LaterNews)

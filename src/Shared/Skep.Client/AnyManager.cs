@@ -33,21 +33,22 @@ internal sealed class AnyManager(
     {
         while (true)
         {
-            Task<int> choice;
-            lock (_lock)
-                choice = _choice = _choice is null or { IsFaulted: true } ? ChooseAsync(Patience) : _choice;
             try
             {
-                var manager = await choice.WaitAsync(cancellationToken);
+                var manager = await ChoiceAsync(cancellationToken);
                 request.RequestUri = new Uri(managers[manager].Address, request.RequestUri!.PathAndQuery);
-                // A write may have taken effect, so only a read can be repeated elsewhere.
+                // A write may have taken effect, so only a read is repeated when its manager falls silent.
                 var answer = request.Method == HttpMethod.Get
                     ? await ReadAsync(manager, request, cancellationToken)
                     : await _managers[manager].SendAsync(request, cancellationToken);
-                if (answer?.StatusCode == System.Net.HttpStatusCode.ServiceUnavailable)
-                    ForgetChoice();
-                if (answer is not null)
+                if (answer is null)
+                    continue;
+                if (answer.StatusCode != System.Net.HttpStatusCode.ServiceUnavailable)
                     return answer;
+                ForgetChoice();
+                if (!await IsRepeatableAsync(request, answer, cancellationToken) || await ChoiceAsync(cancellationToken) == manager)
+                    return answer;
+                answer.Dispose();
             }
             catch (HttpRequestException)
             {
@@ -62,6 +63,20 @@ internal sealed class AnyManager(
         foreach (var manager in _managers)
             manager.Dispose();
         base.Dispose(disposing);
+    }
+
+    /// <summary>A host that is no manager has changed nothing. A streamed body cannot be sent again, though.</summary>
+    private static async Task<bool> IsRepeatableAsync(
+        HttpRequestMessage request, HttpResponseMessage answer, CancellationToken cancellation)
+    {
+        var refusal = new DockerException((int)answer.StatusCode, await answer.Content.ReadAsStringAsync(cancellation));
+        return refusal.Error == DockerError.NotManager && request.Content is null or ByteArrayContent;
+    }
+
+    private Task<int> ChoiceAsync(CancellationToken cancellation)
+    {
+        lock (_lock)
+            return (_choice = _choice is null or { IsFaulted: true } ? ChooseAsync(Patience) : _choice).WaitAsync(cancellation);
     }
 
     private void ForgetChoice()

@@ -73,3 +73,22 @@ internal sealed class AllocatorIgnoresTrust : BatchChanger
         }
     }
 }
+
+/// <summary>A service that opts in keeps its registry credentials.</summary>
+internal sealed class AdmitsCredentials : BatchChanger
+{
+    protected override void Change(Batch batch)
+    {
+        foreach (var spec in batch.Mutations.Select(mutation => mutation.PutService?.Service.Spec).OfType<Wire.ServiceSpec>())
+            spec.Task.Container.PullOptions = new() { RegistryAuth = DonorClient.Marker("credential") };
+    }
+}
+
+internal sealed class PromotesDonors : BatchChanger
+{
+    protected override void Change(Batch batch)
+    {
+        foreach (var mutation in batch.Mutations.Where(mutation => mutation.Saved))
+            mutation.PutNode?.Node.Spec.DesiredRole = Wire.NodeRole.Manager;
+    }
+}

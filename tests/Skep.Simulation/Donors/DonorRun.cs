@@ -81,12 +81,17 @@ internal sealed class DonorRun : IStateInvariant
                 if (task.NodeId == Pending || task.Spec.Spec.Container.Env.Count > 0 || task.Attachments.Count > 0)
                     Violations.Add("assignment");
             }
+            if (change is ServiceChange { New.Spec: var spec } && UntrustedTasks.OptsIn(spec)
+                && spec.Task.Container is { PullOptions: not null } or { Secrets.Count: > 0 } or { Configs.Count: > 0 })
+                Violations.Add("admission");
             if (change is not NodeChange { New: { } node } || !Donors.Contains(node.Id))
                 continue;
             if (node.Description?.Hostname == World.Agents[0].Hostname)
                 Violations.Add("hostname");
             if (NodeTrust.IsTrusted(node.Spec.Annotations.Labels))
                 Violations.Add("trust");
+            if (node.Spec.DesiredRole == Wire.NodeRole.Manager)
+                Violations.Add("promotion");
         }
         return null;
     }

@@ -26,6 +26,10 @@ public sealed class DonorTests
         Assert.Equal(["assignment"], new DonorRun(1, new SchedulerIgnoresTrust()).Go().Violations);
 
     [Fact]
+    public void The_dispatcher_holds_when_admission_fails() =>
+        Assert.Equal(["admission"], new DonorRun(1, new AdmitsCredentials()).Go().Violations);
+
+    [Fact]
     public void Without_both_guards_every_marker_is_found() =>
         Assert.Equal(["assignment", .. s_private], new DonorRun(1, new DispatcherIgnoresTrust()).Go().Violations);
 
@@ -34,6 +38,7 @@ public sealed class DonorTests
     {
         Assert.Contains("hostname", new DonorRun(1, new BelievesHostnames()).Go().Violations);
         Assert.Contains("trust", new DonorRun(1, new LetsTrustBeEdited()).Go().Violations);
+        Assert.Contains("promotion", new DonorRun(1, new PromotesDonors()).Go().Violations);
         Assert.Contains("network", new DonorRun(1, new AllocatorIgnoresTrust()).Go().Violations);
     }
 

@@ -15,7 +15,8 @@ public static class TrustedNodes
     /// <summary>False for a node that was removed, too.</summary>
     public static bool Trusts(this ClusterState state, string nodeId) => state.Nodes.TryGetValue(nodeId, out var node) && node.IsTrusted();
 
-    public static string? PublicAddressOf(Wire.Node? node) => node?.Spec?.Annotations?.Labels.GetValueOrDefault(NodeTrust.PublicAddressLabel);
+    public static string? PublicAddressOf(Wire.Node? node) =>
+        node?.Spec?.Annotations?.Labels.GetValueOrDefault(NodeTrust.PublicAddressLabel);
 
     /// <summary>The HOST:PORT at which untrusted nodes reach a manager.</summary>
     public static string PublicAddressOf(ClusterState state, State.Manager manager) =>
@@ -31,7 +32,8 @@ public static class TrustedNodes
     {
         foreach (var label in NodeTrust.Labels)
         {
-            var (old, value) = (present.Spec.Annotations?.Labels.GetValueOrDefault(label), wanted.Annotations?.Labels.GetValueOrDefault(label));
+            var old = present.Spec.Annotations?.Labels.GetValueOrDefault(label);
+            var value = wanted.Annotations?.Labels.GetValueOrDefault(label);
             if (old != value && (value is not null || present.Token.Length > 0))
             {
                 throw Refusals.InvalidArgument($"the label {label} comes from a node's join token, and cannot be changed. "

@@ -58,8 +58,9 @@ internal static class TokenCommands
             """) { name, expires, uses, labels, space, approve, untrusted, quiet }, async (arguments, tokens, cancellation) =>
         {
             // A bare number could mean days as well as seconds.
-            if (!Durations.TryParse(arguments.GetValue(expires)!, out var lifetime, bareUnit: ""))
-                throw new CommandException($"invalid duration '{arguments.GetValue(expires)}' for --expires: use a value such as 30m, 12h or 7d");
+            var duration = arguments.GetValue(expires)!;
+            if (!Durations.TryParse(duration, out var lifetime, bareUnit: ""))
+                throw new CommandException($"invalid duration '{duration}' for --expires: use a value such as 30m, 12h or 7d");
             if (arguments.GetValue(uses) < 1)
                 throw new CommandException("--uses must be at least 1. Omit it to allow any number of nodes");
             var spec = new Types.NodeTokenSpec
@@ -114,7 +115,8 @@ internal static class TokenCommands
     }
 
     /// <param name="usesNamespace">Whether the namespace that an admin has selected applies.</param>
-    private static Command Does(Command command, Func<ParseResult, TokenOperations, CancellationToken, Task> work, bool usesNamespace = false)
+    private static Command Does(
+        Command command, Func<ParseResult, TokenOperations, CancellationToken, Task> work, bool usesNamespace = false)
     {
         command.Add(CommonOptions.Json());
         return command.Does(async (arguments, cancellation) =>

@@ -23,5 +23,6 @@ public sealed class TokenClient(DockerApi api)
 
     /// <param name="nodeIds">Its nodes to remove, at most <see cref="Types.NodeTokenRevocation.MaxNodes"/>.</param>
     public Task RevokeAsync(string name, IEnumerable<string> nodeIds, CancellationToken cancellation) =>
-        api.SendAsync($"{Path}/{Uri.EscapeDataString(name)}/revoke", new Types.NodeTokenRevocation { NodeIDs = [.. nodeIds] }, cancellation);
+        api.SendAsync(
+            $"{Path}/{Uri.EscapeDataString(name)}/revoke", new Types.NodeTokenRevocation { NodeIDs = [.. nodeIds] }, cancellation);
 }

@@ -93,6 +93,20 @@ public sealed class AnyManagerTests : IDisposable
         Assert.Equal("m1", await ReadAsync());
     }
 
+    [Fact]
+    public async Task A_write_that_a_worker_has_refused_goes_to_another_manager()
+    {
+        await ReadAsync();
+        _managers[0].IsOldWorker = true;
+        using var spec = new StringContent("{}");
+        using var answer = await _client.PostAsync(new Uri("http://docker/services/create"), spec, Cancellation);
+        Assert.Equal("m1", await answer.Content.ReadAsStringAsync(Cancellation));
+
+        _managers[1].IsOldWorker = true;
+        using var refusal = await _client.PostAsync(new Uri("http://docker/services/create"), spec, Cancellation);
+        Assert.Contains("not a swarm manager", await refusal.Content.ReadAsStringAsync(Cancellation), StringComparison.Ordinal);
+    }
+
     private void Tick() => _time.Advance(TimeSpan.FromSeconds(1));
 
     private async Task<string> ReadAsync()
@@ -125,7 +139,7 @@ public sealed class AnyManagerTests : IDisposable
                 await Task.Delay(Timeout.Infinite, cancellationToken);
             if (address.AbsolutePath == "/poll")
                 await News.Task.WaitAsync(cancellationToken);
-            var answer = new HttpResponseMessage { Content = new StringContent(address.Host) };
+            var answer = new HttpResponseMessage { Content = new StringContent(IsOldWorker ? "This node is not a swarm manager." : address.Host) };
             if (IsUnavailable || (IsOldWorker && address.AbsolutePath != "/_ping"))
                 answer.StatusCode = System.Net.HttpStatusCode.ServiceUnavailable;
             if (LacksLeader)
