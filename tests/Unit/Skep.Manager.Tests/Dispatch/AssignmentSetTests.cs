@@ -13,7 +13,11 @@ public sealed class AssignmentSetTests
     private readonly UrgentTasks _urgent = new();
     private readonly AssignmentSet _set;
 
-    public AssignmentSetTests() => _set = new AssignmentSet(new TaskMessages(), "n1", _urgent);
+    public AssignmentSetTests()
+    {
+        _set = new AssignmentSet(new TaskMessages(), "n1", _urgent);
+        Apply(new Mutation { PutNode = new() { Node = new() { Id = "n1", Spec = new() } } });
+    }
 
     [Fact]
     public void A_node_gets_the_tasks_that_are_assigned_to_it_and_no_others()

@@ -58,12 +58,13 @@ public sealed class ObjectTableTests
     {
         var field = Field($"put_{kind}")!;
         var put = field.MessageType.Parser.ParseFrom([]);
-        var holder = put.Descriptor.FindFieldByNumber(1);
-        var value = holder.MessageType.Parser.ParseFrom([]);
+        // The message is either the object, or has it as its first field.
+        var holder = put.Descriptor.FindFieldByNumber(1) is { FieldType: FieldType.Message } first ? first : null;
+        var value = holder?.MessageType.Parser.ParseFrom([]) ?? put;
         value.Descriptor.FindFieldByName("id").Accessor.SetValue(value, "x");
         if (value.Descriptor.FindFieldByName("spec") is { } spec)
             spec.Accessor.SetValue(value, spec.MessageType.Parser.ParseFrom([]));
-        holder.Accessor.SetValue(put, value);
+        holder?.Accessor.SetValue(put, value);
         var mutation = new Mutation();
         field.Accessor.SetValue(mutation, put);
         return mutation;

@@ -81,6 +81,10 @@ public sealed class RouteTableTests
         POST /skep/namespaces/create        A  -  -  -     -  -  -  -
         POST /skep/namespaces/{id}/update   A  -  -  -     -  -  -  -
         DELETE /skep/namespaces/{id}        A  -  -  -     -  -  -  -
+        GET /skep/tokens                    A  -  -  -     -  -  -  -
+        POST /skep/tokens/create            A  -  -  -     -  -  -  -
+        POST /skep/tokens/{id}/revoke       A  -  -  -     -  -  -  -
+        POST /skep/nodes/{id}/approve       A  -  -  -     -  -  -  -
         DELETE /nodes/{id}                  A  -  -  -     -  -  -  -
         DELETE /services/{id}               A  A  -  -     N  N  -  -
         DELETE /secrets/{id}                A  A  -  -     N  N  -  -
