@@ -55,6 +55,8 @@ internal sealed class OutcomeChecks(SimulatedCluster cluster, ReleaseLog release
         foreach (var name in now.NamesWith(target))
         {
             var wanted = target.Find(name);
+            if (command.IsRollback && wanted is not null && now.Specs.Find(name)?.Constraints != wanted.Constraints)
+                wanted = StayingWithItsData(wanted, command.Before);
             // A deploy leaves a job whose version has run already, even if a failed attempt has replaced its spec since.
             var leavesJobs = command.IsRollback
                 ? wanted is not null
@@ -73,6 +75,16 @@ internal sealed class OutcomeChecks(SimulatedCluster cluster, ReleaseLog release
         if (target.Services.Find(service => !service.IsJob
             && !service.IsSameVersion(recorded?.Find(service.Name))) is { } missing)
             violated(Invariant.Success, $"after {command}, the last successful release lacks {missing}: {recorded}");
+    }
+
+    /// <summary>A rollback keeps a volume's node, and drops the constraints that exclude it.</summary>
+    private static ServiceShape StayingWithItsData(ServiceShape service, Snapshot before)
+    {
+        if (service is not { Volume: { } volume, Mode: not Mode.Global } || before.Specs.Find(service.Name)?.Volume != volume
+            || before.Running[service.Name].FirstOrDefault()?.Host.Name is not { } home)
+            return service;
+        var met = service.Constraints.Split(',').Where(text => (service with { Constraints = text }).Fits(home));
+        return service with { Constraints = string.Join(',', met) };
     }
 
     /// <summary>The rest of a project can be deployed while a service still waits for the node that has its data.</summary>
